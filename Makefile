@@ -38,7 +38,7 @@ help: ## explain the targets
 .PHONY: demo
 demo: python npm ## one todo list in three browser windows: build it, serve it (PORT=8000 picks the port)
 	@echo "== Building the site into build/site"
-	@$(BIN)/raft-web build $(APPS) --out build/site
+	@$(BIN)/wraft web build $(APPS) --out build/site
 	@exec $(BIN)/python -m tools.demo --site build/site $(if $(PORT),--port $(PORT))
 
 .PHONY: docs
@@ -86,22 +86,27 @@ verify: python ## check style, types and import rules; changes nothing
 	@echo "== Checking types (mypy --strict)"
 	@$(BIN)/mypy --strict $(CHECKED)
 	@echo "== Checking who imports whom"
-	@$(BIN)/python -m tools.import_rules
+	@$(BIN)/lint-imports --cache-dir build/import-linter >build/imports.txt || { cat build/imports.txt; exit 1; }
+	@$(BIN)/python -m tools.purity
 
 .PHONY: fix
-fix: python ## mend what ruff can mend, and format
+fix: python ## fix what ruff can fix, and format
 	@$(BIN)/ruff check --fix
 	@$(BIN)/ruff format
 
 .PHONY: sim
 sim: python ## a long simulation: SEEDS=100000 histories, STEPS=400 each, PROFILE=all
-	@$(BIN)/python -u -m raft_core.testing campaign --seeds $(SEEDS) --steps $(STEPS) \
+	@$(BIN)/python -u -m wraft.testing campaign --seeds $(SEEDS) --steps $(STEPS) \
 	    $(if $(PROFILE),--profile $(PROFILE))
 
 .PHONY: coverage
-coverage: python ## check that each module of raft_core is covered by its own tests, every branch
-	@echo "== Measuring what the tests of each module reach in it"
-	@$(BIN)/python -m tools.mirrored_coverage
+coverage: python ## measure what the tests reach in each folder of the core
+	@echo "== Running the tests of the core"
+	@$(BIN)/coverage run --source wraft.core -m pytest -q tests/unit/core tests/scenarios
+	@for folder in packages/raft-core/src/wraft/core/{[a-z]*/,}; do \
+	    echo "== $$folder"; \
+	    $(BIN)/coverage report --include "$$folder**" --skip-covered --fail-under 98; \
+	done
 
 .PHONY: bench
 bench: python npm browser ## what a write costs in browser windows, beside what the browser allows
@@ -142,7 +147,7 @@ chaos: python npm browser ## faults on real members: MINUTES=5, SEED=, BROWSERS=
 	    $(if $(KILLS),--kills $(KILLS)) $(if $(KILLS_OF_ALL),--kills-of-all $(KILLS_OF_ALL)) $(CHAOS)
 
 .PHONY: mutants
-mutants: python ## insert each known bug into raft_core, and show what detects it
+mutants: python ## insert each known bug into wraft.core, and show what detects it
 	@$(BIN)/python -u -m tests.simulation.mutants
 
 .PHONY: lock
@@ -154,7 +159,7 @@ lock: ## compile requirements/dev.in into the lock, with uv; npm's lock follows 
 	    --custom-compile-command "make lock"
 	@echo "== Locking the npm packages"
 	@npm install --package-lock-only
-	@cd packages/raft-web/src/raft_web/builder/npm && \
+	@cd packages/raft-web/src/wraft/web/builder/npm && \
 	    npm install --package-lock-only --omit-lockfile-registry-resolved
 
 .PHONY: dist

@@ -11,9 +11,9 @@ import anyio
 import msgspec
 from anyio.to_thread import run_sync
 
-from raft_core import Config, Node, RaftError, Role
-from raft_core.memory import MemoryNetwork, MemoryStorage
-from raft_core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core import Config, Node, RaftError, Role
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
 
 Member: TypeAlias = Node[KeyValueCommand, str | None]
 

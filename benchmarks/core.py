@@ -1,4 +1,4 @@
-"""Measures the cost of raft_core: `python -m benchmarks.core`, or `make bench-core`.
+"""Measures the cost of wraft.core: `python -m benchmarks.core`, or `make bench-core`.
 
 Three members run in one process, with storage and network in memory, and commands have 60 bytes.
 "Sequential" has one proposal at a time, "pipelined" 256. The cost of a commit is that of all three

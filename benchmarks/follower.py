@@ -6,19 +6,19 @@ from random import Random
 import msgspec
 
 from benchmarks.cluster import CONFIG, command
-from raft_core.configuration.configuration import Configuration, encode_configuration
-from raft_core.consensus.raft import Raft
-from raft_core.driver.driver import Driver
-from raft_core.driver.durable_queue import DurableQueue
-from raft_core.driver.proposals import Proposals
-from raft_core.interfaces import Journal
-from raft_core.journal import records
-from raft_core.state_machine.keyvalue import KeyValue
-from raft_core.state_machine.sessions import SessionCommands, encode_session_commands
-from raft_core.state_machine.state_machine import StateMachine
-from raft_core.wire.entries import COMMAND, CONFIGURATION, Entry
-from raft_core.wire.message_codec import encode_message
-from raft_core.wire.messages import AppendEntries
+from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.raft import Raft
+from wraft.core.driver.driver import Driver
+from wraft.core.driver.durable_queue import DurableQueue
+from wraft.core.driver.proposals import Proposals
+from wraft.core.interfaces import Journal
+from wraft.core.journal import records
+from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
+from wraft.core.wire.message_codec import encode_message
+from wraft.core.wire.messages import AppendEntries
 
 LEADER, FOLLOWER, OTHER = "leader", "follower", "other"
 

@@ -15,19 +15,19 @@ from random import Random
 from statistics import mean
 from typing import Final, NamedTuple
 
-from raft_core import Config
-from raft_core.consensus.cluster.needed_peers import NeededPeers
-from raft_core.consensus.effects import PeersChanged
-from raft_core.consensus.raft import Raft
-from raft_core.driver.driver import Driver
-from raft_core.driver.durable_queue import DurableQueue
-from raft_core.driver.proposals import Proposals
-from raft_core.interfaces import Journal
-from raft_core.journal.records import bootstrap_record, first_record, restore
-from raft_core.memory import Done
-from raft_core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
-from raft_core.state_machine.state_machine import StateMachine
-from raft_core.types import NodeId
+from wraft.core import Config
+from wraft.core.consensus.cluster.needed_peers import NeededPeers
+from wraft.core.consensus.effects import PeersChanged
+from wraft.core.consensus.raft import Raft
+from wraft.core.driver.driver import Driver
+from wraft.core.driver.durable_queue import DurableQueue
+from wraft.core.driver.proposals import Proposals
+from wraft.core.interfaces import Journal
+from wraft.core.journal.records import bootstrap_record, first_record, restore
+from wraft.core.memory import Done
+from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import NodeId
 
 CONFIG: Final = Config(thrifty=True, thrifty_delay=0.025)
 """The one of browser windows."""

@@ -9,8 +9,8 @@ import signal
 import sys
 from pathlib import Path
 
-from raft_web.builder.serve import SiteServer
-from raft_web.development.local_cluster import HOST, serve_cluster
+from wraft.web.builder.serve import SiteServer
+from wraft.web.development.local_cluster import HOST, serve_cluster
 
 
 def main() -> int:
@@ -72,7 +72,7 @@ def _parser() -> argparse.ArgumentParser:
         "--site",
         type=Path,
         default=Path("build/site"),
-        help="site built by `raft-web build` (default: %(default)s)",
+        help="site built by `wraft web build` (default: %(default)s)",
     )
     parser.add_argument(
         "--port",

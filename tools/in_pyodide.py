@@ -15,16 +15,16 @@ import zipfile
 from collections.abc import Sequence
 from pathlib import Path
 
-from raft_web.builder.errors import BuildError
-from raft_web.builder.npm_packages import get_pyodide
-from raft_web.builder.target import read_target
-from raft_web.builder.wheels import Wheelhouse, exclusive
+from wraft.web.builder.errors import BuildError
+from wraft.web.builder.npm_packages import get_pyodide
+from wraft.web.builder.target import read_target
+from wraft.web.builder.wheels import Wheelhouse, exclusive
 
 ROOT = Path(__file__).resolve().parent.parent
-CACHE = ROOT / "build" / "raft-web"
+CACHE = ROOT / "build" / "wraft-web"
 NEEDED = ("msgspec", "anyio")
 BUNDLED = ("packages/*/src", "tests", "tools", "pyproject.toml", "docs/**/*.md")
-"""The files of a bundle: those that the tests of `raft_core` need."""
+"""The files of a bundle: those that the tests of `wraft.core` need."""
 
 
 def unpack_wheels(names: Sequence[str]) -> Path:

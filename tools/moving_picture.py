@@ -1,7 +1,7 @@
 """Makes the moving picture of the documentation: three windows with one list, one of which is away.
 
 `python -m tools.moving_picture` builds the site, plays the scene in a real browser and writes
-`docs/three-windows.webp`. `--site DIR` uses a site that `raft-web build` has made.
+`docs/three-windows.webp`. `--site DIR` uses a site that `wraft web build` has made.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ from pathlib import Path
 from PIL import Image
 from playwright.sync_api import BrowserContext, Page, expect, sync_playwright
 
-from raft_web.development.local_cluster import member_hosts
-from raft_web.page.settings import site_json
 from tools.harness.browsers import launch_options
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site, serve_folder
+from wraft.web.development.local_cluster import member_hosts
+from wraft.web.page.settings import site_json
 
 PICTURE = ROOT / "docs/three-windows.webp"
 PEOPLE = {"Ann": "Green", "Ben": "Blue", "Mia": "Pink"}

@@ -1,7 +1,7 @@
 """Builds the visualization, a page of its own: `python -m tools.visualization build/visualization`.
 
-It has no member of a cluster, so it needs neither raft-web's shell nor an introducer. But it starts
-Python as all pages do, from the same files.
+It has no member of a cluster, so it needs neither wraft-web's shell nor an introducer. But it
+starts Python as all pages do, from the same files.
 """
 
 import argparse
@@ -15,20 +15,20 @@ from html import escape
 from importlib import resources
 from pathlib import Path
 
-from raft_web.builder.errors import BuildError
-from raft_web.builder.nodejs import Runtime
-from raft_web.builder.npm_packages import get_pyodide
-from raft_web.builder.pages import preload, static_part
-from raft_web.builder.project import sources
-from raft_web.builder.site import write_python
-from raft_web.builder.site_folder import SiteFolder
-from raft_web.builder.target import read_target
-from raft_web.builder.wheels import Wheelhouse, exclusive
 from visualization.drawing.circle import SYMBOLS, circle
 from visualization.drawing.logs import logs
 from visualization.lessons.catalogue import LESSONS
 from visualization.lessons.lesson import Course
 from visualization.story.words import KINDS
+from wraft.web.builder.errors import BuildError
+from wraft.web.builder.nodejs import Runtime
+from wraft.web.builder.npm_packages import get_pyodide
+from wraft.web.builder.pages import preload, static_part
+from wraft.web.builder.project import sources
+from wraft.web.builder.site import write_python
+from wraft.web.builder.site_folder import SiteFolder
+from wraft.web.builder.target import read_target
+from wraft.web.builder.wheels import Wheelhouse, exclusive
 
 ROOT = Path(__file__).resolve().parent.parent
 STATIC = resources.files("visualization") / "static"
@@ -40,7 +40,7 @@ def build(folder: Path, say: Callable[[str], None], root: Path = ROOT) -> None:
 
     :raises BuildError: it cannot be built
     """
-    cache = root / "build" / "raft-web"
+    cache = root / "build" / "wraft-web"
     with exclusive(cache):
         pyodide = get_pyodide(root, cache, say)
         target = read_target(pyodide)

@@ -8,10 +8,10 @@ from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import NamedTuple
 
-import introducer
-from raft_web.development.local_cluster import introducer_url, member_hosts
-from raft_web.page.settings import site_json
 from tools.harness.site import HOST, serve_folder
+from wraft import introducer
+from wraft.web.development.local_cluster import introducer_url, member_hosts
+from wraft.web.page.settings import site_json
 
 PAGES = Path(__file__).parent / "pages"
 

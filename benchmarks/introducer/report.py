@@ -7,7 +7,7 @@ from msgspec import Struct
 from msgspec.structs import astuple
 
 from benchmarks.introducer.dialects import ROOM
-from introducer.limits import Limits
+from wraft.introducer.limits import Limits
 
 OURS: Final = "introducer"
 KIB: Final = 1024

@@ -12,9 +12,9 @@ from contextlib import suppress
 from random import Random
 from typing import Final
 
-from transport_common.incarnations import Incarnation
-from transport_webrtc.events import IntroducerState
-from transport_webrtc.signalling.client import (
+from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.webrtc.events import IntroducerState
+from wraft.transport.webrtc.signalling.client import (
     Action,
     CloseSocket,
     IntroducerClient,

@@ -18,9 +18,9 @@ from typing import Final
 
 from benchmarks.introducer.returning_clients import Member
 from benchmarks.servers.system import free_addresses
-from introducer.open_files import raise_file_limit
 from tools.harness.options import whole_number
 from tools.harness.processes import kill_tree
+from wraft.introducer.open_files import raise_file_limit
 
 _DRAIN_SECONDS: Final = 30
 _OUTAGE: Final = 20
@@ -77,7 +77,7 @@ def _start(port: int, connections: int) -> subprocess.Popen[bytes]:
     options = ["--connections", str(connections + 1000), "--rooms", str(connections)]
     options += ["--drain-seconds", str(_DRAIN_SECONDS), "--log-level", "error"]
     return subprocess.Popen(  # noqa: S603  our own program
-        [sys.executable, "-m", "introducer", "--port", str(port), *options],
+        [sys.executable, "-m", "wraft", "introducer", "--port", str(port), *options],
         stdout=subprocess.PIPE,
         start_new_session=True,
     )

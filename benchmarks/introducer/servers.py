@@ -40,7 +40,7 @@ def _introducer(port: int, connections: int) -> list[str]:
     limits += ["--check-seconds", str(CHECK_SECONDS)]
     # With several clients at a time, one of them sends more than a member ever does.
     limits += ["--rate", "1000000", "--burst", "1000000"]
-    return [sys.executable, "-m", "introducer", "--port", str(port), *limits]
+    return [sys.executable, "-m", "wraft", "introducer", "--port", str(port), *limits]
 
 
 def _bare_relay(port: int, _connections: int) -> list[str]:

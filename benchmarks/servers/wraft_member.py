@@ -9,12 +9,12 @@ import uvloop
 from benchmarks.cluster import CONFIG, IDS, TIMEOUT, Member
 from benchmarks.servers import wire
 from benchmarks.servers.closed_loop import ClosedLoop, Done, item
-from raft_core import Config, Node, RaftError, Role
-from raft_core.interfaces import Storage
-from raft_core.memory import MemoryStorage
-from raft_core.state_machine.keyvalue import KeyValue, Put
-from storage_sqlite import SqliteStorage
-from transport_tcp import TcpTransport
+from wraft.core import Config, Node, RaftError, Role
+from wraft.core.interfaces import Storage
+from wraft.core.memory import MemoryStorage
+from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.storage.sqlite import SqliteStorage
+from wraft.transport.tcp import TcpTransport
 
 
 def make_storage(setup: wire.Setup) -> Storage:

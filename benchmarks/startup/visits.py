@@ -11,9 +11,9 @@ from pathlib import Path
 from msgspec import Struct
 from playwright.sync_api import Browser, BrowserContext, BrowserType, Page
 
-from raft_web.development.local_cluster import member_hosts
 from tools.harness.browsers import launch_options
 from tools.harness.site import serve_folder
+from wraft.web.development.local_cluster import member_hosts
 
 TIMEOUT = 120_000  # milliseconds
 CACHE_TIME = 3_000  # milliseconds until a browser has cached the machine code of a page

@@ -1,6 +1,6 @@
 # An introducer, and a member that keeps a page's data when everybody leaves.
 #
-#   echo RAFT_NODE_SESSION=... > .env     the key is in the command under "Invite" on the page
+#   echo WRAFT_KEY=... > .env     the key is in the command under "Invite" on the page
 #   docker compose up --build --detach
 #
 # A web server with TLS passes /v1 on to port 8765: see ../nginx and ../caddy.
@@ -22,7 +22,7 @@ services:
       dockerfile: deploy/containers/Containerfile
     # The web server's connections arrive from the network of the containers.
     command: >-
-      introducer --host 0.0.0.0 --port 8765 --trusted-proxy 10.0.0.0/8
+      wraft introducer --host 0.0.0.0 --port 8765 --trusted-proxy 10.0.0.0/8
       --trusted-proxy 172.16.0.0/12 --trusted-proxy 192.168.0.0/16
     ports: ["127.0.0.1:8765:8765"]
 
@@ -31,9 +31,9 @@ services:
     depends_on: [introducer]
     # WebRTC uses any UDP port. Behind the network of a container it would need a TURN server.
     network_mode: host
-    command: raft-node run --name always-there --state todo --introducer ws://127.0.0.1:8765/v1
+    command: wraft run --name always-there --state todo --introducer ws://127.0.0.1:8765/v1
     environment:
-      RAFT_NODE_SESSION: ${RAFT_NODE_SESSION:?write it to the file .env}
+      WRAFT_KEY: ${WRAFT_KEY:?write it to the file .env}
     volumes: ["member:/data"]
 
 volumes:

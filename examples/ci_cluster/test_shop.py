@@ -4,8 +4,8 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from coordination import BlockingCluster, Conflict
-from raft_node import Client
+from wraft.coordination import BlockingCluster, Conflict
+from wraft.node import Client
 
 
 def sell(cluster: BlockingCluster, seat: str, customer: str) -> bool:
@@ -19,7 +19,7 @@ def sell(cluster: BlockingCluster, seat: str, customer: str) -> bool:
 
 def test_a_seat_is_sold_once() -> None:
     """Ten customers want it at the same moment."""
-    session = Path("session.key").read_text()
+    session = Path("cluster.key").read_text()
     with Client(os.environ["CLUSTER"], session) as client, ThreadPoolExecutor() as threads:
         cluster = BlockingCluster(client)
         cluster.delete("seats/1A")

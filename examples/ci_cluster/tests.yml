@@ -15,12 +15,12 @@ jobs:
       - run: pip install wheels/*.whl pytest
       - name: Start a cluster
         run: |
-          raft-node new --out session.key
+          wraft new --out cluster.key
           for n in 1 2 3; do
-            raft-node run --session-file session.key --state coordination --data member$n \
+            wraft run --key-file cluster.key --state coordination --data member$n \
               --listen :740$n --join "$CLUSTER" --bootstrap-expect 3 > member$n.log 2>&1 &
           done
-          raft-node wait --data member1 --timeout 60
+          wraft wait --data member1 --timeout 60
       - name: Test
         run: pytest
       - if: failure()

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import msgspec
 
-from raft_core import RaftError
-from raft_node import Member
+from wraft.core import RaftError
+from wraft.node import Member
 
 
 class Counter(msgspec.Struct):

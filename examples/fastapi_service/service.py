@@ -13,9 +13,9 @@ from typing import TypedDict
 
 from fastapi import FastAPI, Request
 
-from coordination import Cluster, Holds, Lock, Mirror, Put
-from raft_core import RaftError
-from raft_node import Client
+from wraft.coordination import Cluster, Holds, Lock, Mirror, Put
+from wraft.core import RaftError
+from wraft.node import Client
 
 
 class Shared(TypedDict):
@@ -29,7 +29,7 @@ class Shared(TypedDict):
 async def lifespan(_app: FastAPI) -> AsyncIterator[Shared]:
     """Connect this worker while it runs."""
     async with (
-        Client(os.environ["CLUSTER"], os.environ["RAFT_NODE_SESSION"]) as client,
+        Client(os.environ["CLUSTER"], os.environ["WRAFT_KEY"]) as client,
         Cluster(client).mirror("settings/") as settings,
         asyncio.TaskGroup() as tasks,
     ):

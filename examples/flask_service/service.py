@@ -9,14 +9,14 @@ from urllib.request import urlopen
 
 from flask import Flask
 
-from coordination import BlockingCluster, Holds, Put
-from raft_node import Client
+from wraft.coordination import BlockingCluster, Holds, Put
+from wraft.node import Client
 
 SUPPLIER = os.environ.get("SUPPLIER", "data:,4.50")
 """A URL that answers with the price. This one contains its answer."""
 
 app = Flask(__name__)
-cluster = BlockingCluster(Client(os.environ["CLUSTER"], os.environ["RAFT_NODE_SESSION"]))
+cluster = BlockingCluster(Client(os.environ["CLUSTER"], os.environ["WRAFT_KEY"]))
 
 
 @app.put("/margin/<float:margin>")

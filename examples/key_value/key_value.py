@@ -11,9 +11,9 @@ from typing import TypeAlias
 import msgspec
 from anyio.from_thread import start_blocking_portal
 
-from raft_core import RaftError
-from raft_core.node_blocking import BlockingNode
-from raft_node import Member
+from wraft.core import RaftError
+from wraft.core.node_blocking import BlockingNode
+from wraft.node import Member
 
 
 class Put(msgspec.Struct, frozen=True, tag="put"):

@@ -9,13 +9,13 @@ import tempfile
 from collections.abc import Callable
 from pathlib import Path
 
-from raft_core import Journal, Node
-from raft_core.memory import MemoryNetwork
-from raft_core.state_machine.keyvalue import KeyValue, Put
+from wraft.core import Journal, Node
+from wraft.core.memory import MemoryNetwork
+from wraft.core.state_machine.keyvalue import KeyValue, Put
 
 
 class FileStorage:
-    """An append-only journal. `raft_core.Storage` says what each method must guarantee."""
+    """An append-only journal. `wraft.core.Storage` says what each method must guarantee."""
 
     def __init__(self, path: Path) -> None:
         self._path = path

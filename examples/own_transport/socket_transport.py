@@ -9,13 +9,13 @@ from collections.abc import Callable
 from contextlib import AsyncExitStack
 from pathlib import Path
 
-from raft_core import Node
-from raft_core.memory import MemoryStorage
-from raft_core.state_machine.keyvalue import KeyValue, Put
+from wraft.core import Node
+from wraft.core.memory import MemoryStorage
+from wraft.core.state_machine.keyvalue import KeyValue, Put
 
 
 class SocketTransport:
-    """Connects members by name. `raft_core.Transport` says what each method must guarantee."""
+    """Connects members by name. `wraft.core.Transport` says what each method must guarantee."""
 
     max_payload = 1024 * 1024
 

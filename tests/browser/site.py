@@ -8,9 +8,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from raft_web.development.local_cluster import member_hosts
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site, serve_folder
+from wraft.web.development.local_cluster import member_hosts
 
 APPS = (
     *("apps/todo", "apps/booking", "apps/bench", "examples/chat", "examples/shared_cursors"),

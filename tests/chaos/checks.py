@@ -12,10 +12,10 @@ from typing import NamedTuple
 
 import msgspec
 
-from raft_core.testing.linearizability import KeyValueModel, Result, Verdict, check
-from raft_core.types import Role
 from tests.chaos.app.src.chaos.answers import QUEUED
 from tests.chaos.history import KEPT, Entry, for_checker
+from wraft.core.types import Role
+from wraft.testing.linearizability import KeyValueModel, Result, Verdict, check
 
 
 class Sample(msgspec.Struct, frozen=True):

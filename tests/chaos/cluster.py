@@ -7,12 +7,12 @@ import time
 from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 
-from raft_core import Status
-from raft_core.types import Role
 from tests.chaos.app.src.chaos.link_faults import Blocked
 from tests.chaos.members.member import START_SECONDS, Member, Session, Unavailable
 from tests.chaos.plan import MemberKind
 from tools.harness.introducer import IntroducerProcess
+from wraft.core import Status
+from wraft.core.types import Role
 
 POLL_SECONDS = 0.3
 REPLACE_SECONDS = 90.0

@@ -9,13 +9,13 @@ from random import Random
 
 import msgspec
 
-from raft_core.state_machine.keyvalue import Put
-from raft_core.testing.linearizability import Get
 from tests.chaos.checks import FinalState
 from tests.chaos.clients import Client
 from tests.chaos.cluster import Cluster
 from tests.chaos.history import History
 from tests.chaos.members.member import Member, Unavailable
+from wraft.core.state_machine.keyvalue import Put
+from wraft.testing.linearizability import Get
 
 WRITE_ATTEMPTS = 5
 

@@ -14,10 +14,10 @@ from typing import Any, Literal, Self
 
 import msgspec
 
-from raft_core.state_machine.keyvalue import CompareAndSet, Put
-from raft_core.testing import linearizability
-from raft_core.testing.linearizability import Get
 from tests.chaos.app.src.chaos.answers import Answer
+from wraft.core.state_machine.keyvalue import CompareAndSet, Put
+from wraft.testing import linearizability
+from wraft.testing.linearizability import Get
 
 Operation = Get | Put | CompareAndSet
 

@@ -10,9 +10,9 @@ from pathlib import Path
 
 import msgspec
 
-from raft_core.testing.linearizability import Result, picture_of
 from tests.chaos.outcome import Outcome
 from tests.chaos.timeline import describe, draw
+from wraft.testing.linearizability import Result, picture_of
 
 STYLE = Path(__file__).with_name("report.css")
 LEGEND = (

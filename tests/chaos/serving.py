@@ -6,9 +6,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from raft_web.development.local_cluster import member_hosts
-from raft_web.page.settings import site_json
 from tools.harness.site import serve_folder
+from wraft.web.development.local_cluster import member_hosts
+from wraft.web.page.settings import site_json
 
 
 @contextmanager

@@ -7,15 +7,15 @@ import msgspec
 import pytest
 
 from bench.state import BenchState
-from raft_core.configuration.configuration import decode_configuration, encode_configuration
-from raft_core.log.snapshot import decode_snapshot, encode_snapshot
-from raft_core.state_machine.keyvalue import KeyValue
-from raft_core.state_machine.sessions import decode_session_commands, encode_session_commands
-from raft_core.state_machine.state_machine import StateMachine
-from raft_core.wire.message_codec import decode_message, encode_message
-from raft_core.wire.record_codec import decode_record, encode_record
 from tests.compatibility.kept import kept
 from todo.state import TodoState
+from wraft.core.configuration.configuration import decode_configuration, encode_configuration
+from wraft.core.log.snapshot import decode_snapshot, encode_snapshot
+from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.state_machine.sessions import decode_session_commands, encode_session_commands
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.wire.message_codec import decode_message, encode_message
+from wraft.core.wire.record_codec import decode_record, encode_record
 
 
 @pytest.mark.parametrize(

@@ -8,18 +8,18 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from raft_core import Config, Node, Storage
-from raft_core.journal.records import restore
-from raft_core.memory import MemoryNetwork
-from raft_core.state_machine.keyvalue import KeyValue, Put
-from raft_core.testing.conformance.waiting import until
-from raft_node.member.member import Member
-from raft_web.storage.storage_choice import SessionStore
-from raft_web.storage.stored_sessions import stored_sessions
-from storage_indexeddb.fake import FakeIndexedDb, FakeUint8Array, StoredDatabase, fake_browser
-from storage_localstorage.fake import FakeArea
-from storage_sqlite import SqliteStorage
 from tests.compatibility.kept import FILES, kept
+from wraft.core import Config, Node, Storage
+from wraft.core.journal.records import restore
+from wraft.core.memory import MemoryNetwork
+from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.node.member.member import Member
+from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeUint8Array, StoredDatabase, fake_browser
+from wraft.storage.localstorage.fake import FakeArea
+from wraft.storage.sqlite import SqliteStorage
+from wraft.testing.conformance.waiting import until
+from wraft.web.storage.storage_choice import SessionStore
+from wraft.web.storage.stored_sessions import stored_sessions
 
 KEY = "0123456789abcdef" * 2
 MEMBER = "a2508bf7e9b423df"

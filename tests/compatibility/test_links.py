@@ -6,15 +6,15 @@ from typing import Any
 
 import msgspec
 
-from introducer import frames
 from tests.compatibility.kept import kept
-from transport_common.link import chunks, framing
-from transport_common.link.handshake import Handshake
-from transport_common.session_key import room_id
-from transport_webrtc.introductions import frames as introductions
-from transport_webrtc.signalling.authentication import Authenticator
-from transport_webrtc.signalling.client import Action, IntroducerClient, SendText
-from transport_webrtc.signalling.signal_bodies import read_body, write_body
+from wraft.introducer import frames
+from wraft.transport.common.cluster_key import room_id
+from wraft.transport.common.link import chunks, framing
+from wraft.transport.common.link.handshake import Handshake
+from wraft.transport.webrtc.introductions import frames as introductions
+from wraft.transport.webrtc.signalling.authentication import Authenticator
+from wraft.transport.webrtc.signalling.client import Action, IntroducerClient, SendText
+from wraft.transport.webrtc.signalling.signal_bodies import read_body, write_body
 
 KEY = "0123456789abcdef" * 2
 MEMBER, PEER = "00000000000000aa", "00000000000000bb"

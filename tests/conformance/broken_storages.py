@@ -4,8 +4,8 @@ import asyncio
 from collections.abc import Callable
 from threading import Thread
 
-from raft_core.interfaces import Journal
-from raft_core.memory import MemoryStorage
+from wraft.core.interfaces import Journal
+from wraft.core.memory import MemoryStorage
 
 Done = Callable[[Exception | None], None]
 

@@ -4,9 +4,9 @@ Subclass `SocketConformance` for an introducer or a broker, `SignalConformance` 
 implement `open_socket`.
 
 Two ways to meet pass no signals on, and have tests of their own. A connection code is a signal that
-a person carries, one in each direction: `tests/unit/transport_webrtc/connection_codes`,
+a person carries, one in each direction: `tests/unit/transport/webrtc/connection_codes`,
 `tests/headless/test_connection_codes.py`. Multicast DNS finds addresses for TCP, which needs no
-signals: `tests/unit/transport_tcp/discovery`, `tests/headless/test_discovery.py`.
+signals: `tests/unit/transport/tcp/discovery`, `tests/headless/test_discovery.py`.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from typing import Any
 
 import msgspec
 
-from transport_webrtc.signalling.introducer_socket import Socket, SocketOwner
+from wraft.transport.webrtc.signalling.introducer_socket import Socket, SocketOwner
 
 KEY, OTHER_KEY = "0" * 32, "1" * 32
 ONE, TWO, THREE = "1" * 16, "2" * 16, "3" * 16
@@ -72,8 +72,8 @@ class SignalConformance(ABC):
     """The rules of all ways on which signals are passed on."""
 
     @abstractmethod
-    def open_socket(self, session_key: str, owner: SocketOwner) -> Socket:
-        """Open a socket, for a member with this session key."""
+    def open_socket(self, cluster_key: str, owner: SocketOwner) -> Socket:
+        """Open a socket, for a member with this cluster key."""
 
     async def join(
         self, member: str, *, key: str = KEY, start: dict[str, object] | None = None
@@ -141,7 +141,7 @@ class SocketConformance(SignalConformance):
         await one.members()
         one.socket.close()
 
-    async def test_members_with_another_session_key_do_not_meet(self) -> None:
+    async def test_members_with_another_cluster_key_do_not_meet(self) -> None:
         one, other = await self.enter(ONE), await self.enter(TWO, key=OTHER_KEY)
         assert other.present == set()
         two = await self.enter(TWO)

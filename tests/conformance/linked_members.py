@@ -13,10 +13,10 @@ from typing import Any
 
 import msgspec
 
-from transport_common.link.link import LEAVING, Link, LinkSettings
-from transport_webrtc.introductions.introductions import Introductions, MemberRoute
-from transport_webrtc.signalling.introducer_frames import IceServer
-from transport_webrtc.signalling.introducer_socket import SocketOwner
+from wraft.transport.common.link.link import LEAVING, Link, LinkSettings
+from wraft.transport.webrtc.introductions.introductions import Introductions, MemberRoute
+from wraft.transport.webrtc.signalling.introducer_frames import IceServer
+from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
 
 GREETING = {"kind": "greeting"}
 

@@ -1,12 +1,12 @@
 """BrowserStorage passes the suite for lossy storages."""
 
-from raft_core.interfaces import Storage
-from raft_core.testing.conformance import LossyStorageConformance
-from raft_web.storage.browser_storage import BrowserStorage
-from storage_indexeddb import SyncedRecordStore, synced_name
-from storage_indexeddb.fake import FakeIndexedDb, fake_browser
-from storage_localstorage import QUOTA, LocalStorage, journal_prefix
-from storage_localstorage.fake import FakeArea
+from wraft.core.interfaces import Storage
+from wraft.storage.indexeddb import SyncedRecordStore, synced_name
+from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
+from wraft.storage.localstorage import QUOTA, LocalStorage, journal_prefix
+from wraft.storage.localstorage.fake import FakeArea
+from wraft.testing.conformance import LossyStorageConformance
+from wraft.web.storage.browser_storage import BrowserStorage
 
 NAMES = ("todo", "0123456789abcdef", "00000000000000aa")
 

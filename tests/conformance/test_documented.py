@@ -5,7 +5,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from raft_core.testing import conformance
+from wraft.testing import conformance
 
 ROOT = Path(__file__).resolve().parents[2]
 DOCUMENT = (ROOT / "docs/how_to/testing.md").read_text()

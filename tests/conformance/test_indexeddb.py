@@ -3,10 +3,10 @@
 ``tests/browser/storage`` runs the suite in real browsers.
 """
 
-from raft_core.interfaces import Storage
-from raft_core.testing.conformance import StorageConformance
-from storage_indexeddb import IndexedDbStorage, StorageClosed, journal_name
-from storage_indexeddb.fake import QUOTA, FakeIndexedDb, fake_browser
+from wraft.core.interfaces import Storage
+from wraft.storage.indexeddb import IndexedDbStorage, StorageClosed, journal_name
+from wraft.storage.indexeddb.fake import QUOTA, FakeIndexedDb, fake_browser
+from wraft.testing.conformance import StorageConformance
 
 NAME = journal_name("todo", "0123456789abcdef", "00000000000000aa")
 

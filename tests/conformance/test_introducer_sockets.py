@@ -1,7 +1,7 @@
 """Introducers and MQTT brokers pass the whole suite; linked members, its `SignalConformance`.
 
 Linked members do not report who leaves or restarts: each member learns that from its own links and
-signals (`tests/unit/transport_webrtc/mesh`). They all have one session key, because there is no
+signals (`tests/unit/transport/webrtc/mesh`). They all have one cluster key, because there is no
 link between members with different ones.
 """
 
@@ -12,14 +12,14 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-import introducer
 from tests.conformance.introducer_sockets import SignalConformance, SocketConformance
 from tests.conformance.linked_members import LinkedMember, LinkedSocket
 from tools.harness.mosquitto import Mosquitto
-from transport_webrtc.mqtt.broker_socket import BrokerSocket
-from transport_webrtc.native.mqtt import NativePlatform
-from transport_webrtc.native.websocket import NativeSocket
-from transport_webrtc.signalling.introducer_socket import SocketOwner
+from wraft import introducer
+from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
+from wraft.transport.webrtc.native.mqtt import NativePlatform
+from wraft.transport.webrtc.native.websocket import NativeSocket
+from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
 
 
 class InProcess(SocketConformance):
@@ -38,7 +38,7 @@ class TestIntroducer(InProcess):
         async with introducer.serve("127.0.0.1", 0) as self.server:
             yield
 
-    def open_socket(self, session_key: str, owner: SocketOwner) -> NativeSocket:
+    def open_socket(self, cluster_key: str, owner: SocketOwner) -> NativeSocket:
         return NativeSocket(self.server.url, owner, on_closing=self.closing.append)
 
 
@@ -47,10 +47,10 @@ class TestMqttBroker(InProcess):
     def _broker(self, broker: Mosquitto) -> None:
         self.broker = broker
 
-    def open_socket(self, session_key: str, owner: SocketOwner) -> BrokerSocket:
+    def open_socket(self, cluster_key: str, owner: SocketOwner) -> BrokerSocket:
         return BrokerSocket(
             self.broker.url,
-            session_key,
+            cluster_key,
             owner,
             NativePlatform(),
             on_closing=self.closing.append,
@@ -62,5 +62,5 @@ class TestLinkedMembers(SignalConformance):
     async def _introducer(self) -> None:
         self.introducer = LinkedMember("f" * 16)
 
-    def open_socket(self, session_key: str, owner: SocketOwner) -> LinkedSocket:
+    def open_socket(self, cluster_key: str, owner: SocketOwner) -> LinkedSocket:
         return LinkedSocket(self.introducer, owner)

@@ -1,9 +1,9 @@
 """LocalStorage passes the storage suite, with the quota of a browser."""
 
-from raft_core.interfaces import Storage
-from raft_core.testing.conformance import StorageConformance
-from storage_localstorage import QUOTA, LocalStorage, journal_prefix
-from storage_localstorage.fake import FakeArea
+from wraft.core.interfaces import Storage
+from wraft.storage.localstorage import QUOTA, LocalStorage, journal_prefix
+from wraft.storage.localstorage.fake import FakeArea
+from wraft.testing.conformance import StorageConformance
 
 PREFIX = journal_prefix("todo", "0123456789abcdef", "00000000000000aa")
 

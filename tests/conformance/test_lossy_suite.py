@@ -5,10 +5,10 @@ from unittest import SkipTest
 
 import pytest
 
-from raft_core.interfaces import Journal, Storage
-from raft_core.memory import MemoryStorage
-from raft_core.testing.conformance import LossyStorageConformance, StorageConformance
 from tests.conformance.outcomes import failure, failures, names
+from wraft.core.interfaces import Journal, Storage
+from wraft.core.memory import MemoryStorage
+from wraft.testing.conformance import LossyStorageConformance, StorageConformance
 
 Done = Callable[[Exception | None], None]
 

@@ -1,8 +1,8 @@
 """MemoryStorage passes the storage suite, with and without torn records."""
 
-from raft_core.interfaces import Storage
-from raft_core.memory import MemoryStorage
-from raft_core.testing.conformance import StorageConformance
+from wraft.core.interfaces import Storage
+from wraft.core.memory import MemoryStorage
+from wraft.testing.conformance import StorageConformance
 
 
 class TestMemoryStorage(StorageConformance):

@@ -2,9 +2,9 @@
 
 from collections.abc import Sequence
 
-from raft_core.interfaces import Transport
-from raft_core.memory import MemoryNetwork
-from raft_core.testing.conformance import TransportConformance
+from wraft.core.interfaces import Transport
+from wraft.core.memory import MemoryNetwork
+from wraft.testing.conformance import TransportConformance
 
 
 class TestMemoryTransport(TransportConformance):

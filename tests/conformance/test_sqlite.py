@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from raft_core.interfaces import Storage
-from raft_core.testing.conformance import StorageConformance
-from storage_sqlite import SqliteStorage
+from wraft.core.interfaces import Storage
+from wraft.storage.sqlite import SqliteStorage
+from wraft.testing.conformance import StorageConformance
 
 NO_LIMIT = 0xFFFFFFFE
 
@@ -26,7 +26,7 @@ class TestSqlite(StorageConformance):
     async def crash(self, storage: Storage) -> None:
         """Copy the files, and use the copy from now on. The storage's thread may still write.
 
-        ``tests/unit/storage_sqlite/test_crashes.py`` kills real processes.
+        ``tests/unit/storage/sqlite/test_crashes.py`` kills real processes.
         """
         self.crashes += 1
         after = self.path.with_name(f"after-{self.crashes}.db")

@@ -7,9 +7,9 @@ from typing import Any, ClassVar
 import pytest
 from msgspec import Struct
 
-from raft_core.interfaces import State
-from raft_core.testing.conformance import StateConformance
 from tests.conformance.outcomes import failure, failures, names
+from wraft.core.interfaces import State
+from wraft.testing.conformance import StateConformance
 
 _clock = itertools.count()
 """Returns another value on every member, as a clock or a random number does."""

@@ -5,10 +5,6 @@ from collections.abc import Sequence
 from bench.state import KEYS, MAX_VALUE, BenchState
 from bench.state import Command as BenchCommand
 from bench.state import Put as Write
-from coordination import Coordination
-from coordination.state import commands
-from raft_core.state_machine.keyvalue import CompareAndSet, Delete, KeyValue, KeyValueCommand, Put
-from raft_core.testing.conformance import StateConformance
 from todo.state import (
     MAX_TITLE_LENGTH,
     Add,
@@ -20,6 +16,10 @@ from todo.state import (
     SetCompleted,
     TodoState,
 )
+from wraft.coordination import Coordination
+from wraft.coordination.state import commands
+from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, KeyValue, KeyValueCommand, Put
+from wraft.testing.conformance import StateConformance
 
 
 class TestKeyValue(StateConformance):

@@ -4,11 +4,11 @@ from unittest import SkipTest
 
 import pytest
 
-from raft_core.interfaces import Storage
-from raft_core.memory import MemoryStorage
-from raft_core.testing.conformance import StorageConformance
 from tests.conformance import broken_storages as broken
 from tests.conformance.outcomes import failure, failures, names
+from wraft.core.interfaces import Storage
+from wraft.core.memory import MemoryStorage
+from wraft.testing.conformance import StorageConformance
 
 BROKEN: dict[str, tuple[type[MemoryStorage], ...]] = {
     "a_new_storage_is_empty": (broken.LoadsHeader,),

@@ -6,10 +6,10 @@ from collections.abc import Callable, Sequence
 
 import pytest
 
-from raft_core.interfaces import Transport
-from raft_core.memory import MemoryNetwork, MemoryTransport
-from raft_core.testing.conformance import TransportConformance
 from tests.conformance.outcomes import failure, failures, names
+from wraft.core.interfaces import Transport
+from wraft.core.memory import MemoryNetwork, MemoryTransport
+from wraft.testing.conformance import TransportConformance
 
 Deliver = Callable[[str, bytes], None]
 PeersChanged = Callable[[frozenset[str]], None]

@@ -8,12 +8,12 @@ from pathlib import Path
 
 import pytest
 
-from raft_web.page.settings import site_json
 from tests.browser.site import build_all
 from tests.deploy.web_servers import SERVERS, Setup, run_web_server
-from tests.unit.transport_tcp.ports import free_ports
+from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
+from wraft.web.page.settings import site_json
 
 HOSTS = [f"{name}.example.org" for name in "abc"]
 

@@ -7,19 +7,19 @@ import time
 from collections.abc import Sequence
 from random import Random
 
-from transport_common.incarnations import Incarnation
-from transport_webrtc.events import IntroducerState, IntroducerStatus
-from transport_webrtc.mesh.backend import Connection, Peering
-from transport_webrtc.mesh.introducers import Introducers
-from transport_webrtc.native.websocket import NativeSocket
-from transport_webrtc.signalling.introducer_frames import (
+from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
+from wraft.transport.webrtc.mesh.backend import Connection, Peering
+from wraft.transport.webrtc.mesh.introducers import Introducers
+from wraft.transport.webrtc.native.websocket import NativeSocket
+from wraft.transport.webrtc.signalling.introducer_frames import (
     IceServer,
     Joined,
     Left,
     Refusal,
     ServerFrame,
 )
-from transport_webrtc.signalling.introducer_socket import SocketOwner
+from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
 
 
 class RoomMember:

@@ -15,7 +15,7 @@ import pytest
 from tests.deploy.balancers import BALANCERS, NAME, Balancer
 from tests.deploy.room_members import RoomMember
 from tests.headless.transport.members import Member, check_messages, connected
-from tests.unit.transport_tcp.ports import free_ports
+from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
 

@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
-from introducer.options import parse
-from raft_node.cli.main import _parser
 from tests.deploy.files import DEPLOY
 from tools.harness.repository import ROOT
+from wraft.introducer.options import parse
+from wraft.node.cli.main import _parser
 
 FOLDER = DEPLOY / "containers"
 
@@ -30,6 +30,6 @@ def test_the_services_run_commands_that_exist() -> None:
     program, *arguments = shlex.split(services["introducer"]["command"])
     assert (program, parse(arguments).port) == ("introducer", 8765)
     program, *arguments = shlex.split(services["member"]["command"])
-    assert program == "raft-node"
+    assert program == "wraft-node"
     options = _parser().parse_args(arguments)
     assert options.introducer == ["ws://127.0.0.1:8765/v1"]

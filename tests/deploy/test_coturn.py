@@ -9,8 +9,8 @@ import pytest
 
 from tests.deploy.files import adapted
 from tests.headless.coturn import listening, needs_coturn, run_coturn
-from tests.headless.processes import raft_node
-from tests.unit.transport_tcp.ports import free_ports
+from tests.headless.processes import wraft
+from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
 
@@ -40,7 +40,7 @@ def test_members_use_the_turn_server(tmp_path: Path, monkeypatch: pytest.MonkeyP
         with run_coturn(tmp_path, adapted("coturn/turnserver.conf", changes)):
             options = [option for url in urls for option in ("--turn-url", url)]
             introducer.start(*options, "--turn-secret", "secret")
-            result = raft_node("doctor", "--json", "--introducer", introducer.url)
+            result = wraft("doctor", "--json", "--introducer", introducer.url)
     finally:
         introducer.kill()
     findings = json.loads(result.out)["findings"]

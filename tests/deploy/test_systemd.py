@@ -13,12 +13,12 @@ from pathlib import Path
 import pytest
 
 from tests.deploy.files import adapted
-from tests.headless.processes import raft_node, wait_until
-from tests.unit.transport_tcp.ports import free_ports
+from tests.headless.processes import wait_until, wraft
+from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.processes import kill_tree
 
 PROGRAMS = Path(sys.executable).parent
-UNITS = {"introducer": "introducer.service", "raft-node@": "raft-node@todo.service"}
+UNITS = {"introducer": "introducer.service", "wraft@": "wraft@todo.service"}
 MOST_EXPOSED = 15
 """Tenths on the scale of `systemd-analyze security`. A service without restrictions has 96."""
 
@@ -71,16 +71,16 @@ def test_the_introducer_starts() -> None:
 def test_a_member_starts(tmp_path: Path) -> None:
     (port,) = free_ports(1)
     data = tmp_path / "todo"
-    assert raft_node("new", "--out", tmp_path / "session.key").code == 0
-    command = command_of("raft-node@", {"/var/lib/raft-node/%i": str(data)})
+    assert wraft("new", "--out", tmp_path / "cluster.key").code == 0
+    command = command_of("wraft@", {"/var/lib/wraft/%i": str(data)})
     options = f"--state coordination --listen 127.0.0.1:{port} --bootstrap"
     process = subprocess.Popen(
         ["sh", "-c", command],
-        env={**os.environ, "CREDENTIALS_DIRECTORY": str(tmp_path), "RAFT_NODE_OPTIONS": options},
+        env={**os.environ, "CREDENTIALS_DIRECTORY": str(tmp_path), "WRAFT_OPTIONS": options},
         start_new_session=True,
     )
     try:
-        wait_until(lambda: raft_node("put", "--data", data, "colour", "red").code == 0)
+        wait_until(lambda: wraft("put", "--data", data, "colour", "red").code == 0)
         process.send_signal(signal.SIGTERM)
         assert process.wait(30) == 0
     finally:

@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from raft_web.builder.serve import IMMUTABLE, REVALIDATE
 from tests.deploy.web_servers import Setup
+from wraft.web.builder.serve import IMMUTABLE, REVALIDATE
 
 pytestmark = pytest.mark.slow
 

@@ -14,7 +14,7 @@ from tests.dist.environment import metadata
 from tools.dist.archives import PACKAGES
 from tools.dist.pythons import SUPPORTED
 from tools.dist.staging import repository
-from tools.import_rules import import_name
+from tools.dist.archives import import_name
 
 pytestmark = pytest.mark.slow
 

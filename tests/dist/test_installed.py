@@ -21,7 +21,7 @@ def readme(package: str, language: str = "python") -> list[str]:
 
 
 @pytest.mark.parametrize(
-    "packages", ["raft-core", "introducer", "transport-tcp", "storage-sqlite raft-core"]
+    "packages", ["wraft-core", "introducer", "wraft-transport-tcp", "wraft-storage-sqlite wraft-core"]
 )
 def test_a_package_runs_the_programs_of_its_readme(packages: str, install: Install) -> None:
     package, *beside = packages.split()
@@ -31,8 +31,8 @@ def test_a_package_runs_the_programs_of_its_readme(packages: str, install: Insta
 
 
 def test_raft_node_starts_a_cluster_and_programs_use_it(install: Install) -> None:
-    environment = install("raft-node")
-    (commands,) = readme("raft-node", "sh")
+    environment = install("wraft-node")
+    (commands,) = readme("wraft-node", "sh")
     (program,) = readme("coordination")
     program = program.replace("db1.example:7400,db2.example:7400", "localhost:7401")
     commands += f"python -W error - <<'PROGRAM'\n{program}PROGRAM\n"
@@ -42,8 +42,8 @@ def test_raft_node_starts_a_cluster_and_programs_use_it(install: Install) -> Non
 
 
 def test_raft_node_runs_members_in_programs_and_tests(install: Install) -> None:
-    environment = install("raft-node[pytest]")
-    test, member = readme("raft-node")
+    environment = install("wraft-node[pytest]")
+    test, member = readme("wraft-node")
     environment.python(member)
     file = environment.folder / "test_readme.py"
     file.write_text(test)
@@ -51,24 +51,24 @@ def test_raft_node_runs_members_in_programs_and_tests(install: Install) -> None:
 
 
 def test_raft_web_builds_the_app_of_its_readme(install: Install, archives: Path) -> None:
-    environment = install("raft-web[build]")
+    environment = install("wraft-web[build]")
     app = environment.folder / "tally"
     (app / "src/tally").mkdir(parents=True)
-    (app / "src/tally/__init__.py").write_text(readme("raft-web")[0])
-    (app / "pyproject.toml").write_text(readme("raft-web", "toml")[0])
+    (app / "src/tally/__init__.py").write_text(readme("wraft-web")[0])
+    (app / "pyproject.toml").write_text(readme("wraft-web", "toml")[0])
     (app / "package.json").write_text("{}")
     (app / "node_modules").symlink_to(ROOT / "node_modules")
     command = (environment.folder / "bin/raft-web", "build", app, "--out", "site")
-    run(*command, "--wheels", archives, "--cache", ROOT / "build/raft-web", cwd=app)
+    run(*command, "--wheels", archives, "--cache", ROOT / "build/wraft-web", cwd=app)
     assert "tally" in (app / "site/tally/index.html").read_text()
 
 
 PROGRAMS = {
     "coordination": """
 import asyncio
-from coordination import Cluster, Coordination
-from raft_core import Node
-from raft_core.memory import MemoryNetwork, MemoryStorage
+from wraft.coordination import Cluster, Coordination
+from wraft.core import Node
+from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 async def main():
     transport = MemoryNetwork().transport()
@@ -82,10 +82,10 @@ async def main():
 
 asyncio.run(main())
 """,
-    "storage-indexeddb": """
+    "wraft-storage-indexeddb": """
 import asyncio
-from storage_indexeddb import IndexedDbStorage, journal_name
-from storage_indexeddb.fake import FakeIndexedDb, fake_browser
+from wraft.storage.indexeddb import IndexedDbStorage, journal_name
+from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 
 async def main():
     browser = fake_browser(FakeIndexedDb())
@@ -100,10 +100,10 @@ async def main():
 
 asyncio.run(main())
 """,
-    "storage-localstorage": """
+    "wraft-storage-localstorage": """
 import asyncio
-from storage_localstorage import LocalStorage, journal_prefix
-from storage_localstorage.fake import FakeArea
+from wraft.storage.localstorage import LocalStorage, journal_prefix
+from wraft.storage.localstorage.fake import FakeArea
 
 async def main():
     area, prefix = FakeArea(), journal_prefix("todo", "0123456789abcdef", "00000000000000aa")
@@ -115,16 +115,16 @@ async def main():
 
 asyncio.run(main())
 """,
-    "transport-common": """
-from transport_common.session_key import Durability, durability_of, new_key
+    "wraft-transport-common": """
+from wraft.transport.common.cluster_key import Durability, durability_of, new_key
 
 assert durability_of(new_key(Durability.DISK)) is Durability.DISK
 """,
-    "transport-webrtc[native] introducer": """
+    "wraft-transport-webrtc[native] introducer": """
 import asyncio
-import introducer
-from transport_common.session_key import Durability, new_key
-from transport_webrtc.native.transport import NativeTransport
+from wraft import introducer
+from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.webrtc.native.transport import NativeTransport
 
 async def main():
     key = new_key(Durability.DISK)

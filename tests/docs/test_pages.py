@@ -9,7 +9,7 @@ import pytest
 from tests.docs.follow import follow
 from tests.headless.test_pytest_plugin import CONFTEST, run_pytest
 from tests.unit.test_documents import blocks
-from tests.unit.transport_tcp.ports import free_ports
+from tests.unit.transport.tcp.ports import free_ports
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 THREE_SERVERS = (DOCS / "tutorials/three_servers.md").read_text()

@@ -15,15 +15,15 @@ from tools.documentation.navigation import ENTRY
 ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 PACKAGES = (
-    "raft_core",
+    "wraft.core",
     "coordination",
-    "raft_node",
-    "raft_node.testing",
-    "transport_tcp",
-    "transport_webrtc",
-    "storage_sqlite",
-    "storage_indexeddb",
-    "storage_localstorage",
+    "wraft.node",
+    "wraft.node.testing",
+    "wraft.transport.tcp",
+    "wraft.transport.webrtc",
+    "wraft.storage.sqlite",
+    "wraft.storage.indexeddb",
+    "wraft.storage.localstorage",
     "introducer",
 )
 

@@ -8,7 +8,7 @@ import sys
 from pathlib import Path
 
 from tests.unit.test_documents import ROOT, blocks
-from tests.unit.transport_tcp.ports import free_ports
+from tests.unit.transport.tcp.ports import free_ports
 
 
 def test_all_processes_show_the_number(tmp_path: Path) -> None:

@@ -11,10 +11,10 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from threading import Event, Thread
 
-from coordination import BlockingCluster
-from raft_node import Client
 from tests.examples.services import Service, service
 from tests.headless.processes import wait_until
+from wraft.coordination import BlockingCluster
+from wraft.node import Client
 
 
 class Supplier(ThreadingHTTPServer):

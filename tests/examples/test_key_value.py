@@ -11,11 +11,11 @@ from urllib.request import Request, urlopen
 import pytest
 
 from examples.key_value.key_value import Command, Delete, Put, Replace, Store
-from raft_core.testing.conformance import StateConformance
 from tests.examples.services import running
 from tests.headless.processes import TIMEOUT, wait_until
 from tests.unit.test_documents import ROOT, blocks
-from tests.unit.transport_tcp.ports import free_ports
+from tests.unit.transport.tcp.ports import free_ports
+from wraft.testing.conformance import StateConformance
 
 
 class TestStore(StateConformance):

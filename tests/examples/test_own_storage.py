@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from examples.own_storage.file_storage import FileStorage
-from raft_core.testing.conformance import StorageConformance
 from tests.examples.programs import run_readme
+from wraft.testing.conformance import StorageConformance
 
 
 class TestFileStorage(StorageConformance):

@@ -5,8 +5,8 @@ from __future__ import annotations
 import tempfile
 
 from examples.own_transport.socket_transport import SocketTransport
-from raft_core.testing.conformance import TransportConformance
 from tests.examples.programs import run_readme
+from wraft.testing.conformance import TransportConformance
 
 
 class TestSocketTransport(TransportConformance):

@@ -1,4 +1,4 @@
-"""An introducer and members in processes of their own, which `raft-node run` makes."""
+"""An introducer and members in processes of their own, which `wraft run` makes."""
 
 from collections.abc import Iterator
 from pathlib import Path

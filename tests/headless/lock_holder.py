@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 import sys
 
-from coordination import Cluster, Coordination, LockLost
-from raft_node import Member
+from wraft.coordination import Cluster, Coordination, LockLost
+from wraft.node import Member
 
 
 async def main(session: str, introducer: str) -> None:

@@ -1,4 +1,4 @@
-"""Members in processes of their own, controlled by the command `raft-node`."""
+"""Members in processes of their own, controlled by the command `wraft`."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from raft_node.cli.main import main
-from tests.unit.transport_tcp.ports import free_ports
+from tests.unit.transport.tcp.ports import free_ports
+from wraft.node.cli.main import main
 
 TIMEOUT = 90.0
 """Seconds after which a test fails. Long enough for a busy machine."""
@@ -28,7 +28,7 @@ class Result(NamedTuple):
     error: str
 
 
-def raft_node(*arguments: str | Path, stdin: str = "") -> Result:
+def wraft(*arguments: str | Path, stdin: str = "") -> Result:
     """Run a command in this process, which is faster than a new one."""
     out, error = io.StringIO(), io.StringIO()
     original, sys.stdin = sys.stdin, io.StringIO(stdin)
@@ -40,10 +40,10 @@ def raft_node(*arguments: str | Path, stdin: str = "") -> Result:
     return Result(code, out.getvalue(), error.getvalue())
 
 
-def raft_node_process(*arguments: str | Path) -> Result:
-    """Run a command in a new process. `raft-node run` needs one for its signal handlers."""
+def wraft_process(*arguments: str | Path) -> Result:
+    """Run a command in a new process. `wraft run` needs one for its signal handlers."""
     process = subprocess.run(
-        [sys.executable, "-m", "raft_node", *map(str, arguments)],
+        [sys.executable, "-m", "wraft", *map(str, arguments)],
         check=False,
         capture_output=True,
         text=True,
@@ -62,7 +62,7 @@ def wait_until(condition: Callable[[], bool]) -> None:
 
 
 class MemberProcess:
-    """`raft-node run` with a data directory. It can be stopped and started again."""
+    """`wraft run` with a data directory. It can be stopped and started again."""
 
     def __init__(self, directory: Path, *options: str | Path) -> None:
         self.directory = directory
@@ -86,7 +86,7 @@ class MemberProcess:
         command = ["run", "--data", str(self.directory), "--log-format", "json", *given]
         with self._log.open("a") as log:
             self._process = subprocess.Popen(
-                [*self.host, sys.executable, "-m", "raft_node", *command],
+                [*self.host, sys.executable, "-m", "wraft", *command],
                 stdout=log,
                 stderr=log,
                 stdin=subprocess.DEVNULL,
@@ -130,7 +130,7 @@ class MemberProcess:
 
     def call(self, command: str, *arguments: str | Path) -> Result:
         """Run a command like "get" or "members list" on this member."""
-        return raft_node(*command.split(), *arguments, "--data", self.directory)
+        return wraft(*command.split(), *arguments, "--data", self.directory)
 
     def run(self, command: str, *arguments: str | Path) -> str:
         """Run a command that must succeed, and return what it printed."""
@@ -173,8 +173,8 @@ class Cluster:
         self.introducer = introducer
         self.addresses: list[str] = []
         self.members: list[MemberProcess] = []
-        self.session_file = directory / "session"
-        assert raft_node("new", "--out", self.session_file).code == 0
+        self.key_file = directory / "session"
+        assert wraft("new", "--out", self.key_file).code == 0
 
     @property
     def network(self) -> tuple[str, str]:
@@ -186,11 +186,11 @@ class Cluster:
     @property
     def options(self) -> tuple[str | Path, ...]:
         """The options of a new member."""
-        return ("--session-file", self.session_file, *self.network)
+        return ("--key-file", self.key_file, *self.network)
 
     @property
     def key(self) -> str:
-        return self.session_file.read_text().strip()
+        return self.key_file.read_text().strip()
 
     @property
     def running(self) -> list[MemberProcess]:

@@ -1,11 +1,11 @@
-"""The same command on every server starts one cluster: `raft-node run --bootstrap-expect 3`."""
+"""The same command on every server starts one cluster: `wraft run --bootstrap-expect 3`."""
 
 from __future__ import annotations
 
 import pytest
 
-from raft_node.exit_codes import ExitCode
 from tests.headless.processes import Cluster, MemberProcess, wait_until
+from wraft.node.exit_codes import ExitCode
 
 
 def servers(session: Cluster) -> list[MemberProcess]:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import asyncio
 
-from coordination import Cluster as Coordination
-from raft_node import Client
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import Cluster
+from wraft.coordination import Cluster as Coordination
+from wraft.node import Client
 
 PROGRAMS = 16
 

@@ -7,8 +7,8 @@ import signal
 
 import pytest
 
-from raft_node.exit_codes import ExitCode
-from tests.headless.processes import Cluster, MemberProcess, raft_node_process, wait_until
+from tests.headless.processes import Cluster, MemberProcess, wait_until, wraft_process
+from wraft.node.exit_codes import ExitCode
 
 pytestmark = pytest.mark.slow
 
@@ -68,6 +68,6 @@ def test_of_two_equal_clones_one_stops_for_good(cluster: Cluster) -> None:
     wait_until(lambda: all(node_id in member.status["connected"] for member in (a, b)))
     assert b.run("put", "colour", "red") == ""
 
-    again = raft_node_process("run", "--data", loser.directory, *loser.options)
+    again = wraft_process("run", "--data", loser.directory, *loser.options)
     assert again.code == ExitCode.SUPERSEDED
     assert winner.run("get", "colour") == "red\n"

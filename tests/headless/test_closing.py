@@ -11,11 +11,11 @@ import anyio
 import pytest
 from anyio.to_thread import run_sync
 
-import introducer
-from raft_core import OutcomeUnknown, RaftError, Stopped, StoppedMeanwhile, StorageFailed
-from raft_core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
-from raft_node import Member
-from transport_common.session_key import Durability, new_key
+from wraft import introducer
+from wraft.core import OutcomeUnknown, RaftError, Stopped, StoppedMeanwhile, StorageFailed
+from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.node import Member
+from wraft.transport.common.cluster_key import Durability, new_key
 
 One: TypeAlias = Member[KeyValueCommand, str | None]
 
@@ -43,7 +43,7 @@ async def members(tmp_path: Path) -> AsyncIterator[list[One]]:
                 await anyio.sleep(0.01)
         yield started
     assert open_files() == before
-    assert "storage-sqlite" not in [thread.name for thread in threading.enumerate()]
+    assert "wraft-storage-sqlite" not in [thread.name for thread in threading.enumerate()]
 
 
 def open_files() -> list[str]:

@@ -1,4 +1,4 @@
-"""`raft_node.testing.Cluster`: real members in one process, for the tests of its users."""
+"""`wraft.node.testing.Cluster`: real members in one process, for the tests of its users."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ import anyio
 import msgspec
 import pytest
 
-from raft_core import InvalidConfig, NoLeader, RaftError
-from raft_node.testing import Cluster, WaitTimedOut
+from wraft.core import InvalidConfig, NoLeader, RaftError
+from wraft.node.testing import Cluster, WaitTimedOut
 
 each_transport = pytest.mark.parametrize("transport", ["webrtc", "tcp"])
 

@@ -8,9 +8,9 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from raft_node.exit_codes import ExitCode
 from tests.headless.conftest import only_tcp, only_webrtc
-from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, raft_node
+from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, wraft
+from wraft.node.exit_codes import ExitCode
 
 NOWHERE = "ws://127.0.0.1:9/v1"
 """The address of no introducer."""
@@ -18,8 +18,8 @@ NOWHERE = "ws://127.0.0.1:9/v1"
 
 @contextmanager
 def connecting(member: MemberProcess) -> Iterator[subprocess.Popen[str]]:
-    """Run `raft-node connect`."""
-    command = [sys.executable, "-m", "raft_node", "connect", "--data", str(member.directory)]
+    """Run `wraft connect`."""
+    command = [sys.executable, "-m", "wraft", "connect", "--data", str(member.directory)]
     pipe = subprocess.PIPE
     with subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True) as process:
         try:
@@ -58,6 +58,6 @@ def test_two_codes_connect_two_servers(session: Cluster) -> None:
 @only_tcp
 def test_a_server_without_webrtc_says_what_it_needs(session: Cluster) -> None:
     member = session.start_single("a")
-    result = raft_node("connect", "--data", member.directory)
+    result = wraft("connect", "--data", member.directory)
     assert result.code == ExitCode.FAILED
     assert "run it with --introducer" in result.error

@@ -16,7 +16,7 @@ def test_the_program_of_the_readme_uses_a_running_cluster(session: Cluster) -> N
     member = session.start_single("a")
     (code,) = blocks(ROOT / "packages/coordination/README.md", "python")
     code = code.replace("db1.example:7400,db2.example:7400", session.address_of(member))
-    code = code.replace("session.key", str(session.session_file))
+    code = code.replace("cluster.key", str(session.key_file))
     program = subprocess.run(
         [sys.executable, "-W", "error", "-c", code],
         check=False,

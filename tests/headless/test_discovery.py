@@ -1,4 +1,4 @@
-"""Members in one local network find each other without any address: `raft-node run --discover`."""
+"""Members in one local network find each other without any address: `wraft run --discover`."""
 
 from __future__ import annotations
 
@@ -6,15 +6,15 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.processes import MemberProcess, raft_node
+from tests.headless.processes import MemberProcess, wraft
 
 pytest.importorskip("zeroconf")
 
 
 def test_members_that_know_no_address_start_a_cluster(tmp_path: Path) -> None:
-    key = tmp_path / "session.key"
-    assert raft_node("new", "--out", key).code == 0
-    options = ("--session-file", key, "--state", "coordination", "--listen", "127.0.0.1:0")
+    key = tmp_path / "cluster.key"
+    assert wraft("new", "--out", key).code == 0
+    options = ("--key-file", key, "--state", "coordination", "--listen", "127.0.0.1:0")
     start = ("--discover", "--bootstrap-expect", "3")
     members = [MemberProcess(tmp_path / name, *options, *start) for name in "abc"]
     try:
@@ -24,7 +24,7 @@ def test_members_that_know_no_address_start_a_cluster(tmp_path: Path) -> None:
             member.run("wait")
         members[0].run("put", "colour", "red")
         assert members[2].run("get", "colour") == "red\n"
-        fourth = raft_node("doctor", *options, "--data", tmp_path / "d", "--discover")
+        fourth = wraft("doctor", *options, "--data", tmp_path / "d", "--discover")
         assert f"{members[0].node_id} answers at 127.0.0.1:" in fourth.out
         for member in members:
             assert member.stop() == 0

@@ -1,4 +1,4 @@
-"""`raft-node doctor` examines a running member, a stopped one, and the place for a new one."""
+"""`wraft doctor` examines a running member, a stopped one, and the place for a new one."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ import json
 
 import pytest
 
-from raft_node.exit_codes import ExitCode
 from tests.headless.processes import Cluster, MemberProcess, Result
+from wraft.node.exit_codes import ExitCode
 
 
 def problems(result: Result) -> list[str]:

@@ -1,4 +1,4 @@
-"""`raft-node doctor --introducer URL` names the first step that fails on the way to others."""
+"""`wraft doctor --introducer URL` names the first step that fails on the way to others."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ from pathlib import Path
 import pytest
 
 from tests.headless.coturn import needs_coturn, turn_server
-from tests.headless.processes import raft_node
-from tests.unit.transport_tcp.ports import free_ports
+from tests.headless.processes import wraft
+from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import CertificateFiles, self_signed
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.mosquitto import Mosquitto
@@ -26,7 +26,7 @@ STEPS = ["name", "port", "upgrade", "room", "TURN", "data channel"]
 
 def examine(url: str) -> tuple[list[str], dict[str, str]]:
     """Return the steps that work, and what is said about those that fail."""
-    result = raft_node("doctor", "--json", "--introducer", url)
+    result = wraft("doctor", "--json", "--introducer", url)
     findings = json.loads(result.out)["findings"]
     failed = {one["subject"]: one["text"] for one in findings if one["advice"]}
     assert result.code == bool(failed)
@@ -70,7 +70,7 @@ def test_all_steps_work(introducer: IntroducerProcess) -> None:
 def test_one_of_two_introducers_works(introducer: IntroducerProcess) -> None:
     introducer.start()
     urls = ["wss://nowhere.invalid/v1", introducer.url]
-    result = raft_node("doctor", *(f"--introducer={url}" for url in urls))
+    result = wraft("doctor", *(f"--introducer={url}" for url in urls))
     first, second, summary = result.out.split("\n\n")[:3]
     assert first.startswith(f"{urls[0]}\nPROBLEM  name")
     assert second.startswith(f"{urls[1]}\nok       name")
@@ -122,7 +122,7 @@ def test_a_wrong_port() -> None:
 
 
 def test_a_broker_that_is_taken_for_an_introducer(broker: Mosquitto) -> None:
-    result = raft_node("doctor", "--introducer", broker.url.replace("mqtt:", "ws:"))
+    result = wraft("doctor", "--introducer", broker.url.replace("mqtt:", "ws:"))
     assert "If it is an MQTT broker, write mqtt in place of ws" in result.out
 
 

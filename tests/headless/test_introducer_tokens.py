@@ -11,12 +11,12 @@ from pathlib import Path
 
 import jwt
 
-import introducer
-from raft_node.member.introducer_problems import for_operator
-from raft_node.member.network import Network
-from tests.headless.processes import TIMEOUT, raft_node
-from transport_webrtc import IntroducerState
-from transport_webrtc.native.transport import NativeTransport
+from tests.headless.processes import TIMEOUT, wraft
+from wraft import introducer
+from wraft.node.member.introducer_problems import for_operator
+from wraft.node.member.network import Network
+from wraft.transport.webrtc import IntroducerState
+from wraft.transport.webrtc.native.transport import NativeTransport
 
 SECRET = "north" * 7
 
@@ -60,10 +60,10 @@ async def test_the_doctor_says_what_is_wrong_with_the_token(tmp_path: Path) -> N
     async with introducer.serve(token_secret=SECRET) as server:
         options = ("--json", "--introducer", server.url, "--introducer-token-file", str(file))
         write_token(file, -300)
-        result = await asyncio.to_thread(raft_node, "doctor", *options)
+        result = await asyncio.to_thread(wraft, "doctor", *options)
         problem = json.loads(result.out)["findings"][-1]
         assert problem["subject"] == "room"
         assert "The token of this device has expired" in problem["text"]
         write_token(file, 300)
-        result = await asyncio.to_thread(raft_node, "doctor", *options)
+        result = await asyncio.to_thread(wraft, "doctor", *options)
         assert result.code == 0, result.out

@@ -1,4 +1,4 @@
-"""`raft-node lock` runs a command while a lock is held, and `watch` prints changes."""
+"""`wraft lock` runs a command while a lock is held, and `watch` prints changes."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from pathlib import Path
 
 import pytest
 
-from raft_node.exit_codes import ExitCode
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, Result, raft_node
+from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, Result, wraft
+from wraft.node.exit_codes import ExitCode
 
 pytestmark = only_tcp
 
@@ -23,11 +23,11 @@ def member(session: Cluster) -> MemberProcess:
 
 
 class Program:
-    """A `raft-node` process."""
+    """A `wraft` process."""
 
     def __init__(self, *arguments: str | Path) -> None:
         self.process = subprocess.Popen(
-            [sys.executable, "-m", "raft_node", *map(str, arguments)],
+            [sys.executable, "-m", "wraft", *map(str, arguments)],
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
@@ -53,7 +53,7 @@ def programs() -> Iterator[list[Program]]:
         program.process.communicate()
 
 
-SLEEP = ("sh", "-c", "echo $RAFT_NODE_LOCK_TOKEN; exec sleep 1000")
+SLEEP = ("sh", "-c", "echo $WRAFT_LOCK_TOKEN; exec sleep 1000")
 
 
 def lock(programs: list[Program], member: MemberProcess, *options: str) -> Program:
@@ -66,7 +66,7 @@ def lock(programs: list[Program], member: MemberProcess, *options: str) -> Progr
 
 def run(member: MemberProcess, *command: str) -> Result:
     """Run a command with the lock "backup", if it is free in time."""
-    return raft_node("lock", "backup", "--data", member.directory, "--wait", "5", "--", *command)
+    return wraft("lock", "backup", "--data", member.directory, "--wait", "5", "--", *command)
 
 
 def test_the_exit_code_is_that_of_the_command(member: MemberProcess) -> None:
@@ -75,7 +75,7 @@ def test_the_exit_code_is_that_of_the_command(member: MemberProcess) -> None:
     missing = run(member, "no-such-program", "--help")
     assert (missing.code, missing.error) == (
         127,
-        "raft-node: no-such-program: No such file or directory\n",
+        "wraft: no-such-program: No such file or directory\n",
     )
 
 

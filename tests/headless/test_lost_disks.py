@@ -7,9 +7,9 @@ import shutil
 
 import pytest
 
-from raft_core.types import name_of
-from raft_node.exit_codes import ExitCode
 from tests.headless.processes import Cluster, MemberProcess, wait_until
+from wraft.core.types import name_of
+from wraft.node.exit_codes import ExitCode
 
 
 def lose_disk(member: MemberProcess) -> str:

@@ -9,12 +9,12 @@ from pathlib import Path
 import msgspec
 import pytest
 
-import introducer
-from raft_core import Config, Node
-from raft_core.consensus.cluster.needed_peers import SMALL_CLUSTER
-from raft_node import Member
-from raft_node.member.network import Network
-from raft_node.testing import Cluster
+from wraft import introducer
+from wraft.core import Config, Node
+from wraft.core.consensus.cluster.needed_peers import SMALL_CLUSTER
+from wraft.node import Member
+from wraft.node.member.network import Network
+from wraft.node.testing import Cluster
 
 pytestmark = pytest.mark.slow
 

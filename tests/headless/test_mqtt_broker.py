@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from raft_node.exit_codes import ExitCode
 from tests.headless.processes import Cluster, wait_until
 from tools.harness.mosquitto import Mosquitto
+from wraft.node.exit_codes import ExitCode
 
 
 @pytest.fixture

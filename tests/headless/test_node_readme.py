@@ -1,4 +1,4 @@
-"""The shell commands in the README of raft-node work."""
+"""The shell commands in the README of wraft-node work."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from pathlib import Path
 
 from tests.headless.processes import TIMEOUT
 from tests.unit.test_documents import ROOT, blocks
-from tests.unit.transport_tcp.ports import free_ports
+from tests.unit.transport.tcp.ports import free_ports
 
 
 def run_commands(commands: str, directory: Path, programs: Path) -> str:
     """Run a README's commands in a directory, with free ports; return their output.
 
-    :param programs: the folder that has `raft-node`
+    :param programs: the folder that has `wraft`
     """
     for port in free_ports(3):
         used = re.search(r":(74\d\d)\b", commands)

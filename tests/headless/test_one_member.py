@@ -9,16 +9,16 @@ from pathlib import Path
 
 import pytest
 
-from raft_node.exit_codes import ExitCode
 from tests.headless.conftest import only_webrtc
 from tests.headless.processes import (
     TIMEOUT,
     Cluster,
     Result,
-    raft_node,
-    raft_node_process,
     wait_until,
+    wraft,
+    wraft_process,
 )
+from wraft.node.exit_codes import ExitCode
 
 NOWHERE = "ws://127.0.0.1:9/v1"
 """The address of no introducer."""
@@ -29,7 +29,7 @@ def test_an_installed_state_is_changed_and_read_as_json(session: Cluster) -> Non
     item = "0123456789abcdef"
     command = {"type": "add", "id": item, "title": "Buy milk"}
     assert json.loads(member.run("propose", json.dumps(command)))["revision"] == 1
-    completed = raft_node(
+    completed = wraft(
         *("propose", "-", "--data", member.directory),
         stdin=json.dumps({"type": "set_completed", "id": item, "completed": True}),
     )
@@ -71,7 +71,7 @@ def test_without_a_leader_only_local_reads_work(session: Cluster) -> None:
 
     arguments = ["--timeout", str(TIMEOUT), "--data", str(member.directory)]
     client = subprocess.Popen(
-        [sys.executable, "-m", "raft_node", "propose", '["put", "k", "v"]', *arguments],
+        [sys.executable, "-m", "wraft", "propose", '["put", "k", "v"]', *arguments],
         stderr=subprocess.PIPE,
         text=True,
     )
@@ -106,7 +106,7 @@ def test_a_single_member_works_without_an_introducer(session: Cluster) -> None:
 def stopped(session: Cluster) -> Path:
     """The data directory of a stopped member with the state `coordination`."""
     member = session.start_single("a")
-    in_use = run(session, "--data", member.directory, "--session-file", session.session_file)
+    in_use = run(session, "--data", member.directory, "--key-file", session.key_file)
     assert in_use.code == ExitCode.FAILED
     assert f"process {member.report['pid']} runs the member in {member.directory}" in in_use.error
     member.stop()
@@ -114,7 +114,7 @@ def stopped(session: Cluster) -> Path:
 
 
 def run(session: Cluster, *options: str | Path) -> Result:
-    return raft_node_process("run", *session.network, *options)
+    return wraft_process("run", *session.network, *options)
 
 
 @only_webrtc
@@ -131,11 +131,11 @@ def test_a_member_that_waits_for_the_introducer_stops_at_a_signal(session: Clust
 def test_a_data_directory_is_refused_for_another_state_or_session(
     session: Cluster, stopped: Path
 ) -> None:
-    own_session = ("--session-file", session.session_file, "--data", stopped)
+    own_session = ("--key-file", session.key_file, "--data", stopped)
     refused = run(session, *own_session, "--state", "todo")
     assert refused.code == ExitCode.FAILED
     assert "Coordination, not todo.state:TodoState" in refused.error
-    refused = run(session, "--session", "f" * 32, "--data", stopped)
+    refused = run(session, "--key", "f" * 32, "--data", stopped)
     assert refused.code == ExitCode.FAILED
     assert "a member of another session" in refused.error
 

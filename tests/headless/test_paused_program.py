@@ -7,9 +7,9 @@ import signal
 import sys
 from pathlib import Path
 
-import coordination
-from coordination import Coordination
-from raft_node.testing import Cluster
+from wraft import coordination
+from wraft.coordination import Coordination
+from wraft.node.testing import Cluster
 
 PROGRAM = Path(__file__).with_name("lock_holder.py")
 

@@ -32,7 +32,7 @@ TESTS = """
 import sys
 
 def test_webrtc_is_not_loaded_without_the_fixture(pytestconfig):
-    assert pytestconfig.pluginmanager.hasplugin("raft-node")
+    assert pytestconfig.pluginmanager.hasplugin("wraft-node")
     assert "aiortc" not in sys.modules
 
 async def test_fails(raft_cluster):

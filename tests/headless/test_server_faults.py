@@ -12,7 +12,7 @@ import pytest
 
 from tests.headless.processes import Cluster, MemberProcess, wait_until
 from tests.headless.writers import writing
-from tests.unit.storage_sqlite.small_disk import occupy, small_disk
+from tests.unit.storage.sqlite.small_disk import occupy, small_disk
 
 pytestmark = [
     pytest.mark.slow,

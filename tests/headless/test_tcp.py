@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.headless.processes import Cluster, MemberProcess, wait_until
-from tests.unit.transport_tcp.authority import Authority
+from tests.unit.transport.tcp.authority import Authority
 from tools.harness.introducer import IntroducerProcess
 
 pytestmark = pytest.mark.slow
@@ -37,7 +37,7 @@ def test_certificates_are_replaced_while_the_cluster_runs(servers: Cluster) -> N
     assert a.run("get", "colour") == "red\n"
     wait_until(lambda: all("loaded the new certificate" in member.log for member in (b, c)))
 
-    stranger = servers.member("d")  # It knows the session key, but has no such certificate.
+    stranger = servers.member("d")  # It knows the cluster key, but has no such certificate.
     stranger.start()
     wait_until(lambda: bool(stranger.events("AddressFailed")))
     assert stranger.status["connected"] == []
@@ -53,7 +53,7 @@ def test_a_member_over_webrtc_joins_servers_that_use_both(
         member.run("wait")
     servers.members[0].run("put", "colour", "red")
 
-    options = ("--session-file", servers.session_file, *introducer, "--state", "coordination")
+    options = ("--key-file", servers.key_file, *introducer, "--state", "coordination")
     window = MemberProcess(servers.directory / "window", *options)
     try:
         window.start()

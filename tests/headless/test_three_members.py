@@ -9,8 +9,8 @@ import signal
 import subprocess
 import sys
 
-from raft_node.exit_codes import ExitCode
-from tests.headless.processes import TIMEOUT, Cluster, raft_node_process, wait_until
+from tests.headless.processes import TIMEOUT, Cluster, wait_until, wraft_process
+from wraft.node.exit_codes import ExitCode
 
 
 def test_values_are_replicated_to_every_member(cluster: Cluster) -> None:
@@ -44,7 +44,7 @@ def test_the_status_is_updated_in_a_terminal(cluster: Cluster) -> None:
     member = cluster.running[0]
     screen, terminal = os.openpty()
     viewer = subprocess.Popen(
-        [sys.executable, "-m", "raft_node", "status", "--data", str(member.directory)],
+        [sys.executable, "-m", "wraft", "status", "--data", str(member.directory)],
         stdin=terminal,
         stdout=terminal,
         stderr=terminal,
@@ -113,7 +113,7 @@ def test_killed_members_return_with_their_data(cluster: Cluster) -> None:
     assert b.events("MemberRecovering") == [], "a restart is not a clone"
 
 
-def test_the_session_key_is_in_no_log_or_data_directory(cluster: Cluster) -> None:
+def test_the_cluster_key_is_in_no_log_or_data_directory(cluster: Cluster) -> None:
     for member in cluster.running:
         assert cluster.key not in member.log
         for file in member.directory.iterdir():
@@ -139,7 +139,7 @@ def test_members_can_be_replaced_removed_added_and_demoted(cluster: Cluster) -> 
     assert b.wait() == ExitCode.REMOVED
     d.run("wait")
     assert b.node_id in json.loads(d.run("members list", "--json"))["tombstones"]
-    again = raft_node_process("run", "--data", b.directory, *cluster.options)
+    again = wraft_process("run", "--data", b.directory, *cluster.options)
     assert again.code == ExitCode.REMOVED, again.error
 
     change = json.loads(a.run("members remove", c.node_id, "--json"))

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from raft_node.exit_codes import ExitCode
 from tests.headless.processes import Cluster, MemberProcess, wait_until
 from tools.harness.introducer import IntroducerProcess
+from wraft.node.exit_codes import ExitCode
 
 COUNTER = """
 import msgspec
@@ -83,7 +83,7 @@ def test_the_members_of_the_other_cluster_join_the_chosen_one(
     (event,) = one.events("OtherClusterFound")
     assert event["level"] == "warning"
     before, cluster = other.node_id, other.status["cluster"]
-    assert f"raft-node replace-cluster {cluster}" in one.run("status", "--once")
+    assert f"wraft replace-cluster {cluster}" in one.run("status", "--once")
 
     assert one.call("replace-cluster", "unknown").code == ExitCode.FAILED
     assert "join this one as new members" in one.run("replace-cluster", cluster)

@@ -10,9 +10,9 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from raft_node.control.client import ControlClient
-from raft_node.control.requests import Propose
 from tests.headless.processes import Cluster, MemberProcess, wait_until
+from wraft.node.control.client import ControlClient
+from wraft.node.control.requests import Propose
 
 TUTORIAL = Path(__file__).parents[2] / "docs/how_to/updates.md"
 SELL = msgspec.Raw(b'{"type": "sell", "item": "Tea"}')

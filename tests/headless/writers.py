@@ -10,10 +10,10 @@ from contextlib import contextmanager
 
 import msgspec
 
-from coordination import Put
-from raft_node.control.client import ControlClient, RequestFailed
-from raft_node.control.requests import Propose
 from tests.headless.processes import MemberProcess, wait_until
+from wraft.coordination import Put
+from wraft.node.control.client import ControlClient, RequestFailed
+from wraft.node.control.requests import Propose
 
 _THREADS = 4
 _ENOUGH = 20

@@ -22,7 +22,7 @@ LEFT_OUT = (
         "node_threads",
         "test_threads",
     ),  # and no threads.
-    "entry_point",  # of raft_node, which needs processes
+    "entry_point",  # of wraft.node, which needs processes
 )
 """Parts of the names of tests."""
 
@@ -31,11 +31,11 @@ ARGUMENTS = (
     *("-k", " and ".join(f"not {name}" for name in LEFT_OUT)),
 )
 
-UNITS = "tests/unit/raft_core"
+UNITS = "tests/unit/core"
 COORDINATION = "tests/unit/coordination"
 SCENARIOS = "tests/scenarios"
 SEEDS = "tests/simulation/test_seeds.py::test_no_history_breaks_an_invariant[0]"
-AUTHENTICATION = "tests/unit/transport_webrtc/signalling/test_authentication.py"
+AUTHENTICATION = "tests/unit/transport/webrtc/signalling/test_authentication.py"
 
 
 class TimerLoop(asyncio.BaseEventLoop):

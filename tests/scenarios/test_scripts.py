@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from raft_core.testing.scripts import check
+from wraft.testing.scripts import check
 
 SCRIPTS = sorted((Path(__file__).parent / "scripts").glob("*.txt"))
 

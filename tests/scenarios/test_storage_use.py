@@ -6,14 +6,14 @@ from functools import partial
 import anyio
 from msgspec import Struct
 
-from raft_core.config import Config
-from raft_core.memory import MemoryNetwork, MemoryStorage
-from raft_core.node import Node
-from raft_core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
-from raft_core.state_machine.sessions import MAX_STORED_BYTES
-from storage_localstorage import LocalStorage, journal_prefix
-from storage_localstorage.area import QUOTA
-from storage_localstorage.fake import FakeArea
+from wraft.core.config import Config
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.node import Node
+from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.state_machine.sessions import MAX_STORED_BYTES
+from wraft.storage.localstorage import LocalStorage, journal_prefix
+from wraft.storage.localstorage.area import QUOTA
+from wraft.storage.localstorage.fake import FakeArea
 
 SESSION = "0123456789abcdef"
 WRITERS = 64

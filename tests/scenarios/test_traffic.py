@@ -6,8 +6,9 @@ from math import inf
 
 import pytest
 
-from raft_core.config import Config
-from raft_core.consensus.effects import (
+from tests.unit.core.support import Member
+from wraft.core.config import Config
+from wraft.core.consensus.effects import (
     Output,
     PeersChanged,
     Persisted,
@@ -16,10 +17,9 @@ from raft_core.consensus.effects import (
     SnapshotTaken,
     Unreachable,
 )
-from raft_core.testing.scripts.cluster import ScriptedCluster
-from raft_core.wire.message_codec import encode_message
-from raft_core.wire.messages import AppendEntries, AppendReply, InstallSnapshot, Message
-from tests.unit.raft_core.support import Member
+from wraft.core.wire.message_codec import encode_message
+from wraft.core.wire.messages import AppendEntries, AppendReply, InstallSnapshot, Message
+from wraft.testing.scripts.cluster import ScriptedCluster
 
 
 class Link:

@@ -7,20 +7,20 @@ from contextlib import AsyncExitStack
 
 import pytest
 
-from raft_core.consensus.effects import Received
-from raft_core.errors import JournalDamaged, StorageFailed
-from raft_core.interfaces import Journal
-from raft_core.journal.records import restore
-from raft_core.memory import MemoryNetwork, MemoryStorage
-from raft_core.node import Node
-from raft_core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
-from raft_core.state_machine.sessions import SessionCommands, encode_session_commands
-from raft_core.state_machine.state_machine import StateMachine
-from raft_core.testing.scripts.cluster import ScriptedCluster
-from raft_core.testing.simulation.members.ledger import Append, Ledger
-from raft_core.types import Role, Term
-from raft_core.wire.entries import COMMAND, Entry
-from raft_core.wire.messages import AppendEntries, RequestVote, VoteReply
+from wraft.core.consensus.effects import Received
+from wraft.core.errors import JournalDamaged, StorageFailed
+from wraft.core.interfaces import Journal
+from wraft.core.journal.records import restore
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.node import Node
+from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import Role, Term
+from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.wire.messages import AppendEntries, RequestVote, VoteReply
+from wraft.testing.scripts.cluster import ScriptedCluster
+from wraft.testing.simulation.members.ledger import Append, Ledger
 
 ID = "a" * 16
 

@@ -1,6 +1,6 @@
 """Bugs in the choice between two clusters; see ``known_bugs``.
 
-``test_several_clusters`` finds them too: the simulator of ``raft_core.testing`` has one cluster.
+``test_several_clusters`` finds them too: the simulator of ``wraft.testing`` has one cluster.
 """
 
 from tests.simulation.known_bugs import Bug

@@ -7,4 +7,4 @@ import pytest
 
 @pytest.fixture(autouse=True)
 def _quiet(caplog: pytest.LogCaptureFixture) -> None:
-    caplog.set_level(logging.CRITICAL, logger="raft_core")
+    caplog.set_level(logging.CRITICAL, logger="wraft.core")

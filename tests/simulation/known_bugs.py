@@ -1,4 +1,4 @@
-"""Known bugs, and how to insert one into ``raft_core`` for a while.
+"""Known bugs, and how to insert one into ``wraft.core`` for a while.
 
 A bug replaces one piece of a function's source. If that piece no longer exists, a test fails.
 """
@@ -16,7 +16,7 @@ from importlib import import_module
 from types import ModuleType
 from typing import Any, NamedTuple
 
-import raft_core
+import wraft.core
 
 
 class Bug(NamedTuple):
@@ -31,7 +31,7 @@ class Bug(NamedTuple):
     profile: str | None = None
     """The profile that finds it soonest; None: the default of each seed."""
     shown_by: str = ""
-    """A test in ``tests/unit/raft_core`` that must fail."""
+    """A test in ``tests/unit/core`` that must fail."""
 
 
 class Place(NamedTuple):
@@ -45,10 +45,10 @@ class Place(NamedTuple):
 
 @cache
 def functions() -> dict[str, list[Place]]:
-    """Return all functions and methods of ``raft_core`` by name, except those of ``testing``."""
+    """Return all functions and methods of ``wraft.core`` by name, except those of ``testing``."""
     places: dict[str, list[Place]] = {}
-    for info in pkgutil.walk_packages(raft_core.__path__, "raft_core."):
-        if info.name.startswith("raft_core.testing"):
+    for info in pkgutil.walk_packages(wraft.core.__path__, "wraft.core."):
+        if info.name.startswith("wraft.testing"):
             continue
         module = import_module(info.name)
         classes = [each for each in vars(module).values() if inspect.isclass(each)]
@@ -77,7 +77,7 @@ def place_of(bug: Bug) -> Place:
 
 @contextmanager
 def inserted(bug: Bug) -> Iterator[None]:
-    """Insert a bug into ``raft_core``, also where tests import the function, for this context.
+    """Insert a bug into ``wraft.core``, also where tests import the function, for this context.
 
     :raises LookupError: see ``place_of``
     """
@@ -95,7 +95,7 @@ def inserted(bug: Bug) -> Iterator[None]:
     importers = [
         other
         for other_name, other in list(sys.modules.items())
-        if other_name.startswith(("raft_core.", "tests.")) and vars(other).get(name) is original
+        if other_name.startswith(("wraft.core.", "tests.")) and vars(other).get(name) is original
     ]
     for place in importers or [owner]:
         setattr(place, name, defined[name])

@@ -1,4 +1,4 @@
-"""Inserts each known bug into ``raft_core``, and shows what detects it.
+"""Inserts each known bug into ``wraft.core``, and shows what detects it.
 
 ``make mutants`` prints one line per bug: the broken invariant, and the scripts and unit test that
 fail. It fails if a bug is not detected.
@@ -19,9 +19,6 @@ from typing import Any, NamedTuple
 import anyio
 import pytest
 
-from raft_core.testing import PROFILES, SimulationFailed, simulate
-from raft_core.testing.campaign import quiet
-from raft_core.testing.scripts import check
 from tests.simulation.amnesia_bugs import AMNESIA_BUGS
 from tests.simulation.bootstrap_bugs import BOOTSTRAP_BUGS
 from tests.simulation.client_bugs import CLIENT_BUGS
@@ -41,6 +38,9 @@ from tests.simulation.storage_bugs import STORAGE_BUGS
 from tests.simulation.thrifty_bugs import THRIFTY_BUGS
 from tests.simulation.timer_bugs import TIMER_BUGS
 from tests.simulation.version_bugs import VERSION_BUGS
+from wraft.testing import PROFILES, SimulationFailed, simulate
+from wraft.testing.campaign import quiet
+from wraft.testing.scripts import check
 
 ALL_BUGS = (
     *ELECTION_BUGS,
@@ -66,7 +66,7 @@ ALL_BUGS = (
 
 ROOT = Path(__file__).parents[2]
 SCRIPTS = sorted((ROOT / "tests/scenarios/scripts").glob("*.txt"))
-UNIT_TESTS = ROOT / "tests/unit/raft_core"
+UNIT_TESTS = ROOT / "tests/unit/core"
 
 SEEDS = 300
 """How many histories the simulator runs for a bug."""
@@ -110,7 +110,7 @@ def failing_tests(bug: Bug) -> Iterator[str]:
 
 
 def unit_test(name: str) -> Callable[[], None]:
-    """Return a unit test of ``raft_core`` as a function without arguments.
+    """Return a unit test of ``wraft.core`` as a function without arguments.
 
     :raises KeyError: there is no such test
     """

@@ -1,6 +1,6 @@
 """Several clusters in one network, and operators who choose one of them, perhaps all at once.
 
-The simulator of ``raft_core.testing`` judges one cluster. This one runs the same driver on virtual
+The simulator of ``wraft.testing`` judges one cluster. This one runs the same driver on virtual
 time, with members that crash, links that break, and members that join again after their cluster was
 replaced.
 """
@@ -13,27 +13,27 @@ from typing import Any
 
 from msgspec.structs import replace
 
-from raft_core.config import Config
-from raft_core.configuration.configuration import Configuration, encode_configuration
-from raft_core.consensus.cluster.peer_headers import own_header
-from raft_core.consensus.effects import PeersChanged
-from raft_core.consensus.raft import Raft
-from raft_core.driver import admin
-from raft_core.driver.driver import Driver
-from raft_core.driver.durable_queue import DurableQueue
-from raft_core.driver.proposals import Proposals
-from raft_core.errors import CallerError
-from raft_core.interfaces import Journal
-from raft_core.journal.records import first_record, restore
-from raft_core.state_machine.keyvalue import KeyValue, Put
-from raft_core.state_machine.state_machine import StateMachine
-from raft_core.testing.simulation.schedule import Schedule
-from raft_core.types import LEADER, NodeId
-from raft_core.wire.entries import COMMAND, CONFIGURATION, Entry
-from raft_core.wire.header import UNNAMED
-from raft_core.wire.record_codec import encode_record
-from raft_core.wire.records import Step
-from tests.unit.raft_core.rig import command
+from tests.unit.core.rig import command
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.cluster.peer_headers import own_header
+from wraft.core.consensus.effects import PeersChanged
+from wraft.core.consensus.raft import Raft
+from wraft.core.driver import admin
+from wraft.core.driver.driver import Driver
+from wraft.core.driver.durable_queue import DurableQueue
+from wraft.core.driver.proposals import Proposals
+from wraft.core.errors import CallerError
+from wraft.core.interfaces import Journal
+from wraft.core.journal.records import first_record, restore
+from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import LEADER, NodeId
+from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
+from wraft.core.wire.header import UNNAMED
+from wraft.core.wire.record_codec import encode_record
+from wraft.core.wire.records import Step
+from wraft.testing.simulation.schedule import Schedule
 
 CONFIG = Config(
     election_timeout=0.3, election_timeout_max=0.6, retry_interval=0.4, learner_timeout=1.0

@@ -13,8 +13,6 @@ from typing import Any
 
 import pytest
 
-from raft_core.testing import simulate
-from raft_core.testing.scripts import check
 from tests.simulation.known_bugs import Bug, inserted, place_of
 from tests.simulation.mutants import (
     ALL_BUGS,
@@ -25,6 +23,8 @@ from tests.simulation.mutants import (
     first_failure,
     unit_test,
 )
+from wraft.testing import simulate
+from wraft.testing.scripts import check
 
 FEW_SEEDS = 30
 """How many histories run before the scripts."""

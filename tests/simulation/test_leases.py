@@ -4,8 +4,8 @@ from collections import Counter
 
 from msgspec.structs import replace
 
-from raft_core.testing import PROFILES, SimulationFailed, simulate
 from tests.simulation.lease_bugs import STALE
+from wraft.testing import PROFILES, SimulationFailed, simulate
 
 LEASES = PROFILES["leases"]
 

@@ -9,7 +9,7 @@ import pytest
 
 def run(*arguments: str, hash_seed: str = "0") -> subprocess.CompletedProcess[str]:
     return subprocess.run(
-        [sys.executable, "-m", "raft_core.testing", *arguments],
+        [sys.executable, "-m", "wraft.testing", *arguments],
         env={**os.environ, "PYTHONHASHSEED": hash_seed},
         capture_output=True,
         text=True,

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import pytest
 
-from raft_core.testing import PROFILES, Profile, simulate
+from wraft.testing import PROFILES, Profile, simulate
 
 SEEDS = 2000
 FEW_SEEDS = 500

@@ -9,11 +9,11 @@ from statistics import median
 import pytest
 from msgspec.structs import replace
 
-from raft_core.consensus.raft import Raft
-from raft_core.testing import Profile
-from raft_core.testing.simulation.cluster import SimulatedCluster
-from raft_core.testing.simulation.world import SimulatedWorld
-from raft_core.types import NodeId
+from wraft.core.consensus.raft import Raft
+from wraft.core.types import NodeId
+from wraft.testing import Profile
+from wraft.testing.simulation.cluster import SimulatedCluster
+from wraft.testing.simulation.world import SimulatedWorld
 
 QUIET = Profile(
     name="quiet",

@@ -6,8 +6,8 @@ from random import Random
 
 from msgspec import Struct
 
-from raft_core import Storage
-from raft_core.interfaces import LoadedJournal
+from wraft.core import Storage
+from wraft.core.interfaces import LoadedJournal
 
 
 class Write(Struct):

@@ -2,8 +2,8 @@
 
 from typing import Any
 
-from raft_core.observability.status import Status
-from raft_core.types import Role
+from wraft.core.observability.status import Status
+from wraft.core.types import Role
 
 
 def make_status(**changes: Any) -> Status:

@@ -11,13 +11,12 @@ from pathlib import Path
 import pytest
 from packaging.requirements import Requirement
 
-from tools.import_rules import IN_A_PAGE, import_name
-from tools.layers import TABLES, imports
-
 ROOT = Path(__file__).resolve().parents[2]
 PLACES = ("*.md", "docs/**/*.md", "packages/*/*.md", "apps/*/*.md", "examples/*/*.md")
 DOCUMENTS = sorted(path for place in PLACES for path in ROOT.glob(place))
 PROJECTS = {path.parent.name: path.parent for path in ROOT.glob("*/*/pyproject.toml")}
+IN_A_PAGE = {"raft-web", "storage-indexeddb", "storage-localstorage", "transport-webrtc"}
+ARCHITECTURE = ROOT / "docs/project/architecture.md"
 TARGETS = set(re.findall(r"^([a-z-]+):.*##", (ROOT / "Makefile").read_text(), re.MULTILINE))
 
 each_document = pytest.mark.parametrize(
@@ -125,7 +124,7 @@ def snippets(*, in_a_page: bool) -> list[object]:
     return [
         pytest.param(code, id=f"{path.parent.name if path.parent != ROOT else 'root'}-{number}")
         for path in DOCUMENTS
-        if path.name == "README.md" and (import_name(path.parent.name) in IN_A_PAGE) == in_a_page
+        if path.name == "README.md" and (path.parent.name in IN_A_PAGE) == in_a_page
         for number, code in enumerate(blocks(path, "python", "py"))
         if "db1.example"
         not in code  # needs servers: see tests/headless/test_coordination_readme.py
@@ -150,14 +149,10 @@ def test_every_snippet_runs(code: str, tmp_path: Path) -> None:
 @pytest.mark.parametrize("code", snippets(in_a_page=True))
 def test_every_snippet_for_a_page_imports_what_exists(code: str) -> None:
     """Such a module imports `js`, so the sources of ours that it names are read instead."""
-    for found in imports(ast.parse(code)):
-        if found.module.partition(".")[0] not in OURS:
-            continue
-        (source,) = sources(found.module)
-        assert found.name is None or found.name in names(ast.parse(source.read_text())), found
-
-
-OURS = {path.parent.name for path in ROOT.glob("*/*/src/*/py.typed")}
+    for found in ast.walk(ast.parse(code)):
+        if isinstance(found, ast.ImportFrom) and (found.module or "").startswith("wraft."):
+            (source,) = sources(found.module or "")
+            assert {alias.name for alias in found.names} <= names(ast.parse(source.read_text()))
 
 
 def sources(module: str) -> list[Path]:
@@ -201,7 +196,7 @@ def definitions(file: Path) -> set[str]:
 
 @pytest.mark.parametrize(
     "file,name",
-    re.findall(r"`([\w/]+\.py)`(?:,| \|) `([\w.]+)`", (ROOT / TABLES).read_text()),
+    re.findall(r"`([\w/]+\.py)`(?:,| \|) `([\w.]+)`", ARCHITECTURE.read_text()),
 )
 def test_the_architecture_names_functions_that_exist(file: str, name: str) -> None:
     (path,) = ROOT.glob(f"packages/*/src/{file}")

@@ -13,9 +13,10 @@ from hatchling.builders.wheel import WheelBuilder
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
-from tools.import_rules import PYODIDE, import_name
+from tools.dist.archives import import_name
 
 ROOT = Path(__file__).resolve().parents[2]
+PYODIDE = {"js", "pyodide", "pyodide_js", "_pyodide"}
 PROJECTS = {
     path.parent.name: path.parent
     for group in ("packages", "apps")

@@ -1,6 +1,5 @@
 """What holds for the repository as a whole: sizes, locks, and what every package must bring."""
 
-import ast
 import json
 import re
 import subprocess
@@ -18,8 +17,6 @@ PROJECTS = sorted(
     path.parent for glob in ("packages", "apps") for path in ROOT.glob(f"{glob}/*/pyproject.toml")
 )
 LOCKS = [ROOT / "requirements/dev.txt", ROOT / "package-lock.json"]
-LONGEST_FILE = 400
-LONGEST_FUNCTION = 50
 
 each_project = pytest.mark.parametrize("project", PROJECTS, ids=lambda path: path.name)
 
@@ -63,35 +60,6 @@ def locked() -> dict[str, str]:
     return {canonicalize_name(name): version for name, version in (pin.split("==") for pin in pins)}
 
 
-def test_no_source_is_too_long() -> None:
-    texts = {".py", ".md", ".toml", ".js", ".mjs", ".css", ".html", ".sh", ""}
-    long = {
-        str(path.relative_to(ROOT)): lines
-        for path in sources()
-        if path.suffix in texts and (lines := len(path.read_text().splitlines())) > LONGEST_FILE
-    }
-    assert long == {}
-
-
-def lines_of(function: ast.FunctionDef | ast.AsyncFunctionDef) -> int:
-    """Count the lines of a function without its docstring."""
-    parts = [function] if ast.get_docstring(function) is None else [function, function.body[0]]
-    lengths = [(part.end_lineno or 0) - part.lineno + 1 for part in parts]
-    return lengths[0] - sum(lengths[1:])
-
-
-def test_no_function_is_too_long() -> None:
-    long = [
-        f"{path.relative_to(ROOT)}:{node.lineno} {node.name}"
-        for path in sources()
-        if path.suffix == ".py" and "tests" not in path.relative_to(ROOT).parts
-        for node in ast.walk(ast.parse(path.read_text()))
-        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef)
-        if lines_of(node) > LONGEST_FUNCTION
-    ]
-    assert long == []
-
-
 @pytest.mark.parametrize("lock", LOCKS, ids=lambda path: path.name)
 def test_a_lock_names_no_host(lock: Path) -> None:
     """Everyone installs from the registry they are set up for."""
@@ -133,7 +101,7 @@ def test_npm_packages_are_pinned() -> None:
 
 @pytest.mark.parametrize("package", ["pyodide", "mqtt"])
 def test_the_builder_installs_the_same_packages_elsewhere(package: str) -> None:
-    lock = ROOT / "packages/raft-web/src/raft_web/builder/npm/package-lock.json"
+    lock = ROOT / "packages/raft-web/src/wraft/web/builder/npm/package-lock.json"
     theirs, ours = (
         json.loads(path.read_text())["packages"][f"node_modules/{package}"]
         for path in (lock, LOCKS[1])

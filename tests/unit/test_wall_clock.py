@@ -10,23 +10,23 @@ WALL_CLOCK = re.compile(
 )
 ALLOWED = {
     "apps/bench/src/bench/load/runner.py": "the date of a result",
-    "packages/introducer/src/introducer/websocket_server.py": "the expiry of TURN credentials",
-    "packages/raft-node/src/raft_node/doctor/addresses.py": "when a certificate expires",
-    "packages/raft-node/src/raft_node/process/logging_setup.py": "the time in log lines",
-    "packages/raft-web/src/raft_web/shell/session_bookmark.py": "the time of a bookmark",
-    "packages/raft-web/src/raft_web/shell/shell.py": "the age of a bookmark",
-    "packages/raft-web/src/raft_web/static/check.mjs": "the date of a report",
-    "packages/raft-web/src/raft_web/static/last_view.js": "the time of the last view, as text",
-    "packages/transport-tcp/src/transport_tcp/clients/probe.py": "compares clocks for a person",
-    "packages/transport-tcp/src/transport_tcp/mesh.py": "tells its clock to the one above",
-    "packages/transport-webrtc/src/transport_webrtc/native/sctp_receiver.py": "used by aiortc",
-    "packages/transport-webrtc/src/transport_webrtc/native/sctp_sender.py": "used by aiortc",
+    "introducer/websocket_server.py": "the expiry of TURN credentials",
+    "node/doctor/addresses.py": "when a certificate expires",
+    "node/process/logging_setup.py": "the time in log lines",
+    "web/shell/session_bookmark.py": "the time of a bookmark",
+    "web/shell/shell.py": "the age of a bookmark",
+    "web/static/check.mjs": "the date of a report",
+    "web/static/last_view.js": "the time of the last view, as text",
+    "transport/tcp/clients/probe.py": "compares clocks for a person",
+    "transport/tcp/mesh.py": "tells its clock to the one above",
+    "transport/webrtc/native/sctp_receiver.py": "used by aiortc",
+    "transport/webrtc/native/sctp_sender.py": "used by aiortc",
 }
 
 
 def test_only_these_modules_read_the_time_of_day() -> None:
     found = {
-        str(file.relative_to(ROOT))
+        file.as_posix().rpartition("/src/")[2].removeprefix("wraft/")
         for folder in ("packages", "apps")
         for file in (ROOT / folder).glob("*/src/**/*")
         if file.suffix in {".py", ".mjs", ".js"} and WALL_CLOCK.search(file.read_text())

@@ -20,6 +20,11 @@ _STAMP: Final = ROOT / "build/dist.sha256"
 PACKAGES: Final = sorted(path.parent for path in ROOT.glob("packages/*/pyproject.toml"))
 
 
+def import_name(distribution: str) -> str:
+    """Return the package that one of our distributions has: `wraft.core` for `wraft-core`."""
+    return distribution.replace("-", ".")
+
+
 def build(say: Callable[[str], None] = print) -> Path:
     """Build all archives, unless nothing has changed; return their folder.
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import subprocess
 import sys
 
-from raft_web.development.local_cluster import introducer_url
 from tools.harness.processes import kill_tree
+from wraft.web.development.local_cluster import introducer_url
 
 
 class IntroducerProcess:
@@ -33,7 +33,16 @@ class IntroducerProcess:
         """
         if self._process is not None:
             return
-        command = [sys.executable, "-u", "-m", "introducer", "--port", str(self.port), *options]
+        command = [
+            sys.executable,
+            "-u",
+            "-m",
+            "wraft",
+            "introducer",
+            "--port",
+            str(self.port),
+            *options,
+        ]
         self._process = subprocess.Popen(
             [*command, "--log-level", "error"],
             stdout=subprocess.PIPE,

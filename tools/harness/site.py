@@ -10,20 +10,20 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from raft_web.builder.serve import SiteServer
 from tools.harness.repository import ROOT
+from wraft.web.builder.serve import SiteServer
 
 HOST = "127.0.0.1"
 
 
 def build_site(out: Path, *apps: str) -> Path:
-    """Build a site with `raft-web build`, as users do; return `out`.
+    """Build a site with `wraft web build`, as users do; return `out`.
 
     :param apps: folders of apps, relative to the repository
     :raises subprocess.CalledProcessError: the build failed; the builder has printed why
     """
-    program = str(Path(sys.executable).with_name("raft-web"))
-    command = [program, "build", *apps, "--out", str(out), "--root", str(ROOT)]
+    program = str(Path(sys.executable).with_name("wraft"))
+    command = [program, "web", "build", *apps, "--out", str(out), "--root", str(ROOT)]
     out.parent.mkdir(parents=True, exist_ok=True)
     # One build at a time: two that start without a snapshot make two, and the second build deletes
     # the files of the first one while that is served.

@@ -45,7 +45,7 @@ def test_a_result_matches_the_state_and_names_the_browser(page: Page) -> None:
     assert result["verdict"]["result"] == "linearizable"
     assert result["environment"]["browser"] == page.evaluate("navigator.userAgent")
     assert result["environment"]["durability"] == "browser"
-    assert {"bench", "raft-core", "msgspec"} <= result["environment"]["versions"].keys()
+    assert {"wraft-bench", "wraft-core", "msgspec"} <= result["environment"]["versions"].keys()
 
 
 def test_a_run_can_be_stopped_and_an_invalid_or_second_one_is_refused(page: Page) -> None:

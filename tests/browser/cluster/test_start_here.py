@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.accessible import violations
-from transport_common.session_key import Durability, new_key
+from wraft.transport.common.cluster_key import Durability, new_key
 
 if TYPE_CHECKING:
     from tests.browser.cluster.window import Window

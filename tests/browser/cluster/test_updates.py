@@ -27,9 +27,9 @@ build-backend = "hatchling.build"
 [project]
 name = "shop"
 version = "0.1.0"
-dependencies = ["msgspec", "raft-web"]
+dependencies = ["msgspec", "wraft-web"]
 
-[tool.raft-web]
+[tool.wraft]
 entry = "shop:ShopPage"
 title = "shop"
 durability = "disk"

@@ -59,7 +59,7 @@ def test_a_reader_finds_a_page_by_a_word(reader: Page, folder: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["index", "tutorials/pytest", "reference/api/raft_core"])
+@pytest.mark.parametrize("name", ["index", "tutorials/pytest", "reference/api/core"])
 def test_a_page_fits_a_phone(reader: Page, folder: Path, name: str) -> None:
     reader.set_viewport_size({"width": 360, "height": 700})
     reader.goto((folder / f"{name}.html").as_uri())

@@ -1,4 +1,4 @@
-"""A member without a browser, controlled by the command `raft-node`."""
+"""A member without a browser, controlled by the command `wraft`."""
 
 from __future__ import annotations
 
@@ -15,11 +15,11 @@ import pytest
 
 from tests.browser.browsers import TIMEOUT
 
-COMMAND = (sys.executable, "-m", "raft_node")
+COMMAND = (sys.executable, "-m", "wraft")
 
 
 def new_session() -> str:
-    """Return a new session key, from `raft-node new`."""
+    """Return a new cluster key, from `wraft new`."""
     return subprocess.run(
         [*COMMAND, "new"], check=True, stdout=subprocess.PIPE, text=True
     ).stdout.strip()
@@ -37,7 +37,7 @@ class Headless:
     def start(self, session: str = "", *options: str) -> None:
         """Start it, without waiting until it is ready.
 
-        :param session: the session key or a link, required for the first start
+        :param session: the cluster key or a link, required for the first start
         """
         assert self._process is None
         self._session = session or self._session
@@ -48,7 +48,7 @@ class Headless:
                 [*command, "--data", str(self.directory), *options],
                 stdout=log,
                 stderr=log,
-                env={**os.environ, "RAFT_NODE_SESSION": self._session},
+                env={**os.environ, "WRAFT_KEY": self._session},
             )
 
     @property
@@ -79,13 +79,13 @@ class Headless:
             process.wait()
 
     def command(self, *arguments: str) -> Any:
-        """Run a `raft-node` command for this member; return the JSON that it prints."""
+        """Run a `wraft` command for this member; return the JSON that it prints."""
         done = self.run(*arguments)
         assert done.returncode == 0, (arguments, done.stderr, self._log.read_text())
         return json.loads(done.stdout)
 
     def run(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        """Run a `raft-node` command for this member, which may fail."""
+        """Run a `wraft` command for this member, which may fail."""
         return subprocess.run(
             [*COMMAND, *arguments, "--data", str(self.directory), "--json"],
             check=False,

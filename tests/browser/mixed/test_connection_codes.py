@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 def read_code(process: subprocess.Popen[str]) -> str:
-    """Read the output of `raft-node connect` up to its code."""
+    """Read the output of `wraft connect` up to its code."""
     assert process.stdout is not None
     for line in process.stdout:
         if re.fullmatch(r"[0-9A-F]{32}-[A-Z2-7]+\n", line):

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING
 import pytest
 from playwright.sync_api import expect
 
-from raft_core.types import name_of
 from tests.browser.browsers import TIMEOUT
 from tests.browser.cluster.window import Window
+from wraft.core.types import name_of
 
 if TYPE_CHECKING:
     from playwright.sync_api import BrowserContext

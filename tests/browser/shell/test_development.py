@@ -1,4 +1,4 @@
-"""`raft-web new` and `raft-web dev`: a new app in three windows that follow its code."""
+"""`wraft web new` and `wraft web dev`: a new app in three windows that follow its code."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from playwright.sync_api import BrowserContext, FrameLocator, Locator, Page, exp
 from tests.docs.follow import SAVE, blocks_of
 from tools.harness.repository import ROOT
 
-PROGRAM = Path(sys.executable).with_name("raft-web")
+PROGRAM = Path(sys.executable).with_name("wraft")
 
 
 class App:
-    """An app that `raft-web dev` serves."""
+    """An app that `wraft web dev` serves."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -42,8 +42,8 @@ def app() -> Iterator[App]:
     folder = parent / "groceries"
     shutil.rmtree(folder, ignore_errors=True)
     parent.mkdir(parents=True, exist_ok=True)
-    subprocess.run([PROGRAM, "new", folder.name], cwd=parent, check=True)
-    command = [str(PROGRAM), "dev", "--no-open", "--port", "0"]
+    subprocess.run([PROGRAM, "web", "new", folder.name], cwd=parent, check=True)
+    command = [str(PROGRAM), "web", "dev", "--no-open", "--port", "0"]
     with subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True) as process:
         app = App(folder)
         assert process.stdout is not None
@@ -61,7 +61,7 @@ def app() -> Iterator[App]:
 
 
 def problem(frame: FrameLocator, text: str) -> Locator:
-    """A message of `raft-web dev`. Those of the shell are no sections."""
+    """A message of `wraft web dev`. Those of the shell are no sections."""
     return frame.locator("section[role=alert]").filter(has_text=text)
 
 

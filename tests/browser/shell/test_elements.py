@@ -18,7 +18,7 @@ document.title = "ready";
 
 PYTHON = """
 from js import document
-from raft_web.elements import make, update_children
+from wraft.web.elements import make, update_children
 
 def show(*texts):
     items = (make("li", "", make("button", "", text), id=text[0]) for text in texts)

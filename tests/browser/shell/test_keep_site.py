@@ -11,11 +11,11 @@ from typing import Any
 import pytest
 from playwright.sync_api import BrowserContext, BrowserType, Page, expect
 
-from raft_web.builder.pages import service_worker
 from tests.browser.browsers import TIMEOUT
 from tests.browser.console import collect_errors
 from tests.browser.shell.conftest import wait_for
 from tests.browser.site import Site, serve
+from wraft.web.builder.pages import service_worker
 
 UPDATE = "dispatchEvent(new Event('online'))"
 INSTALLATIONS = """async () => {

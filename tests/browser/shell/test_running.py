@@ -42,7 +42,7 @@ def test_a_reload_keeps_the_member_its_state_and_the_route(running: Page) -> Non
     assert fact(running, "node-id") == member
 
 
-def test_every_route_keeps_the_session_key_in_the_address(running: Page, site: Site) -> None:
+def test_every_route_keeps_the_cluster_key_in_the_address(running: Page, site: Site) -> None:
     key = running.url.partition("#")[2].partition("/")[0]
     route = running.get_by_test_id("route")
     expect(route).to_have_text("/")

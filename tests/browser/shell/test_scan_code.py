@@ -11,10 +11,10 @@ import pytest
 import segno
 from playwright.sync_api import expect
 
-from raft_web.notices.connection_codes import NO_CAMERA
-from raft_web.page.url_fragment import format_code
 from tests.browser.browsers import TIMEOUT, browser_options
-from transport_common.session_key import Durability, new_key
+from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.web.notices.connection_codes import NO_CAMERA
+from wraft.web.page.url_fragment import format_code
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

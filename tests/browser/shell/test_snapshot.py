@@ -22,8 +22,8 @@ window.python = await startPython("/nothing.py");
 </script>"""
 RANDOM_VALUES = """
 import json, os, random, secrets, uuid
-from transport_common.member_id import new_member_id
-from transport_common.session_key import Durability, new_key
+from wraft.transport.common.member_id import new_member_id
+from wraft.transport.common.cluster_key import Durability, new_key
 
 json.dumps([
     random.random(), random.getrandbits(64), random.Random().random(), os.urandom(8).hex(),
@@ -33,7 +33,7 @@ json.dumps([
 NOT_PRELOADED = r"""
 import json, re, sys
 ahead = set(sys.modules)
-import raft_web.shell.shell
+import wraft.web.shell.shell
 
 ours = ("raft_", "transport_", "storage_")
 sources = {
@@ -91,7 +91,7 @@ def test_random_numbers_differ_in_each_page(python_page: Page) -> None:
 
 
 def test_all_modules_that_need_no_javascript_are_in_the_snapshot(python_page: Page) -> None:
-    assert json.loads(run(python_page, NOT_PRELOADED)) == [], "missing in raft_web.preloaded"
+    assert json.loads(run(python_page, NOT_PRELOADED)) == [], "missing in wraft.web.preloaded"
 
 
 def test_a_member_runs_without_the_standard_library(

@@ -9,10 +9,8 @@ from unittest import SkipTest
 
 from js import deleteFiller, fill, localStorage
 
-from raft_core.interfaces import Storage
-from raft_core.testing.conformance import LossyStorageConformance, StorageConformance
-from raft_web.storage.browser_storage import BrowserStorage
-from storage_indexeddb import (
+from wraft.core.interfaces import Storage
+from wraft.storage.indexeddb import (
     IndexedDbStorage,
     Journal,
     SyncedRecordStore,
@@ -20,8 +18,10 @@ from storage_indexeddb import (
     synced_name,
     this_browser,
 )
-from storage_indexeddb.storage import Done
-from storage_localstorage import LocalStorage, journal_prefix, local_area
+from wraft.storage.indexeddb.storage import Done
+from wraft.storage.localstorage import LocalStorage, journal_prefix, local_area
+from wraft.testing.conformance import LossyStorageConformance, StorageConformance
+from wraft.web.storage.browser_storage import BrowserStorage
 
 APP = "todo"
 SESSION = "0123456789abcdef"

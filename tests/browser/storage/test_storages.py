@@ -39,11 +39,11 @@ async def wait_for_refusal():
 await wait_for_refusal()
 """
 CLEAR = """
-from storage_indexeddb import clear
+from wraft.storage.indexeddb import clear
 await clear(this_browser(), APP, SESSION)
 """
 SESSIONS = """
-from storage_indexeddb import sessions
+from wraft.storage.indexeddb import sessions
 json.dumps(await sessions(this_browser(), APP))
 """
 TWO_JOURNALS = """
@@ -64,7 +64,7 @@ await third.storage.close()
 json.dumps([found, other.refused])
 """
 TWO_SYNCED_STORES = """
-from storage_indexeddb import StorageAltered, SyncedRecordStore
+from wraft.storage.indexeddb import StorageAltered, SyncedRecordStore
 name = synced_name(APP, SESSION, secrets.token_hex(8))
 one, other = SyncedRecordStore(this_browser(), name), SyncedRecordStore(this_browser(), name)
 await one.load()
@@ -85,7 +85,7 @@ await third.close()
 json.dumps([errors, refused, found.incarnation, found.record.decode()])
 """
 SIZE_OF_A_MISSING_DATABASE = """
-from storage_indexeddb.stored_sessions import _size
+from wraft.storage.indexeddb.stored_sessions import _size
 missing = journal_name(APP, SESSION, secrets.token_hex(8))
 json.dumps(await _size(this_browser(), missing))
 """

@@ -15,18 +15,18 @@ import msgspec
 from js import document, history, location, window
 from pyodide.ffi import create_proxy, to_js
 
-from raft_core.errors import CommandFailed, RaftError, SessionExpired
-from raft_web.app import Person
-from raft_web.page.url_fragment import parse_fragment
 from todo.page import TodoPage
 from todo.state import Command, Result, TodoState
 from todo.writes import refusal
+from wraft.core.errors import CommandFailed, RaftError, SessionExpired
+from wraft.web.app import Person
+from wraft.web.page.url_fragment import parse_fragment
 
 KEY = "0123456789abcdef" * 2
 
 
 class LocalChange:
-    """Satisfies `raft_web.app.Change`."""
+    """Satisfies `wraft.web.app.Change`."""
 
     def __init__(self, command: Command) -> None:
         self.command = command
@@ -34,7 +34,7 @@ class LocalChange:
 
 
 class LocalMember:
-    """Satisfies `raft_web.app.Member`."""
+    """Satisfies `wraft.web.app.Member`."""
 
     status: Any = SimpleNamespace(state_version=1)
     can_write = True

@@ -1,6 +1,6 @@
 """Filters, after the section "Routing" of the TodoMVC specification.
 
-The session key is in front of every route.
+The cluster key is in front of every route.
 """
 
 import pytest

@@ -9,18 +9,18 @@ from typing import Any
 import js
 from pyodide.ffi import JsException, create_proxy
 
-from transport_webrtc import (
+from wraft.transport.webrtc import (
     LinkSettings,
     MeshSettings,
     NegotiationSettings,
     PeerLost,
     TransportEvent,
 )
-from transport_webrtc.browser import event_handlers
-from transport_webrtc.browser.transport import BrowserTransport
-from transport_webrtc.mesh.backend import Peering
-from transport_webrtc.mesh.negotiation_actions import SendBody
-from transport_webrtc.signalling.signal_bodies import Body
+from wraft.transport.webrtc.browser import event_handlers
+from wraft.transport.webrtc.browser.transport import BrowserTransport
+from wraft.transport.webrtc.mesh.backend import Peering
+from wraft.transport.webrtc.mesh.negotiation_actions import SendBody
+from wraft.transport.webrtc.signalling.signal_bodies import Body
 
 made_proxies: list[Any] = []
 

@@ -1,14 +1,14 @@
-"""The conformance suite of raft_core, with `BrowserTransport`."""
+"""The conformance suite of wraft.core, with `BrowserTransport`."""
 
 import pytest
 
-from raft_core.testing.conformance import TransportConformance
 from tests.browser.transport.conftest import Window
 from tools.harness.introducer import IntroducerProcess
+from wraft.testing.conformance import TransportConformance
 
 SUITE = """
 import secrets
-from raft_core.testing.conformance import TransportConformance
+from wraft.testing.conformance import TransportConformance
 
 class Suite(TransportConformance):
     async def open(self, count):

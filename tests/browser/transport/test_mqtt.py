@@ -20,11 +20,11 @@ sys.path.insert(0, "/tmp")
 Path("/tmp/introducer_sockets.py").write_text({source!r})
 
 from introducer_sockets import SocketConformance
-from transport_webrtc.browser.mqtt import open_broker_socket
+from wraft.transport.webrtc.browser.mqtt import open_broker_socket
 
 class Suite(SocketConformance):
-    def open_socket(self, session_key, owner):
-        return open_broker_socket({url!r}, session_key, owner)
+    def open_socket(self, cluster_key, owner):
+        return open_broker_socket({url!r}, cluster_key, owner)
 
 await Suite().{test}()
 """

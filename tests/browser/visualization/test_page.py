@@ -9,11 +9,11 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 
-from raft_web.builder.serve import SiteServer
 from tests.browser.accessible import SHAPES, violations
 from tests.browser.console import collect_errors
 from tools.harness.repository import ROOT
 from tools.visualization import build
+from wraft.web.builder.serve import SiteServer
 
 
 @pytest.fixture(scope="module")

@@ -1,4 +1,4 @@
-"""A member without a browser: a `raft-node run` process, controlled by its socket."""
+"""A member without a browser: a `wraft run` process, controlled by its socket."""
 
 from __future__ import annotations
 
@@ -15,12 +15,6 @@ from typing import TypeVar
 
 import msgspec
 
-from raft_core import Status
-from raft_core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
-from raft_node.control import requests
-from raft_node.control.address import socket_address
-from raft_node.exit_codes import ExitCode
-from raft_node.member.state_loader import reference_of
 from tests.chaos.app.src.chaos.answers import Answer
 from tests.chaos.app.src.chaos.link_faults import NOTHING_BLOCKED, Blocked, to_json
 from tests.chaos.history import Operation
@@ -29,7 +23,13 @@ from tests.chaos.members.throttle import Throttle
 from tests.chaos.plan import MemberKind
 from tools.harness.processes import kill_tree, send_signal
 from tools.harness.repository import ROOT
-from transport_common.session_key import new_key
+from wraft.core import Status
+from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
+from wraft.node.control import requests
+from wraft.node.control.address import socket_address
+from wraft.node.exit_codes import ExitCode
+from wraft.node.member.state_loader import reference_of
+from wraft.transport.common.cluster_key import new_key
 
 T = TypeVar("T")
 
@@ -79,7 +79,7 @@ class Headless(Member):
                 stdout=log,
                 stderr=log,
                 cwd=ROOT,
-                env={**os.environ, "RAFT_NODE_SESSION": self._session.key},
+                env={**os.environ, "WRAFT_KEY": self._session.key},
                 start_new_session=True,  # Ctrl-C is for the program that started it
             )
 

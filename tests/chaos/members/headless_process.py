@@ -1,4 +1,4 @@
-"""Runs `raft-node` with link faults: `python -m tests.chaos.members.headless_process run ...`.
+"""Runs `wraft` with link faults: `python -m tests.chaos.members.headless_process run ...`.
 
 Each line of its input is a `Blocked` as JSON, which replaces the last one.
 """
@@ -8,9 +8,9 @@ from __future__ import annotations
 import sys
 import threading
 
-from raft_node.cli.main import main
 from tests.chaos.app.src.chaos.link_faults import LinkFaults
-from transport_webrtc.native.connection import NativeConnection
+from wraft.node.cli.main import main
+from wraft.transport.webrtc.native.connection import NativeConnection
 
 
 def _read_input(link_faults: LinkFaults) -> None:

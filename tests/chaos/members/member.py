@@ -5,12 +5,12 @@ from __future__ import annotations
 from abc import ABC, abstractmethod
 from typing import Final
 
-from raft_core import Status
 from tests.chaos.app.src.chaos.answers import Answer
 from tests.chaos.app.src.chaos.link_faults import Blocked
 from tests.chaos.history import Operation
 from tests.chaos.plan import MemberKind
-from transport_common.session_key import Durability
+from wraft.core import Status
+from wraft.transport.common.cluster_key import Durability
 
 OPERATION_SECONDS: Final = 5.0
 """The time that a member has to answer an operation."""
@@ -52,7 +52,7 @@ class Member(ABC):
 
     @abstractmethod
     async def bootstrap(self) -> None:
-        """Start it as the first member of a new cluster, and set the session's key."""
+        """Start it as the first member of a new cluster, and set the cluster key."""
 
     @abstractmethod
     async def start(self) -> None:

@@ -13,8 +13,6 @@ import msgspec
 from playwright.async_api import BrowserContext, ConsoleMessage, Page
 from playwright.async_api import Error as PlaywrightError
 
-from raft_core import Status
-from raft_core.state_machine.keyvalue import CompareAndSet, Put
 from tests.chaos.app.src.chaos.answers import Answer
 from tests.chaos.app.src.chaos.link_faults import NOTHING_BLOCKED, Blocked, to_json
 from tests.chaos.history import QUEUED, Operation
@@ -25,6 +23,8 @@ from tests.chaos.members.member import (
     Session,
     Unavailable,
 )
+from wraft.core import Status
+from wraft.core.state_machine.keyvalue import CompareAndSet, Put
 
 T = TypeVar("T")
 

@@ -12,9 +12,9 @@ from typing import Any
 
 import msgspec
 
-from raft_core import Status
 from tests.headless.hosts.network import TIMEOUT, Network, wait_until
 from tests.headless.hosts.program import Program
+from wraft.core import Status
 
 MEMBER = Path(__file__).with_name("member.py")
 

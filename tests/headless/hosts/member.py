@@ -14,10 +14,10 @@ from typing import Any
 
 import msgspec
 
-from raft_core import Node, RaftError
-from storage_sqlite import SqliteStorage
-from transport_webrtc import IceServer, TransportEvent
-from transport_webrtc.native.transport import NativeTransport
+from wraft.core import Node, RaftError
+from wraft.storage.sqlite import SqliteStorage
+from wraft.transport.webrtc import IceServer, TransportEvent
+from wraft.transport.webrtc.native.transport import NativeTransport
 
 
 class Values(msgspec.Struct):

@@ -95,7 +95,16 @@ class Network:
         """Start an introducer on a host. Return its URL when it accepts connections."""
         address = ("--host", self.address(host), "--port", str(INTRODUCER_PORT))
         lines: asyncio.Queue[str] = asyncio.Queue()
-        command = (sys.executable, "-um", "introducer", *address, "--log-level", "error", *options)
+        command = (
+            sys.executable,
+            "-um",
+            "wraft",
+            "introducer",
+            *address,
+            "--log-level",
+            "error",
+            *options,
+        )
         program = await self.run(host, *command, on_line=lines.put_nowait)
         assert "listens" in await program.wait_for(lines.get())
         return f"ws://{self.address(host)}:{INTRODUCER_PORT}/v1"

@@ -10,11 +10,11 @@ from pathlib import Path
 
 import pytest
 
-from raft_web.page.settings import site_json
 from tests.browser.site import build_all
 from tests.headless.hosts.network import Network, network
 from tests.headless.hosts.turn_server import needs_coturn, run_turn_server
 from tests.headless.hosts.window import open_page
+from wraft.web.page.settings import site_json
 
 pytestmark = [needs_coturn, pytest.mark.slow]
 
@@ -34,7 +34,7 @@ async def office(directory: Path) -> AsyncIterator[tuple[Network, str, str]]:
 async def test_the_doctor_names_the_servers_that_do_not_respond(tmp_path: Path) -> None:
     lines: list[str] = []
     async with office(tmp_path) as (hosts, introducer, turn):
-        command = (sys.executable, "-m", "raft_node", "doctor", "--json")
+        command = (sys.executable, "-m", "wraft", "doctor", "--json")
         program = await hosts.run(
             "office", *command, "--introducer", introducer, on_line=lines.append
         )

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from tests.headless.hosts.network import network
-from tests.headless.processes import MemberProcess, raft_node, wait_until
+from tests.headless.processes import MemberProcess, wait_until, wraft
 from tests.headless.writers import writing
 
 pytestmark = pytest.mark.slow
@@ -17,10 +17,10 @@ HOSTS = ("one", "two", "three")
 
 async def test_an_isolated_leader_is_replaced_and_returns(tmp_path: Path) -> None:
     key = tmp_path / "session"
-    assert raft_node("new", "--out", key).code == 0
+    assert wraft("new", "--out", key).code == 0
     async with network(*HOSTS) as hosts:
         join = ",".join(f"{hosts.address(host)}:7400" for host in HOSTS)
-        options = ("--session-file", key, "--state", "coordination", "--join", join)
+        options = ("--key-file", key, "--state", "coordination", "--join", join)
         members = {
             host: MemberProcess(tmp_path / host, *options, "--bootstrap-expect=3") for host in HOSTS
         }

@@ -10,10 +10,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from introducer import IceServers
 from tests.headless.hosts.cluster import Cluster
 from tests.headless.hosts.network import Network, network, wait_until
 from tests.headless.hosts.turn_server import needs_coturn, run_turn_server
+from wraft.introducer import IceServers
 
 pytestmark = needs_coturn
 

@@ -6,11 +6,11 @@ from contextlib import AsyncExitStack
 
 import pytest
 
-import introducer
-from introducer.websocket_server import Server
 from tests.headless.transport.members import Member, connected
-from tests.unit.transport_common.leftovers import Leftovers
-from transport_webrtc import MeshSettings
+from tests.unit.transport.common.leftovers import Leftovers
+from wraft import introducer
+from wraft.introducer.websocket_server import Server
+from wraft.transport.webrtc import MeshSettings
 
 
 @pytest.fixture

@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Any
 
 from tests.headless.transport.members import digest, payload_of
-from transport_webrtc import PeerLost, TransportEvent
-from transport_webrtc.native.transport import NativeTransport
+from wraft.transport.webrtc import PeerLost, TransportEvent
+from wraft.transport.webrtc.native.transport import NativeTransport
 
 ROOT = Path(__file__).resolve().parents[3]
 

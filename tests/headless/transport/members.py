@@ -6,12 +6,12 @@ import itertools
 from collections import defaultdict
 from collections.abc import Callable
 
-from transport_webrtc import MeshSettings, PeerLost, TransportEvent
-from transport_webrtc.mesh.backend import Peering
-from transport_webrtc.mesh.negotiation_actions import SendBody
-from transport_webrtc.native.connection import NativeConnection
-from transport_webrtc.native.transport import NativeTransport
-from transport_webrtc.signalling.signal_bodies import Body
+from wraft.transport.webrtc import MeshSettings, PeerLost, TransportEvent
+from wraft.transport.webrtc.mesh.backend import Peering
+from wraft.transport.webrtc.mesh.negotiation_actions import SendBody
+from wraft.transport.webrtc.native.connection import NativeConnection
+from wraft.transport.webrtc.native.transport import NativeTransport
+from wraft.transport.webrtc.signalling.signal_bodies import Body
 
 TIMEOUT = 30
 """Seconds until a test that waits in vain fails."""

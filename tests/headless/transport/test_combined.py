@@ -6,17 +6,17 @@ from contextlib import AsyncExitStack
 
 import pytest
 
-import introducer
-from introducer.websocket_server import Server
-from raft_core.interfaces import Transport
-from raft_core.testing.conformance import TransportConformance
 from tests.headless.transport.conftest import MakeMember
 from tests.headless.transport.members import Member, connected, until
-from tests.unit.transport_common.leftovers import Leftovers
-from tests.unit.transport_tcp.ports import free_ports
-from transport_common.combined import CombinedTransport
-from transport_tcp import TcpTransport
-from transport_webrtc.native.transport import NativeTransport
+from tests.unit.transport.common.leftovers import Leftovers
+from tests.unit.transport.tcp.ports import free_ports
+from wraft import introducer
+from wraft.core.interfaces import Transport
+from wraft.introducer.websocket_server import Server
+from wraft.testing.conformance import TransportConformance
+from wraft.transport.common.combined import CombinedTransport
+from wraft.transport.tcp import TcpTransport
+from wraft.transport.webrtc.native.transport import NativeTransport
 
 
 class Both(Member):

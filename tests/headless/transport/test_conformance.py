@@ -1,14 +1,14 @@
-"""The conformance suite of raft_core, with `NativeTransport`."""
+"""The conformance suite of wraft.core, with `NativeTransport`."""
 
 import secrets
 from collections.abc import AsyncIterator, Sequence
 
 import pytest
 
-import introducer
-from raft_core.interfaces import Transport
-from raft_core.testing.conformance import TransportConformance
-from transport_webrtc.native.transport import NativeTransport
+from wraft import introducer
+from wraft.core.interfaces import Transport
+from wraft.testing.conformance import TransportConformance
+from wraft.transport.webrtc.native.transport import NativeTransport
 
 
 class TestNativeTransport(TransportConformance):

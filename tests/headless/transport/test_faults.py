@@ -5,14 +5,14 @@ from contextlib import AsyncExitStack
 import aioice.ice
 import pytest
 
-import introducer
-from introducer.websocket_server import Server
 from tests.headless.transport.conftest import MakeMember, connect
 from tests.headless.transport.member_process import MemberProcess
 from tests.headless.transport.members import Member, check_messages, connected, until
-from tests.unit.transport_common.leftovers import Leftovers
-from transport_webrtc import ConnectionFailed, LinkSettings, MeshSettings
-from transport_webrtc.signalling.signal_bodies import Offer
+from tests.unit.transport.common.leftovers import Leftovers
+from wraft import introducer
+from wraft.introducer.websocket_server import Server
+from wraft.transport.webrtc import ConnectionFailed, LinkSettings, MeshSettings
+from wraft.transport.webrtc.signalling.signal_bodies import Offer
 
 FAST_DETECTION = MeshSettings(link=LinkSettings(ping_interval=0.1, dead_after=0.5))
 NO_DETECTION = MeshSettings(link=LinkSettings(dead_after=3600))

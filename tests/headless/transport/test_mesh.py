@@ -7,9 +7,9 @@ import pytest
 
 from tests.headless.transport.conftest import MakeMember, connect
 from tests.headless.transport.members import check_messages, connected, digest, payload_of, until
-from tests.unit.transport_common.leftovers import Leftovers
-from transport_webrtc import LinkSettings, MeshSettings
-from transport_webrtc.native.sctp_state import MAX_IN_FLIGHT
+from tests.unit.transport.common.leftovers import Leftovers
+from wraft.transport.webrtc import LinkSettings, MeshSettings
+from wraft.transport.webrtc.native.sctp_state import MAX_IN_FLIGHT
 
 SIZES = [0, 1, 100, 65_534, 65_535, 65_536, 200_000, 262_144, 7, 1_000_000, 0, 3]
 IN_ORDER = MeshSettings(link=LinkSettings(overtake_after=3600))

@@ -5,12 +5,12 @@ from random import Random
 
 import pytest
 
-from introducer.websocket_server import Server
 from tests.headless.transport.conftest import MakeMember, connect
 from tests.headless.transport.members import Member, payload_of, until
-from tests.unit.transport_common.leftovers import Leftovers
-from transport_webrtc import IceServer
-from transport_webrtc.native.transport import NativeTransport
+from tests.unit.transport.common.leftovers import Leftovers
+from wraft.introducer.websocket_server import Server
+from wraft.transport.webrtc import IceServer
+from wraft.transport.webrtc.native.transport import NativeTransport
 
 pytestmark = pytest.mark.slow
 

@@ -11,10 +11,10 @@ from bench.load.runner import Runner
 from bench.measurement.result import Result
 from bench.plan import Plan
 from bench.state import BenchState
-from raft_core import Node, Role
-from raft_core.memory import MemoryNetwork, MemoryStorage
-from raft_web.shell.window_member import WindowMember
-from tests.unit.raft_core.cluster import QUICK, A, B, C, eventually
+from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from wraft.core import Node, Role
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.web.shell.window_member import WindowMember
 
 KEY = "0123456789abcdef0123456789abcdef"
 

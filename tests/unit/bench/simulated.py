@@ -11,7 +11,7 @@ from bench.load.generator import Load
 from bench.load.recorder import Phase
 from bench.plan import Plan
 from bench.state import BenchState, Put
-from raft_core.errors import RaftError
+from wraft.core.errors import RaftError
 
 TAG = "fedcba98"
 

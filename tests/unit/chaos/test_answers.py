@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from raft_core.errors import CommandFailed, NoLeader, OutcomeUnknown, Stopped, StorageFailed
 from tests.chaos.app.src.chaos.answers import Answer, answer_of
+from wraft.core.errors import CommandFailed, NoLeader, OutcomeUnknown, Stopped, StorageFailed
 
 
 @pytest.mark.parametrize("value", ["1", None])

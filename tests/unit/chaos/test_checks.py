@@ -8,15 +8,15 @@ from math import inf
 import pytest
 
 import tests.chaos.checks
-from raft_core.state_machine.keyvalue import CompareAndSet, Put
-from raft_core.testing.linearizability import Get, check
-from raft_core.types import Role
 from tests.chaos.app.src.chaos.answers import QUEUED
 from tests.chaos.checks import CheckResult, ExpectedStop, FinalState, Sample, check_run
 from tests.chaos.history import Entry, Operation
 from tests.chaos.injector import Occurrence
 from tests.chaos.plan import Fault, FaultKind
 from tests.chaos.run import SAMPLE_DELAY, expected_stops, queue_losses
+from wraft.core.state_machine.keyvalue import CompareAndSet, Put
+from wraft.core.types import Role
+from wraft.testing.linearizability import Get, check
 
 LINEARIZABLE, LOST, QUEUE, TERM, STOPPED, EQUAL, HEALTHY = range(7)
 UNKNOWN = object()

@@ -7,10 +7,10 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from raft_core.state_machine.keyvalue import CompareAndSet, Put
-from raft_core.testing.linearizability import Get
 from tests.chaos.app.src.chaos.answers import Answer
 from tests.chaos.history import Entry, History, for_checker
+from wraft.core.state_machine.keyvalue import CompareAndSet, Put
+from wraft.testing.linearizability import Get
 
 
 def entry(operation: object, outcome: str, output: str | None = None) -> Entry:

@@ -19,7 +19,7 @@ from tests.chaos.plan import (
     kills,
     steps,
 )
-from transport_common.session_key import Durability
+from wraft.transport.common.cluster_key import Durability
 
 WINDOWS = (MemberKind.CHROMIUM,) * 3
 MIXED = (MemberKind.CHROMIUM, MemberKind.FIREFOX, MemberKind.HEADLESS)

@@ -9,8 +9,6 @@ from xml.etree import ElementTree as ET
 import pytest
 from msgspec.structs import replace
 
-from raft_core.state_machine.keyvalue import Put
-from raft_core.types import Role
 from tests.chaos import report
 from tests.chaos.checks import FinalState, Sample, check_run
 from tests.chaos.history import Entry
@@ -18,7 +16,9 @@ from tests.chaos.injector import Occurrence
 from tests.chaos.outcome import Options, Outcome
 from tests.chaos.plan import Fault, FaultKind, MemberKind, Setting
 from tests.chaos.timeline import draw
-from transport_common.session_key import Durability
+from wraft.core.state_machine.keyvalue import Put
+from wraft.core.types import Role
+from wraft.transport.common.cluster_key import Durability
 
 MEMBERS = (MemberKind.CHROMIUM, MemberKind.FIREFOX, MemberKind.HEADLESS)
 NAMES = ("a (chromium)", "b (firefox)", "c (headless)")

@@ -1,9 +1,9 @@
-"""`raft-node run --state coordination` finds the State."""
+"""`wraft run --state coordination` finds the State."""
 
 from __future__ import annotations
 
-from coordination import Coordination
-from raft_node.member.state_loader import load_state
+from wraft.coordination import Coordination
+from wraft.node.member.state_loader import load_state
 
 
 def test_the_state_is_installed_under_its_name() -> None:

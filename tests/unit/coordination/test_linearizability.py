@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 from random import Random
 
-from coordination import Cluster, Conflict
-from raft_core import NoLeader, OutcomeUnknown, Role
-from raft_core.testing.linearizability import CounterModel, Recorder, Result, check
 from tests.unit.coordination.client.members import Members, three
+from wraft.coordination import Cluster, Conflict
+from wraft.core import NoLeader, OutcomeUnknown, Role
+from wraft.testing.linearizability import CounterModel, Recorder, Result, check
 
 OPERATIONS = 60
 """Of each program."""

@@ -10,12 +10,12 @@ import msgspec
 import pytest
 from msgspec import Struct
 
-from coordination import Cluster, Coordination, NamedNode, NamedStates
-from raft_core import CommandFailed
-from raft_core.state_machine.keyvalue import KeyValue, Put
-from raft_core.state_machine.state_machine import StateMachine
-from raft_core.testing.conformance import StateConformance
 from tests.unit.coordination.client.members import member
+from wraft.coordination import Cluster, Coordination, NamedNode, NamedStates
+from wraft.core import CommandFailed
+from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.testing.conformance import StateConformance
 
 
 class New(Struct, frozen=True, tag="new"):

@@ -12,9 +12,9 @@ import pytest
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed
 
-from introducer.websocket_server import Server
-from introducer.workers.parent import Parent
 from tests.unit.introducer.simulated_server import ANN, BOB, ROOM, join, joined, signal
+from wraft.introducer.websocket_server import Server
+from wraft.introducer.workers.parent import Parent
 
 TIMEOUT = 60
 """Seconds until a test that waits in vain fails."""

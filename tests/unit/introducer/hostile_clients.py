@@ -12,8 +12,8 @@ from typing import Any
 
 from websockets.asyncio.client import ClientConnection, connect
 
-from introducer.websocket_server import Server
 from tests.unit.introducer.simulated_server import ANN, BOB, ROOM, join, signal
+from wraft.introducer.websocket_server import Server
 
 Attack = Callable[[Server, dict[str, str]], Awaitable[None]]
 """Takes the server, and the headers that a proxy adds for this client."""

@@ -4,10 +4,10 @@ import json
 from collections.abc import Callable
 from typing import Any
 
-from introducer.connection import Connection
-from introducer.ice_servers import IceServer
-from introducer.limits import Limits
-from introducer.room_rules import Introducer
+from wraft.introducer.connection import Connection
+from wraft.introducer.ice_servers import IceServer
+from wraft.introducer.limits import Limits
+from wraft.introducer.room_rules import Introducer
 
 ROOM, OTHER_ROOM = "a" * 64, "b" * 64
 ANN, BOB, CLEO = "a" * 16, "b" * 16, "c" * 16

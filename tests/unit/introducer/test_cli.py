@@ -1,4 +1,4 @@
-"""The command `introducer`, in a process."""
+"""The command `wraft introducer`, in a process."""
 
 import asyncio
 import json
@@ -18,12 +18,12 @@ from websockets.asyncio.client import connect
 from websockets.exceptions import ConnectionClosed
 from websockets.typing import Origin
 
-from introducer.cli import main
-from introducer.ice_servers import turn_password
 from tests.unit.introducer.clients import TIMEOUT
 from tests.unit.introducer.simulated_server import ANN, join
+from wraft.introducer.cli import main
+from wraft.introducer.ice_servers import turn_password
 
-COMMAND = (sys.executable, "-W", "error", "-m", "introducer")
+COMMAND = (sys.executable, "-W", "error", "-m", "wraft", "introducer")
 
 
 @asynccontextmanager

@@ -1,9 +1,9 @@
 import pytest
 
-from introducer import connection as module
-from introducer.connection import Connection, Waiting
-from introducer.limits import Limits
-from introducer.refusals import GOING_AWAY
+from wraft.introducer import connection as module
+from wraft.introducer.connection import Connection, Waiting
+from wraft.introducer.limits import Limits
+from wraft.introducer.refusals import GOING_AWAY
 
 
 @pytest.fixture

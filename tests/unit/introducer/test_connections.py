@@ -3,11 +3,11 @@
 from collections import Counter
 from random import Random
 
-from introducer.admission.address_limits import AddressLimits, AddressUse
-from introducer.connection import Connection
-from introducer.connections import Connections
-from introducer.limits import Limits
 from tests.unit.introducer.simulated_server import SMALL, SimulatedServer, refusal
+from wraft.introducer.admission.address_limits import AddressLimits, AddressUse
+from wraft.introducer.connection import Connection
+from wraft.introducer.connections import Connections
+from wraft.introducer.limits import Limits
 
 LIMITS = Limits()
 

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import msgspec
 
-from introducer.limits import Limits
-from introducer.refusals import CLOSE_CODES, Code
+from wraft.introducer.limits import Limits
+from wraft.introducer.refusals import CLOSE_CODES, Code
 
 DOCUMENT = (Path(__file__).parents[3] / "docs/reference/introducer.md").read_text()
 

@@ -5,9 +5,17 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from introducer.frames import MAX_BODY_DEPTH, Join, Leave, RelayedSignal, Signal, decode, encode
-from introducer.refusals import Code, RefusalError
 from tests.unit.introducer.simulated_server import ANN, BOB, ROOM, join, signal
+from wraft.introducer.frames import (
+    MAX_BODY_DEPTH,
+    Join,
+    Leave,
+    RelayedSignal,
+    Signal,
+    decode,
+    encode,
+)
+from wraft.introducer.refusals import Code, RefusalError
 
 
 def refused_code(frame: bytes | dict[str, Any]) -> Code:

@@ -7,10 +7,10 @@ from collections.abc import AsyncIterator
 import anyio
 import pytest
 
-import introducer
-from introducer.limits import Limits
 from tests.unit.introducer.clients import TIMEOUT, Client, can_signal, join_both
 from tests.unit.introducer.simulated_server import BOB, left
+from wraft import introducer
+from wraft.introducer.limits import Limits
 
 REQUEST = (
     b"GET /v1 HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"

@@ -1,6 +1,6 @@
 import pytest
 
-from introducer.ice_servers import IceServers, turn_password
+from wraft.introducer.ice_servers import IceServers, turn_password
 
 URLS = ("turn:turn.example.org:3478?transport=udp", "turns:turn.example.org:5349")
 

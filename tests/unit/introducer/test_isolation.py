@@ -9,11 +9,11 @@ import anyio
 import pytest
 from websockets.exceptions import WebSocketException
 
-import introducer
-from introducer.monitoring.metrics import Counts
 from tests.unit.introducer.clients import TIMEOUT, Client, join_both
 from tests.unit.introducer.hostile_clients import ATTACKS, Attack
 from tests.unit.introducer.simulated_server import ANN, BOB, signal
+from wraft import introducer
+from wraft.introducer.monitoring.metrics import Counts
 
 ATTEMPTS = 5
 

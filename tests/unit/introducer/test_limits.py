@@ -2,7 +2,7 @@ from typing import Any
 
 import pytest
 
-from introducer.limits import Limits, TokenBucket, token_cost
+from wraft.introducer.limits import Limits, TokenBucket, token_cost
 
 
 @pytest.mark.parametrize(

@@ -2,9 +2,9 @@ import sys
 
 import pytest
 
-from introducer import IceServers, TrustedProxies
-from introducer.options import Options, parse
-from introducer.settings import Settings
+from wraft.introducer import IceServers, TrustedProxies
+from wraft.introducer.options import Options, parse
+from wraft.introducer.settings import Settings
 
 
 def test_defaults() -> None:

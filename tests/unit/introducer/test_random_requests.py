@@ -9,8 +9,8 @@ import anyio
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-import introducer
 from tests.unit.introducer.clients import TIMEOUT, request
+from wraft import introducer
 
 UPGRADE = """Connection: Upgrade\r
 Upgrade: websocket\r

@@ -4,8 +4,6 @@ from typing import Any
 
 import pytest
 
-from introducer.connection import Connection
-from introducer.limits import Limits
 from tests.unit.introducer.simulated_server import (
     ANN,
     BOB,
@@ -19,6 +17,8 @@ from tests.unit.introducer.simulated_server import (
     receive,
     signal,
 )
+from wraft.introducer.connection import Connection
+from wraft.introducer.limits import Limits
 
 RECONNECT = {"type": "reconnect"}
 LIMITS = Limits()

@@ -4,7 +4,6 @@ import json
 
 import pytest
 
-from introducer.limits import Limits
 from tests.unit.introducer.simulated_server import (
     ANN,
     BOB,
@@ -19,6 +18,7 @@ from tests.unit.introducer.simulated_server import (
     refusal,
     signal,
 )
+from wraft.introducer.limits import Limits
 
 
 def test_a_full_room_refuses_members_until_one_leaves() -> None:

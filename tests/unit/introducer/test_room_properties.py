@@ -6,8 +6,6 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
-from introducer.connection import Connection
-from introducer.limits import Limits
 from tests.unit.introducer.simulated_server import (
     LEAVE,
     OTHER_ROOM,
@@ -17,6 +15,8 @@ from tests.unit.introducer.simulated_server import (
     receive,
     signal,
 )
+from wraft.introducer.connection import Connection
+from wraft.introducer.limits import Limits
 
 LIMITS = Limits(
     message_bytes=1024,

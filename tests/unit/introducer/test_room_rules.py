@@ -2,7 +2,6 @@
 
 import pytest
 
-from introducer.refusals import GOING_AWAY, LEFT, UNANSWERED
 from tests.unit.introducer.simulated_server import (
     ANN,
     BOB,
@@ -18,6 +17,7 @@ from tests.unit.introducer.simulated_server import (
     refusal,
     signal,
 )
+from wraft.introducer.refusals import GOING_AWAY, LEFT, UNANSWERED
 
 
 @pytest.fixture

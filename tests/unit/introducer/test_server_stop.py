@@ -9,10 +9,10 @@ import anyio
 import pytest
 from websockets.exceptions import InvalidStatus
 
-import introducer
-from introducer.limits import Limits
 from tests.unit.introducer.clients import TIMEOUT, Client, join_both, request
 from tests.unit.introducer.simulated_server import ANN, BOB
+from wraft import introducer
+from wraft.introducer.limits import Limits
 
 
 async def test_stop_closes_all_connections_and_leaves_no_task() -> None:

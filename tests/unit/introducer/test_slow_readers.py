@@ -7,11 +7,11 @@ import anyio
 import pytest
 from websockets.asyncio.server import broadcast
 
-import introducer
-from introducer.limits import Limits
-from introducer.room_rules import Introducer
 from tests.unit.introducer.clients import TIMEOUT, Client, event_of, join_both
 from tests.unit.introducer.simulated_server import BOB, CLEO, joined, left, signal
+from wraft import introducer
+from wraft.introducer.limits import Limits
+from wraft.introducer.room_rules import Introducer
 
 PONG = b"\x8a\x80\0\0\0\0"
 

@@ -8,13 +8,13 @@ from typing import Any
 import anyio
 import pytest
 
-import introducer
-from introducer.connection import Connection
-from introducer.limits import Limits
-from introducer.network.websocket import WebSocket
-from introducer.room_rules import Introducer
 from tests.unit.introducer.clients import TIMEOUT, Client, can_signal, event_of, join_both
 from tests.unit.introducer.simulated_server import ANN, BOB, CLEO, LEAVE, join, left, signal
+from wraft import introducer
+from wraft.introducer.connection import Connection
+from wraft.introducer.limits import Limits
+from wraft.introducer.network.websocket import WebSocket
+from wraft.introducer.room_rules import Introducer
 
 
 async def test_two_members_join_signal_and_leave() -> None:

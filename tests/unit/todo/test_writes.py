@@ -8,8 +8,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raft_core.errors import ClusterVersionTooLow, CommandFailed, RaftError, SessionExpired
-from raft_web.app import Person
 from todo.state import (
     Add,
     ClearCompleted,
@@ -33,6 +31,8 @@ from todo.writes import (
     refusal,
     restores,
 )
+from wraft.core.errors import ClusterVersionTooLow, CommandFailed, RaftError, SessionExpired
+from wraft.web.app import Person
 
 A, B, C = "000000000000000a", "000000000000000b", "000000000000000c"
 EXPIRED = SessionExpired("nobody knows")

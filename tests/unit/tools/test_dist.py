@@ -40,7 +40,7 @@ def test_without_an_address_there_are_no_links_to_the_repository() -> None:
 def test_a_staged_package_has_the_licence_and_links(tmp_path: Path) -> None:
     folder = stage(ROOT / "packages/raft-core", tmp_path, ADDRESS)
     assert (folder / "LICENSE").read_bytes() == (ROOT / "LICENSE").read_bytes()
-    assert (folder / "src/raft_core/py.typed").is_file()
+    assert (folder / "src/wraft/core/py.typed").is_file()
     urls = tomllib.loads((folder / "pyproject.toml").read_text())["project"]["urls"]
     assert urls["Source"] == ADDRESS
     assert urls["Changelog"].startswith(f"{ADDRESS}/blob/v")

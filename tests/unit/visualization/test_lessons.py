@@ -2,10 +2,10 @@
 
 import pytest
 
-from raft_core.types import Role
 from visualization.lessons.catalogue import LESSONS
 from visualization.lessons.lesson import Course
 from visualization.source import read_source
+from wraft.core.types import Role
 
 LONGEST = 2.0
 """Seconds of the cluster's time. A person sees them forty times slower."""

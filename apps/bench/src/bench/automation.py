@@ -24,10 +24,16 @@ from pyodide.ffi import create_once_callable, create_proxy, to_js
 from bench.load.runner import AlreadyRunning, Runner
 from bench.measurement.result import Environment, Result
 from bench.plan import InvalidPlan, parse_plan
-from raft_core.errors import Stopped
+from wraft.core.errors import Stopped
 
 PACKAGES: Final = (
-    *("bench", "raft-core", "raft-web", "transport-webrtc", "storage-localstorage"),
+    *(
+        "wraft-bench",
+        "wraft-core",
+        "wraft-web",
+        "wraft-transport-webrtc",
+        "wraft-storage-localstorage",
+    ),
     *("msgspec", "anyio"),
 )
 """Packages whose versions are part of a result."""

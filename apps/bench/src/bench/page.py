@@ -1,4 +1,4 @@
-"""The bench as an app of raft-web: puts the parts of the page together and keeps them up to date.
+"""The bench as an app of wraft web: puts the parts of the page together and keeps them up to date.
 
 Nothing is drawn while the window is hidden.
 """
@@ -34,11 +34,11 @@ from bench.view_models.members import Card, cards, member_name, missing_members
 from bench.view_models.raw_state import raw_state, raw_state_json
 from bench.view_models.report_schedule import STALE_AFTER
 from bench.view_models.run import RunModel
-from raft_web.elements import listen, make
+from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from raft_web.app import FullMember
-    from raft_web.dom import JsElement
+    from wraft.web.app import FullMember
+    from wraft.web.dom import JsElement
 
 _log = logging.getLogger("bench")
 
@@ -49,7 +49,7 @@ NO_RUN: Final = "No benchmark is running."
 
 
 class BenchPage:
-    """Satisfies `raft_web.app.Page`."""
+    """Satisfies `wraft.web.app.Page`."""
 
     name = "bench"
 

@@ -13,10 +13,10 @@ from bench.member_reports import Report
 from bench.view_models.links import link_reports
 from bench.view_models.report_schedule import ReportAges, ReportSchedule, is_watched
 from bench.view_models.run import RunModel
-from raft_core.errors import RaftError
+from wraft.core.errors import RaftError
 
 if TYPE_CHECKING:
-    from raft_web.app import FullMember
+    from wraft.web.app import FullMember
 
 PATHS_INTERVAL: Final = 2.0
 """Seconds between two queries of the network paths, which the browser answers slowly."""

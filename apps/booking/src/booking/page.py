@@ -5,13 +5,13 @@ from typing import Any
 from js import confirm
 
 from booking.state import MAX_LENGTH, Add, Command, GiveBack, Plan, Remove, Rename, Slot, Take
-from raft_web.app import Member
-from raft_web.dom import JsElement
-from raft_web.elements import listen, make, update_children
+from wraft.web.app import Member
+from wraft.web.dom import JsElement
+from wraft.web.elements import listen, make, update_children
 
 
 class BookingPage:
-    """`raft_web.app` says when the shell calls the public methods."""
+    """`wraft.web.app` says when the shell calls the public methods."""
 
     name = "booking"
 

@@ -8,12 +8,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from raft_web.elements import listen
 from todo.composing import is_composing
 from todo.notice import Notice
 from todo.rows import Row, Rows, item_at
 from todo.state import MAX_TITLE_LENGTH, Outcome, TodoId, clean_title, title_fault
 from todo.writes import Writes
+from wraft.web.elements import listen
 
 
 class Editing:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from raft_web.elements import make
+from wraft.web.elements import make
 
 if TYPE_CHECKING:
-    from raft_web.app import Person
     from todo.rows import Row, Rows
+    from wraft.web.app import Person
 
 
 class Editors:

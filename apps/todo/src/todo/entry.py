@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 from typing import Any
 
-from raft_web.elements import listen, make
 from todo.composing import is_composing
 from todo.heading import Heading
 from todo.notice import Notice
 from todo.state import Add, Outcome, clean_title, title_fault
 from todo.writes import Writes, new_id
+from wraft.web.elements import listen, make
 
 HINT = "What needs to be done?"
 ADDED_FOR = 4.0  # seconds

@@ -6,7 +6,7 @@ from enum import Enum
 
 
 class Filter(Enum):
-    """A filter with its route (after the session key) and its label."""
+    """A filter with its route (after the cluster key) and its label."""
 
     ALL = ("/", "All")
     ACTIVE = ("/active", "Active")

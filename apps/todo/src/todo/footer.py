@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from raft_web.elements import listen, make
 from todo.filters import Filter
 from todo.writes import View
+from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from raft_web.app import Member
+    from wraft.web.app import Member
 
 
 class Footer:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from raft_web.elements import listen, make
 from todo.composing import is_composing
 from todo.state import MAX_NAME_LENGTH, Rename, clean_title
 from todo.writes import Writes
+from wraft.web.elements import listen, make
 
 UNNAMED = "todos"
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from raft_web.elements import make
 from todo.state import MAX_TITLE_LENGTH
+from wraft.web.elements import make
 
 
 class Notice:

@@ -17,7 +17,6 @@ from typing import TYPE_CHECKING, Any
 from js import requestAnimationFrame
 from pyodide.ffi import create_proxy
 
-from raft_web.elements import listen, make
 from todo.editing import Editing
 from todo.editors import Editors
 from todo.entry import Entry
@@ -30,14 +29,15 @@ from todo.sorting import Sorting
 from todo.state import Command, Result, SetAllCompleted, TodoState
 from todo.undo import Undo
 from todo.writes import Writes, refusal
+from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from raft_web.app import Member
-    from raft_web.dom import JsElement
+    from wraft.web.app import Member
+    from wraft.web.dom import JsElement
 
 
 class TodoPage:
-    """A `raft_web.app.Page`."""
+    """A `wraft.web.app.Page`."""
 
     name = "todo"
 
@@ -56,7 +56,7 @@ class TodoPage:
         return TodoState()
 
     def refusal(self, command: Command, result: Result) -> str:
-        """Refused texts stay in their rows: see `raft_web.app.RefusalPage`."""
+        """Refused texts stay in their rows: see `wraft.web.app.RefusalPage`."""
         return refusal(command, result)
 
     def mount(self, member: Member, root: JsElement) -> None:

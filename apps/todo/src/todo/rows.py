@@ -11,10 +11,10 @@ from typing import Any
 
 from js import document
 
-from raft_web.elements import listen, make
 from todo.order import moves, position_of, successor
 from todo.state import SetCompleted, TodoId
 from todo.writes import CHANGED, Item, Writes
+from wraft.web.elements import listen, make
 
 
 class Row:

@@ -10,10 +10,10 @@ from typing import Any
 from js import Object, window
 from pyodide.ffi import create_proxy, to_js
 
-from raft_web.elements import listen
 from todo.rows import Rows, item_at
 from todo.state import Move
 from todo.writes import Writes
+from wraft.web.elements import listen
 
 LONG_PRESS = 250  # milliseconds
 

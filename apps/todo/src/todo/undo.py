@@ -5,9 +5,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Collection
 
-from raft_web.elements import listen, make
 from todo.state import ClearCompleted, Remove, Restore, TodoId
 from todo.writes import Writes, restores
+from wraft.web.elements import listen, make
 
 SHOWN_FOR = 12.0  # seconds
 

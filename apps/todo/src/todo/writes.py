@@ -12,7 +12,6 @@ from typing import TYPE_CHECKING
 
 from msgspec import Struct
 
-from raft_core.errors import CommandFailed, OutcomeUnknown, RaftError
 from todo.order import merge
 from todo.state import (
     Add,
@@ -29,9 +28,10 @@ from todo.state import (
     TodoId,
     TodoState,
 )
+from wraft.core.errors import CommandFailed, OutcomeUnknown, RaftError
 
 if TYPE_CHECKING:
-    from raft_web.app import Change, Member
+    from wraft.web.app import Change, Member
 
 NOT_SAVED = "Not saved: another device has an older version of this page."
 NOT_CONFIRMED = "Perhaps not saved."

@@ -3,7 +3,6 @@
 from collections.abc import Iterator
 from math import inf
 
-from raft_core.types import NodeId
 from visualization.address import Address
 from visualization.lessons.catalogue import LESSONS
 from visualization.lessons.lesson import Course
@@ -12,6 +11,7 @@ from visualization.simulation.history import History
 from visualization.simulation.world import MEMBERS, Event, World
 from visualization.story.tell import tell
 from visualization.story.words import Happening
+from wraft.core.types import NodeId
 
 Told = tuple[int, Happening]
 """A sentence with the number of its event."""

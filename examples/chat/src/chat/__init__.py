@@ -6,11 +6,11 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec import Struct
 
-from raft_web.elements import listen, make
+from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from raft_web.app import Member
-    from raft_web.dom import JsElement
+    from wraft.web.app import Member
+    from wraft.web.dom import JsElement
 
 KEPT = 500
 
@@ -43,7 +43,7 @@ class Chat(Struct):
 
 
 class ChatPage:
-    """A `raft_web.app.Page`."""
+    """A `wraft.web.app.Page`."""
 
     name = "chat"
 

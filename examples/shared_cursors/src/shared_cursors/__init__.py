@@ -10,11 +10,11 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec import DecodeError, Struct, msgpack
 
-from raft_web.elements import listen, make
+from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from raft_web.app import FullMember
-    from raft_web.dom import JsElement
+    from wraft.web.app import FullMember
+    from wraft.web.dom import JsElement
 
 Position = tuple[float, float]
 """In parts of the board's width and height, because windows have different sizes."""
@@ -38,7 +38,7 @@ class Board(Struct):
 
 
 class BoardPage:
-    """A `raft_web.app.Page`."""
+    """A `wraft.web.app.Page`."""
 
     name = "shared-cursors"
 

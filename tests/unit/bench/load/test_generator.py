@@ -8,8 +8,8 @@ from bench.load.generator import SLICE
 from bench.measurement.history import Outcome
 from bench.measurement.timeline import ERROR
 from bench.plan import MAX_OUTSTANDING
-from raft_core.errors import NoLeader, OutcomeUnknown, Overloaded, Stopped, StorageFailed
 from tests.unit.bench.simulated import SimulatedRun
+from wraft.core.errors import NoLeader, OutcomeUnknown, Overloaded, Stopped, StorageFailed
 
 # --- the closed loop -----------------------------------------------------------------------------
 

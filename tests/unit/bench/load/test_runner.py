@@ -8,10 +8,10 @@ from bench.load.recorder import Phase
 from bench.load.runner import AlreadyRunning, Runner, RunStatus
 from bench.measurement.linearizability import LINEARIZABLE
 from bench.measurement.timeline import ELECTION, ERROR, HIDDEN, LEADER, VISIBLE
-from raft_core.errors import Stopped
-from raft_core.memory import MemoryNetwork
 from tests.unit.bench.members import Member, alone, three
-from tests.unit.raft_core.cluster import A, B, C, eventually
+from tests.unit.core.cluster import A, B, C, eventually
+from wraft.core.errors import Stopped
+from wraft.core.memory import MemoryNetwork
 
 
 @pytest.mark.parametrize("place", [0, 1], ids=["leader", "follower"])

@@ -1,8 +1,8 @@
 from typing import Any
 
 from bench.view_models.log import MIN_ENTRIES, LogModel, Segment, log_model
-from raft_core.observability.status import PeerStatus
 from tests.unit.statuses import make_status
+from wraft.core.observability.status import PeerStatus
 
 NAMES = {"b": "bob", "c": "carol"}
 

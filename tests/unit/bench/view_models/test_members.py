@@ -2,9 +2,9 @@ import pytest
 
 from bench.member_reports import Report
 from bench.view_models.members import Card, cards, member_name, missing_members
-from raft_core import Status
 from tests.unit.bench.reports import make_report
 from tests.unit.statuses import make_status
+from wraft.core import Status
 
 A, B, C = (make_report(name) for name in "abc")
 

@@ -1,6 +1,6 @@
 from bench.view_models.raw_state import raw_state
-from raft_core.observability.status import PeerStatus
 from tests.unit.statuses import make_status
+from wraft.core.observability.status import PeerStatus
 
 
 def facts(text: str) -> dict[str, str]:
@@ -8,7 +8,7 @@ def facts(text: str) -> dict[str, str]:
     return {name.strip(): value.strip() for name, _, value in lines}
 
 
-def test_the_text_has_the_status_and_only_the_start_of_the_session_key() -> None:
+def test_the_text_has_the_status_and_only_the_start_of_the_cluster_key() -> None:
     progress = {"b": PeerStatus(7, 8, 1, "replicate")}
     status = make_status(progress=progress, connected=("b",))
     assert facts(raw_state(status, "5e55" + "0" * 28)) == {

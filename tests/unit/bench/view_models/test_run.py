@@ -8,12 +8,12 @@ import pytest
 from bench.load.runner import Runner
 from bench.plan import Plan
 from bench.view_models.run import RunModel
-from raft_core.config import Config
-from raft_core.errors import NoLeader
-from raft_core.observability.events import Event
-from raft_core.observability.status import Status
 from tests.unit.bench.simulated import Cluster, Loop
 from tests.unit.statuses import make_status
+from wraft.core.config import Config
+from wraft.core.errors import NoLeader
+from wraft.core.observability.events import Event
+from wraft.core.observability.status import Status
 
 
 class Subject(Cluster):

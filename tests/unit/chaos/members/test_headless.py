@@ -10,7 +10,7 @@ import pytest
 
 from tests.chaos.members.headless import Headless
 from tests.chaos.members.member import Session, Unavailable
-from transport_common.session_key import Durability, new_key
+from wraft.transport.common.cluster_key import Durability, new_key
 
 
 @pytest.fixture

@@ -6,11 +6,11 @@ from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any, TypeAlias
 
-from coordination import Cluster, Coordination
-from coordination.state.commands import Command
-from raft_core import Node
-from raft_core.memory import MemoryNetwork, MemoryStorage
-from tests.unit.raft_core.cluster import QUICK, A, B, C, eventually
+from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from wraft.coordination import Cluster, Coordination
+from wraft.coordination.state.commands import Command
+from wraft.core import Node
+from wraft.core.memory import MemoryNetwork, MemoryStorage
 
 Member: TypeAlias = Node[Command, int]
 

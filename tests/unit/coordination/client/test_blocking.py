@@ -8,11 +8,11 @@ from typing import Any, TypeVar
 
 import pytest
 
-from coordination import BlockingCluster, Check, Cluster, Delete, Entry
-from coordination.client.connection import NodeConnection
-from raft_core import Node
 from tests.unit.coordination.client.members import member
-from tests.unit.raft_core.cluster import eventually
+from tests.unit.core.cluster import eventually
+from wraft.coordination import BlockingCluster, Check, Cluster, Delete, Entry
+from wraft.coordination.client.connection import NodeConnection
+from wraft.core import Node
 
 T = TypeVar("T")
 

@@ -7,10 +7,10 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from coordination import Check, Compacted, Conflict, Delete, Entries, Entry, Put
-from coordination.state import store
-from raft_core import Stopped
 from tests.unit.coordination.client.members import alone, three
+from wraft.coordination import Check, Compacted, Conflict, Delete, Entries, Entry, Put
+from wraft.coordination.state import store
+from wraft.core import Stopped
 
 
 async def take(events: AsyncIterator[Entry], count: int) -> list[tuple[str, str | None]]:

@@ -6,9 +6,9 @@ import asyncio
 
 import pytest
 
-from coordination import Cluster, LeaseLost
 from tests.unit.coordination.client.members import Members, alone, three
-from tests.unit.raft_core.cluster import eventually
+from tests.unit.core.cluster import eventually
+from wraft.coordination import Cluster, LeaseLost
 
 
 async def test_the_keys_of_a_lease_are_deleted_at_the_end_of_its_block() -> None:

@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from coordination import Cluster, LockLost
-from coordination.client.connection import NodeConnection
-from coordination.state.commands import Command, Release, Renew, Revoke
-from raft_core import Node, NoLeader
 from tests.unit.coordination.client.members import member
-from tests.unit.raft_core.cluster import eventually
+from tests.unit.core.cluster import eventually
+from wraft.coordination import Cluster, LockLost
+from wraft.coordination.client.connection import NodeConnection
+from wraft.coordination.state.commands import Command, Release, Renew, Revoke
+from wraft.core import Node, NoLeader
 
 
 class Unreliable(NodeConnection):

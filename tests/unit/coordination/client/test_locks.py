@@ -7,9 +7,9 @@ import time
 
 import pytest
 
-from coordination import Cluster, Conflict, Lock, LockLost
 from tests.unit.coordination.client.members import Members, alone, member, three
-from tests.unit.raft_core.cluster import eventually
+from tests.unit.core.cluster import eventually
+from wraft.coordination import Cluster, Conflict, Lock, LockLost
 
 SOON = 0.5
 """The time of a lease that shall end."""

@@ -6,11 +6,11 @@ import asyncio
 
 import pytest
 
-from coordination import BlockingCluster, Delete, Put
-from coordination.client import mirror
-from coordination.state import store
 from tests.unit.coordination.client.members import alone, member, three
-from tests.unit.raft_core.cluster import eventually
+from tests.unit.core.cluster import eventually
+from wraft.coordination import BlockingCluster, Delete, Put
+from wraft.coordination.client import mirror
+from wraft.coordination.state import store
 
 
 async def test_it_follows_the_keys_with_its_prefix() -> None:

@@ -6,8 +6,8 @@ import asyncio
 
 import pytest
 
-from coordination import LockLost, Queue
 from tests.unit.coordination.client.members import Members, alone, three
+from wraft.coordination import LockLost, Queue
 
 
 async def test_workers_of_all_members_share_the_items() -> None:

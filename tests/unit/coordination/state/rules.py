@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from coordination.state.commands import Command, Grant
-from coordination.state.coordination import Coordination
-from coordination.state.store import Entry
+from wraft.coordination.state.commands import Command, Grant
+from wraft.coordination.state.coordination import Coordination
+from wraft.coordination.state.store import Entry
 
 
 class State(Coordination):

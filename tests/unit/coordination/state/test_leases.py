@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from coordination.state.commands import (
+from tests.unit.coordination.state.rules import State
+from wraft.coordination.state.commands import (
     CONFLICT,
     LEASE_GONE,
     Acquire,
@@ -18,7 +19,6 @@ from coordination.state.commands import (
     Take,
     Transaction,
 )
-from tests.unit.coordination.state.rules import State
 
 
 def test_keys_disappear_with_their_lease() -> None:

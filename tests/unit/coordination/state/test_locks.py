@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from coordination.state.commands import (
+from tests.unit.coordination.state.rules import State
+from wraft.coordination.state.commands import (
     CONFLICT,
     LEASE_GONE,
     Acquire,
@@ -14,8 +15,7 @@ from coordination.state.commands import (
     Revoke,
     Transaction,
 )
-from coordination.state.queries import GetHolders, GetToken
-from tests.unit.coordination.state.rules import State
+from wraft.coordination.state.queries import GetHolders, GetToken
 
 
 def holders(state: State, name: str = "lock") -> list[str]:

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from coordination.state.commands import LEASE_GONE, Finish, Push, Revoke, Take
-from coordination.state.queries import GetItem
 from tests.unit.coordination.state.rules import State
+from wraft.coordination.state.commands import LEASE_GONE, Finish, Push, Revoke, Take
+from wraft.coordination.state.queries import GetItem
 
 
 def taken(state: State, lease: int, claim: int) -> str | None:

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from coordination.state import store
-from coordination.state.commands import (
+from tests.unit.coordination.state.rules import State
+from wraft.coordination.state import store
+from wraft.coordination.state.commands import (
     CONFLICT,
     Add,
     Check,
@@ -14,9 +15,8 @@ from coordination.state.commands import (
     Put,
     Transaction,
 )
-from coordination.state.queries import Changes, Entries, GetChanges, GetEntries, GetEntry
-from coordination.state.store import Entry
-from tests.unit.coordination.state.rules import State
+from wraft.coordination.state.queries import Changes, Entries, GetChanges, GetEntries, GetEntry
+from wraft.coordination.state.store import Entry
 
 
 def test_each_change_has_the_next_revision() -> None:

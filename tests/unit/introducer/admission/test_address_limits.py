@@ -1,5 +1,5 @@
-from introducer.admission.address_limits import AddressLimits
-from introducer.limits import Limits
+from wraft.introducer.admission.address_limits import AddressLimits
+from wraft.introducer.limits import Limits
 
 
 def test_an_address_is_forgotten_when_it_could_do_no_more_than_a_new_one() -> None:

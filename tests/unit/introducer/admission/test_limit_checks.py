@@ -1,6 +1,5 @@
 """The limits that several connections share. `test_room_limits.py` has the others."""
 
-from introducer.limits import Limits
 from tests.unit.introducer.simulated_server import (
     ANN,
     BOB,
@@ -14,6 +13,7 @@ from tests.unit.introducer.simulated_server import (
     refusal,
     signal,
 )
+from wraft.introducer.limits import Limits
 
 SCHOOL, HOME = "192.0.2.1", "192.0.2.2"
 

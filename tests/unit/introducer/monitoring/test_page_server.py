@@ -4,9 +4,9 @@ import urllib.request
 
 import pytest
 
-import introducer
 from tests.unit.introducer.clients import request
-from tests.unit.transport_tcp.ports import free_ports
+from tests.unit.transport.tcp.ports import free_ports
+from wraft import introducer
 
 
 def get(port: int, path: str) -> tuple[int, str, str]:

@@ -7,13 +7,13 @@ import pytest
 from websockets.datastructures import Headers
 from websockets.http11 import Request
 
-import introducer
-from introducer.limits import Limits
-from introducer.monitoring.status_pages import Page, StatusPages
-from introducer.network.handshake import Handshake, Visitor, parse_origin
-from introducer.room_rules import Introducer
-from introducer.settings import Settings
 from tests.unit.introducer.clients import Client, join_both, request
+from wraft import introducer
+from wraft.introducer.limits import Limits
+from wraft.introducer.monitoring.status_pages import Page, StatusPages
+from wraft.introducer.network.handshake import Handshake, Visitor, parse_origin
+from wraft.introducer.room_rules import Introducer
+from wraft.introducer.settings import Settings
 
 UPGRADE = (
     "Connection: Upgrade",

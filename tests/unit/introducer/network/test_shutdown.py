@@ -2,7 +2,7 @@
 
 import asyncio
 
-from introducer.network.shutdown import Shutdown
+from wraft.introducer.network.shutdown import Shutdown
 
 
 class Server:

@@ -3,7 +3,14 @@
 import pytest
 from websockets.frames import Frame, Opcode
 
-from introducer.network.text_frames import PING, PONG, PONG_SIZE, encode_text, find_text, unmask
+from wraft.introducer.network.text_frames import (
+    PING,
+    PONG,
+    PONG_SIZE,
+    encode_text,
+    find_text,
+    unmask,
+)
 
 SIZES = [0, 1, 125, 126, 1000, 65_535]
 

@@ -4,8 +4,8 @@ from collections.abc import Callable, Iterator
 import anyio
 import pytest
 
-from introducer.network.timeouts import Timeouts
 from tests.unit.introducer.clients import TIMEOUT
+from wraft.introducer.network.timeouts import Timeouts
 
 
 class Owner:

@@ -6,7 +6,7 @@ from unittest.mock import Mock
 from websockets.frames import Frame
 from websockets.server import ServerProtocol
 
-from introducer.network.websocket import BUFFER_BYTES, WebSocket
+from wraft.introducer.network.websocket import BUFFER_BYTES, WebSocket
 
 
 def text_frame(text: bytes) -> bytes:

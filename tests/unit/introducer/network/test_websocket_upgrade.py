@@ -5,8 +5,8 @@ from hypothesis import given
 from websockets.http11 import Request
 from websockets.server import ServerProtocol
 
-from introducer.network.websocket_upgrade import parse_upgrade
 from tests.unit.introducer.test_random_requests import requests
+from wraft.introducer.network.websocket_upgrade import parse_upgrade
 
 FIREFOX = (
     b"GET /v1?room=0123456789abcdef HTTP/1.1\r\n"

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from introducer.workers.first_lines import FirstLines
 from tests.unit.introducer.clients import TIMEOUT
+from wraft.introducer.workers.first_lines import FirstLines
 
 Pair = tuple[socket.socket, socket.socket]
 

@@ -1,4 +1,4 @@
-"""An introducer with several processes: `introducer --workers`."""
+"""An introducer with several processes: `wraft introducer --workers`."""
 
 import asyncio
 import json
@@ -12,13 +12,13 @@ from pathlib import Path
 import pytest
 from websockets.asyncio.client import connect
 
-from introducer.network.handshake import Handshake
-from introducer.options import parse
-from introducer.workers.parent import Parent
 from tests.unit.introducer.clients import TIMEOUT, Client, request
 from tests.unit.introducer.simulated_server import ANN, BOB, join
 from tests.unit.introducer.test_cli import running, stop
 from tools.harness.processes import descendants
+from wraft.introducer.network.handshake import Handshake
+from wraft.introducer.options import parse
+from wraft.introducer.workers.parent import Parent
 
 ROOMS = [str(number) * 64 for number in range(8)]
 

@@ -26,7 +26,7 @@ from bench.measurement.histogram import Histogram
 from bench.measurement.history import History, Outcome
 from bench.plan import MAX_OUTSTANDING, Plan
 from bench.state import KEYS, BenchState, Put, value_length
-from raft_core.errors import (
+from wraft.core.errors import (
     CommandFailed,
     InvariantBroken,
     NoLeader,

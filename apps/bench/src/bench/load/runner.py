@@ -18,15 +18,15 @@ from bench.measurement.linearizability import check
 from bench.measurement.result import Environment, MemberState, Result, latency, summarize
 from bench.measurement.timeline import ELECTION, ERROR, HIDDEN, LEADER, VISIBLE
 from bench.plan import Plan
-from raft_core.observability.events import Event, Halted, LeaderChanged, RoleChanged
-from raft_core.types import Role
+from wraft.core.observability.events import Event, Halted, LeaderChanged, RoleChanged
+from wraft.core.types import Role
 
 if TYPE_CHECKING:
-    from raft_core import Config, Status
+    from wraft.core import Config, Status
 
 
 class Subject(Target, Protocol):
-    """The member that is measured, such as a `raft_web.app.FullMember`."""
+    """The member that is measured, such as a `wraft.web.app.FullMember`."""
 
     @property
     def state(self) -> Any: ...

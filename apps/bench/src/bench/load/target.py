@@ -7,7 +7,7 @@ from typing import Any, Protocol
 
 
 class Target(Protocol):
-    """Takes the operations. `raft_core.Node` and `raft_web.app.FullMember` do."""
+    """Takes the operations. `wraft.core.Node` and `wraft.web.app.FullMember` do."""
 
     def submit(
         self, command: Any, done: Callable[[Any], None], *, timeout: float | None = None

@@ -64,7 +64,7 @@ class Environment(Struct, frozen=True, kw_only=True):
     """The versions of this project's packages, and of others that matter for speed."""
     processors: int | None = None
     address: str = ""
-    """The page's address without its fragment, which contains the session key."""
+    """The page's address without its fragment, which contains the cluster key."""
 
 
 class MemberState(Struct, frozen=True, kw_only=True):
@@ -122,7 +122,7 @@ class Result(Struct, kw_only=True):
     verdict: Verdict
     environment: Environment
     settings: dict[str, Any]
-    """The member's `raft_core.Config`."""
+    """The member's `wraft.core.Config`."""
     before: MemberState
     after: MemberState
 

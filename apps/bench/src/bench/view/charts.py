@@ -9,7 +9,7 @@ from bench.measurement.timeline import ELECTION, ERROR, LEADER, PHASE, Mark, Poi
 from bench.view.dom import panel
 from bench.view.plot import Axes, Line, Plot, colour_of, is_loaded
 from bench.view_models.charts import hidden_spans
-from raft_web.elements import make
+from wraft.web.elements import make
 
 _THROUGHPUT = (
     Line("writes/s", "--c-write", filled=True),

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
-from raft_web.elements import listen, make
+from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from raft_web.dom import JsElement
+    from wraft.web.dom import JsElement
 
 
 def button(text: str, act: Callable[[], None], class_name: str = "", **attributes: str) -> Any:

@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Any
 
 from bench.view.dom import Text, button, panel
 from bench.view_models.form import read_freeze_seconds
-from raft_core.errors import RaftError
-from raft_web.elements import make
+from wraft.core.errors import RaftError
+from wraft.web.elements import make
 
 if TYPE_CHECKING:
-    from raft_web.app import Internals
+    from wraft.web.app import Internals
 
 
 class FaultsView:

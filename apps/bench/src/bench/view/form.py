@@ -17,7 +17,7 @@ from bench.view_models.form import (
     read_form,
     selected_preset,
 )
-from raft_web.elements import listen, make
+from wraft.web.elements import listen, make
 
 _LOOPS = (("closed", "Fixed number at a time"), ("open", "Fixed rate"))
 

@@ -7,7 +7,7 @@ from typing import Any
 
 from bench.view.dom import panel
 from bench.view_models.links import SELF, Cell
-from raft_web.elements import make
+from wraft.web.elements import make
 
 
 class LinksView:

@@ -7,7 +7,7 @@ from typing import Any
 from bench.view.dom import Attributes, Text, panel
 from bench.view_models.formatting import count
 from bench.view_models.log import LogModel, Position, Strip
-from raft_web.elements import make
+from wraft.web.elements import make
 
 _BORDERS = (("snapshot", "in the snapshot"), ("applied", "applied"), ("committed", "committed"))
 

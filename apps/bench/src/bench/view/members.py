@@ -7,7 +7,7 @@ from typing import Any
 
 from bench.view.dom import Attributes, Text, panel
 from bench.view_models.members import Card
-from raft_web.elements import make
+from wraft.web.elements import make
 
 
 class MembersView:

@@ -9,7 +9,7 @@ from js import URL, Array, Blob, Object, document
 from pyodide.ffi import to_js
 
 from bench.view.dom import Text, button, panel
-from raft_web.elements import listen, make
+from wraft.web.elements import listen, make
 
 
 class RawStateView:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from bench.view.plot import Axes, Line, Plot, is_loaded
 from bench.view_models.charts import RECENT_SECONDS
-from raft_web.elements import make
+from wraft.web.elements import make
 
 
 class RecentWritesView:

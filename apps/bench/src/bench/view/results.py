@@ -7,7 +7,7 @@ from typing import Final
 
 from bench.view.dom import Text
 from bench.view_models.formatting import NONE
-from raft_web.elements import make
+from wraft.web.elements import make
 
 _TILES: Final = (
     ("rate", "operations/s"),

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from bench.member_reports import Report
 from bench.view_models.formatting import ago, count, rate, short, size
 from bench.view_models.report_schedule import STALE_AFTER
-from raft_core.observability.status import Status
+from wraft.core.observability.status import Status
 
 
 class Card(NamedTuple):

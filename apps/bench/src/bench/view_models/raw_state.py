@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from raft_core.observability.status import Status
+from wraft.core.observability.status import Status
 
 _SHOWN_DIGITS = 4
 
@@ -12,7 +12,7 @@ _SHOWN_DIGITS = 4
 def raw_state(status: Status, session: str) -> str:
     """Return one line for each fact.
 
-    Users may send this text to others. So it has only the first digits of the session key, with
+    Users may send this text to others. So it has only the first digits of the cluster key, with
     which anybody could join the cluster.
     """
     members = [*status.voters, *status.outgoing, *status.learners]

@@ -3,13 +3,13 @@
 from math import cos, pi, sin
 from typing import Final
 
-from raft_core.consensus.raft import Raft
-from raft_core.types import NodeId, Role
-from raft_core.wire.entries import COMMAND, CONFIGURATION, Entry
-from raft_core.wire.messages import AppendEntries, Message
 from visualization.simulation.network import Flight
 from visualization.simulation.world import MEMBERS, World
 from visualization.story.words import kind, name
+from wraft.core.consensus.raft import Raft
+from wraft.core.types import NodeId, Role
+from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
+from wraft.core.wire.messages import AppendEntries, Message
 
 SIZE: Final = 400
 TOP: Final = -180

@@ -3,10 +3,10 @@
 from html import escape
 from typing import Final
 
-from raft_core.wire.entries import Entry
 from visualization.drawing.circle import colour, letter
 from visualization.simulation.world import MEMBERS, World
 from visualization.story.words import content, name
+from wraft.core.wire.entries import Entry
 
 SHOWN: Final = 11
 """How many entries fit on a phone."""

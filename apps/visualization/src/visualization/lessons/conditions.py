@@ -1,8 +1,8 @@
 """Conditions on a world, for the moments of lessons."""
 
-from raft_core.types import NodeId, Role
 from visualization.lessons.lesson import Condition
 from visualization.simulation.world import World
+from wraft.core.types import NodeId, Role
 
 
 def start(_: World) -> bool:

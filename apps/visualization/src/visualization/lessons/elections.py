@@ -2,7 +2,6 @@
 
 from typing import Final
 
-from raft_core.types import Role
 from visualization.lessons.conditions import (
     any_is,
     applied,
@@ -17,8 +16,9 @@ from visualization.lessons.conditions import (
 )
 from visualization.lessons.lesson import Lesson, Moment
 from visualization.simulation.actions import Action
+from wraft.core.types import Role
 
-_ELECTION: Final = "raft_core.consensus.election"
+_ELECTION: Final = "wraft.core.consensus.election"
 
 ELECTION: Final = Lesson(
     "election",
@@ -28,7 +28,7 @@ ELECTION: Final = Lesson(
             start,
             "Five members have just started, and none of them leads. The ring around each one is "
             "its election timeout. Each timeout is random, so that they rarely end together.",
-            source="raft_core.consensus.state.election_timer:ElectionTimer._draw_election_deadline",
+            source="wraft.core.consensus.state.election_timer:ElectionTimer._draw_election_deadline",
         ),
         Moment(
             any_is(Role.PRE_CANDIDATE),
@@ -54,7 +54,7 @@ ELECTION: Final = Lesson(
             settled,
             "The leader's heartbeats restart the timers of the others. As long as they arrive, "
             "there is no election. Go on, stop the leader, and see who is next.",
-            source="raft_core.consensus.follower:follow_leader",
+            source="wraft.core.consensus.follower:follow_leader",
         ),
     ),
     seed=4,
@@ -81,7 +81,7 @@ SPLIT_VOTE: Final = Lesson(
             tie,
             "Two votes against two: nobody has three, and no vote can be taken back. This term has "
             "no leader. But each has drawn a new random timeout, and one of them ends first.",
-            source="raft_core.consensus.state.election_timer:ElectionTimer._draw_election_deadline",
+            source="wraft.core.consensus.state.election_timer:ElectionTimer._draw_election_deadline",
         ),
         Moment(
             any_is(Role.LEADER),
@@ -107,13 +107,13 @@ STALE_LEADER: Final = Lesson(
             has("2", "y"),
             "S1 still believes that it leads, and S2 follows it. But y is on two members of five. "
             "It is not committed, and nobody gets the answer that it was saved.",
-            source="raft_core.consensus.replication:advance_commit",
+            source="wraft.core.consensus.replication:advance_commit",
         ),
         Moment(
             lambda world: not leads("1", 2)(world),
             "S1 has not heard a majority for a whole election timeout, so it steps down. It can no "
             "longer tell anybody an old state.",
-            source="raft_core.consensus.leader:_hears_quorum",
+            source="wraft.core.consensus.leader:_hears_quorum",
         ),
         Moment(
             any_is(Role.LEADER),
@@ -130,7 +130,7 @@ STALE_LEADER: Final = Lesson(
             both(lacks("12345", "y"), settled),
             "S1 and S2 have learned of the newer term. They have removed y, which was never "
             "committed, and taken what the majority has. All five logs are the same.",
-            source="raft_core.consensus.follower:_merge",
+            source="wraft.core.consensus.follower:_merge",
         ),
     ),
     seed=92,

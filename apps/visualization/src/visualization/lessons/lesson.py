@@ -6,10 +6,10 @@ from typing import Final, TypeAlias
 
 from msgspec import Struct
 
-from raft_core.types import NodeId, Role
 from visualization.simulation.actions import Action
 from visualization.simulation.history import History
 from visualization.simulation.world import Event, Scenario, World
+from wraft.core.types import NodeId, Role
 
 Condition: TypeAlias = Callable[[World], bool]
 

@@ -20,7 +20,7 @@ from visualization.lessons.lesson import Lesson, Moment
 from visualization.simulation.actions import Action
 from visualization.simulation.world import CONFIG, Scenario
 
-_REPLICATION: Final = "raft_core.consensus.replication"
+_REPLICATION: Final = "wraft.core.consensus.replication"
 
 WRITE: Final = Lesson(
     "write",
@@ -37,7 +37,7 @@ WRITE: Final = Lesson(
             has("2", "x"),
             "The leader has added x to its log and sent it to all. The outlined entries are not "
             "committed yet: so far a single failure could lose them.",
-            source="raft_core.consensus.follower:on_append_entries",
+            source="wraft.core.consensus.follower:on_append_entries",
         ),
         Moment(
             applied("1", "x"),
@@ -89,7 +89,7 @@ OLD_TERM: Final = Lesson(
             leads("1", 4),
             "S1 is back, leads term 4, and sends x to the members that lack it. It also has an "
             "empty entry of term 4, which comes after x.",
-            source="raft_core.consensus.leader:start_term",
+            source="wraft.core.consensus.leader:start_term",
         ),
         Moment(
             replicated("x", 3),
@@ -110,14 +110,14 @@ OLD_TERM: Final = Lesson(
             leads("5", 5),
             "S5 is back. Its last entry is of term 3, which is newer than x of term 2. So S3 and "
             "S4 vote for it, although they have x and it has not.",
-            source="raft_core.log.log:Log.is_up_to_date",
+            source="wraft.core.log.log:Log.is_up_to_date",
         ),
         Moment(
             both(lacks("345", "x"), settled),
             "S5 has replaced x by its own entries. What was on a majority is gone! But no promise "
             "is broken, because nobody had said that x was committed. Let S1 and S2 return.",
             do=(Action("start", "1"), Action("start", "2")),
-            source="raft_core.consensus.follower:_merge",
+            source="wraft.core.consensus.follower:_merge",
         ),
         Moment(
             both(lacks("12345", "x"), settled),
@@ -149,20 +149,20 @@ MEMBERSHIP: Final = Lesson(
             has("4", "x"),
             "First they get the log without a vote. If they had a vote at once, a majority would "
             "wait for members that have nothing yet.",
-            source="raft_core.consensus.cluster.membership:_advance_change",
+            source="wraft.core.consensus.cluster.membership:_advance_change",
         ),
         Moment(
             lambda world: any(raft.configuration.is_joint for raft in world.running().values()),
             "They have caught up. Members learn of the change at different times, so for a while "
             "every decision needs two majorities: one of the old three, one of the new five. "
             "Otherwise two leaders could be elected in one term.",
-            source="raft_core.configuration.quorum:quorum_value",
+            source="wraft.core.configuration.quorum:quorum_value",
         ),
         Moment(
             both(voters("12345"), settled),
             "Both majorities have agreed, and the five decide alone. Now the cluster survives the "
             "failure of any two members.",
-            source="raft_core.configuration.configuration:Configuration.leave_joint",
+            source="wraft.core.configuration.configuration:Configuration.leave_joint",
         ),
     ),
     scenario=Scenario(voters=("1", "2", "3")),

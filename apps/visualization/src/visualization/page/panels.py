@@ -4,9 +4,6 @@ from typing import TYPE_CHECKING
 
 from js import document
 
-from raft_core.testing.scripts import notation
-from raft_core.types import NodeId, Role
-from raft_web.elements import listen, make
 from visualization.drawing.circle import belongs
 from visualization.lessons.lesson import Course
 from visualization.page.elements import find
@@ -14,9 +11,12 @@ from visualization.simulation.network import Flight
 from visualization.simulation.world import World
 from visualization.source import colour, read_source
 from visualization.story.words import Happening, describe, name
+from wraft.core.types import NodeId, Role
+from wraft.testing.scripts import notation
+from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from raft_web.dom import JsElement, JsEvent
+    from wraft.web.dom import JsElement, JsEvent
 
 _LINES = 30
 _FREE = (

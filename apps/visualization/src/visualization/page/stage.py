@@ -4,15 +4,15 @@ from collections.abc import Callable
 from functools import partial
 from typing import TYPE_CHECKING
 
-from raft_core.types import NodeId
-from raft_web.elements import listen
 from visualization.drawing import circle
 from visualization.page.elements import find, make_group
 from visualization.simulation.world import MEMBERS, World
 from visualization.story.words import kind
+from wraft.core.types import NodeId
+from wraft.web.elements import listen
 
 if TYPE_CHECKING:
-    from raft_web.dom import JsElement, JsEvent
+    from wraft.web.dom import JsElement, JsEvent
 
 
 class Stage:

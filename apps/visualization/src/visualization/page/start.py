@@ -7,8 +7,6 @@ from typing import TYPE_CHECKING, Any
 from js import document, matchMedia, requestAnimationFrame, window
 from pyodide.ffi import create_proxy
 
-from raft_core.types import NodeId
-from raft_web.elements import listen
 from visualization.address import Address, read_address, write_address
 from visualization.drawing.logs import logs
 from visualization.lessons.catalogue import LESSONS
@@ -18,11 +16,13 @@ from visualization.page.stage import Stage
 from visualization.player import Player, Told
 from visualization.simulation.actions import Action
 from visualization.simulation.world import MEMBERS
+from wraft.core.types import NodeId
+from wraft.web.elements import listen
 
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
-    from raft_web.dom import JsEvent
+    from wraft.web.dom import JsEvent
 
 _LONGEST_FRAME = 0.1
 """Seconds. After a longer pause, as in a hidden window, the history goes on where it was."""

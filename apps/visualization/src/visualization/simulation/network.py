@@ -6,8 +6,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_core.types import NodeId
-from raft_core.wire.messages import Message
+from wraft.core.types import NodeId
+from wraft.core.wire.messages import Message
 
 LATENCY: Final = 0.014
 """Seconds to the next member on the circle. To the one after that it takes longer."""

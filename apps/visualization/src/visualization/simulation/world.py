@@ -1,6 +1,6 @@
-"""Five members that run `raft_core`'s algorithm, and all that happens to them.
+"""Five members that run `wraft.core`'s algorithm, and all that happens to them.
 
-The members are those of `raft_core.testing.scripts`: each carries out what its `Raft` returns.
+The members are those of `wraft.testing.scripts`: each carries out what its `Raft` returns.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -10,20 +10,20 @@ from typing import Final, NamedTuple
 
 from msgspec import Struct
 
-from raft_core.config import Config
-from raft_core.configuration.configuration import Configuration, encode_configuration
-from raft_core.consensus.effects import Input, OperationRequested, Proposed, Received
-from raft_core.consensus.raft import Raft
-from raft_core.testing.scripts.member import ScriptedMember
-from raft_core.types import NodeId, Role
-from raft_core.wire.entries import CONFIGURATION, Entry
-from raft_core.wire.message_codec import decode_message, encode_message
-from raft_core.wire.messages import Message
-from raft_core.wire.operations import ForwardedChange, MembersChange
-from raft_core.wire.record_codec import encode_record
-from raft_core.wire.records import Step
 from visualization.simulation.actions import Action
 from visualization.simulation.network import Flight, Network
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.effects import Input, OperationRequested, Proposed, Received
+from wraft.core.consensus.raft import Raft
+from wraft.core.types import NodeId, Role
+from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.wire.message_codec import decode_message, encode_message
+from wraft.core.wire.messages import Message
+from wraft.core.wire.operations import ForwardedChange, MembersChange
+from wraft.core.wire.record_codec import encode_record
+from wraft.core.wire.records import Step
+from wraft.testing.scripts.member import ScriptedMember
 
 MEMBERS: Final = ("1", "2", "3", "4", "5")
 

@@ -3,10 +3,10 @@
 from collections.abc import Callable, Mapping
 from typing import Final
 
-from raft_core.types import Role
 from visualization.simulation.actions import Action
 from visualization.simulation.world import MEMBERS, Event, MemberStep
 from visualization.story.words import Happening, name, names
+from wraft.core.types import Role
 
 _TEXTS: Final = {
     "stop": "{0} stops. Its storage keeps its term, its vote and its log.",
@@ -31,7 +31,7 @@ def describe(event: Event, action: Action) -> Happening:
 def _on_timeout(event: Event, _: Action) -> Happening:
     text = f"The election timeout of {name(event.member)} ends now. "
     text += "It asks the others whether they would vote for it."
-    return Happening(text, "raft_core.consensus.election:on_election_timeout")
+    return Happening(text, "wraft.core.consensus.election:on_election_timeout")
 
 
 def _on_split(_: Event, action: Action) -> Happening:
@@ -48,9 +48,9 @@ def _on_write(event: Event, _: Action) -> Happening:
         last = after.log[-1]
         text = f"The leader {me} takes {last.data.decode()} as entry {last.index} of its log, and "
         return Happening(
-            f"{text}sends it to the others.", "raft_core.consensus.leader:on_proposals"
+            f"{text}sends it to the others.", "wraft.core.consensus.leader:on_proposals"
         )
-    source = "raft_core.consensus.follower:on_proposals"
+    source = "wraft.core.consensus.follower:on_proposals"
     if after.leader is None:
         return Happening(f"{me} knows no leader, so it cannot take a new value.", source)
     return Happening(f"{me} passes the new value on to its leader {name(after.leader)}.", source)
@@ -58,7 +58,7 @@ def _on_write(event: Event, _: Action) -> Happening:
 
 def _on_members(event: Event, action: Action) -> Happening:
     text = f"{name(event.member)} is asked to make {names(action.target)} the voters."
-    return Happening(text, "raft_core.consensus.cluster.membership:on_change")
+    return Happening(text, "wraft.core.consensus.cluster.membership:on_change")
 
 
 _SPECIAL: Final[Mapping[str, Callable[[Event, Action], Happening]]] = {

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 
-from raft_core.types import NodeId, Role
-from raft_core.wire.messages import RequestVote, VoteReply
 from visualization.simulation.world import MemberStep
 from visualization.story.words import Happening, name
+from wraft.core.types import NodeId, Role
+from wraft.core.wire.messages import RequestVote, VoteReply
 
-_ELECTION = "raft_core.consensus.election"
+_ELECTION = "wraft.core.consensus.election"
 
 
 def on_timer(event: MemberStep) -> Iterator[Happening]:
@@ -37,7 +37,7 @@ def on_request(event: MemberStep, sender: NodeId, message: RequestVote) -> Itera
     if not replies:
         leader = "It leads itself" if before.role is Role.LEADER else "It still hears a leader"
         text = f"{me} ignores {candidate}. {leader}, so there is no need for an election."
-        yield Happening(text, "raft_core.consensus.raft:Raft._accept_term")
+        yield Happening(text, "wraft.core.consensus.raft:Raft._accept_term")
     elif replies[0].granted and message.pre:
         text = f"{me} would vote for {candidate}: it hears no leader either, and {candidate}'s "
         yield Happening(f"{text}log has all that its own has.", source, major=False)
@@ -67,7 +67,7 @@ def on_reply(event: MemberStep, sender: NodeId, message: VoteReply) -> Iterator[
     if after.role is Role.LEADER and before.role is not Role.LEADER:
         text = f"{me} has the votes of a majority: it leads term {after.term}. It begins with an "
         text += "empty entry, and once that is committed, so is everything before it."
-        yield Happening(text, "raft_core.consensus.leader:start_term")
+        yield Happening(text, "wraft.core.consensus.leader:start_term")
     elif after.role is Role.CANDIDATE and before.role is Role.PRE_CANDIDATE:
         text = f"A majority would vote for {me}. So it starts term {after.term}, votes for itself "
         yield Happening(f"{text}and asks for the real votes.", f"{_ELECTION}:_finish_election")

@@ -2,16 +2,16 @@
 
 from collections.abc import Iterator
 
-from raft_core.configuration.quorum import quorum_value
-from raft_core.consensus.raft import Raft
-from raft_core.types import NodeId, Role
-from raft_core.wire.entries import Entry
-from raft_core.wire.messages import AppendEntries, AppendReply
 from visualization.simulation.world import MemberStep
 from visualization.story.words import Happening, entry, name, names
+from wraft.core.configuration.quorum import quorum_value
+from wraft.core.consensus.raft import Raft
+from wraft.core.types import NodeId, Role
+from wraft.core.wire.entries import Entry
+from wraft.core.wire.messages import AppendEntries, AppendReply
 
-_FOLLOWER = "raft_core.consensus.follower"
-_REPLICATION = "raft_core.consensus.replication"
+_FOLLOWER = "wraft.core.consensus.follower"
+_REPLICATION = "wraft.core.consensus.replication"
 
 
 def on_append(event: MemberStep, sender: NodeId, message: AppendEntries) -> Iterator[Happening]:

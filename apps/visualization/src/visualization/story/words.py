@@ -5,10 +5,10 @@ from typing import Final
 
 from msgspec import Struct
 
-from raft_core.configuration.configuration import Configuration, decode_configuration
-from raft_core.types import NodeId
-from raft_core.wire.entries import COMMAND, CONFIGURATION, Entry
-from raft_core.wire.messages import (
+from wraft.core.configuration.configuration import Configuration, decode_configuration
+from wraft.core.types import NodeId
+from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
+from wraft.core.wire.messages import (
     AppendEntries,
     AppendReply,
     Message,
@@ -23,7 +23,7 @@ class Happening(Struct, frozen=True):
 
     text: str
     source: str
-    """The function that decides it, as "module:name" in `raft_core`; "" if a person did it."""
+    """The function that decides it, as "module:name" in `wraft.core`; "" if a person did it."""
     major: bool = True
     """Whether it changes the course of events. Heartbeats, for example, do not."""
 

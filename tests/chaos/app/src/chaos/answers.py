@@ -6,7 +6,7 @@ from typing import Final, Literal
 
 import msgspec
 
-from raft_core.errors import NoLeader, RaftError
+from wraft.core.errors import NoLeader, RaftError
 
 QUEUED: Final = "it waits in the queue"
 """Why the outcome of a queued change is unknown."""

@@ -1,4 +1,4 @@
-"""The key/value store of raft_core as a page that programs control.
+"""The key/value store of wraft.core as a page that programs control.
 
     chaos.put(key, value, seconds)             each returns a Promise of an `Answer` as JSON, which
     chaos.cas(key, expected, value, seconds)   is never rejected; `expected` is null for a key
@@ -7,7 +7,7 @@
     chaos.enqueue(key, value, seconds)         a put that waits in the window's durable queue
     chaos.replace(old, new, seconds)           replaces a member of the cluster
     chaos.items()                              this member's items as JSON, possibly out of date
-    chaos.status()                             `raft_core.Status` as JSON
+    chaos.status()                             `wraft.core.Status` as JSON
     chaosLinks.block(blockedJSON)              `Blocked`: the peers that receive nothing
 
 `chaos` exists when the app is mounted, `chaosLinks` before the member starts.
@@ -25,11 +25,11 @@ from pyodide.ffi import create_once_callable, create_proxy, to_js
 
 from chaos.answers import QUEUED, Answer, answer_of
 from chaos.link_faults import LinkFaults
-from raft_core.errors import RaftError
-from raft_core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
-from raft_web.app import FullMember
-from raft_web.dom import JsElement
-from transport_webrtc.browser.connection import BrowserConnection
+from wraft.core.errors import RaftError
+from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
+from wraft.transport.webrtc.browser.connection import BrowserConnection
+from wraft.web.app import FullMember
+from wraft.web.dom import JsElement
 
 link_faults = LinkFaults(BrowserConnection)
 

@@ -8,8 +8,8 @@ import msgspec
 from js import document
 from pyodide.ffi import create_proxy
 
-from raft_web.app import Member
-from raft_web.dom import JsElement
+from wraft.web.app import Member
+from wraft.web.dom import JsElement
 
 
 class Add(msgspec.Struct, tag=True):

@@ -1,0 +1,7 @@
+"""`python -m wraft` is the command `wraft`."""
+
+import sys
+
+from wraft.cli import main
+
+sys.exit(main())

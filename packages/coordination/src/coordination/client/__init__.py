@@ -1,4 +1,0 @@
-"""The calls of a program: they send commands and queries through a `Connection`.
-
-Imports `state`, `errors` and raft_core.
-"""

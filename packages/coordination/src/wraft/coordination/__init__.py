@@ -1,0 +1,44 @@
+"""What servers and windows use to work together, replicated with Raft.
+
+A program gives its member the State `Coordination`, and calls `Cluster(member.node)`.
+"""
+
+from wraft.coordination.client.blocking import BlockingCluster
+from wraft.coordination.client.cluster import Cluster
+from wraft.coordination.client.connection import Connection
+from wraft.coordination.client.lease_block import Lease
+from wraft.coordination.client.locks import Lock
+from wraft.coordination.client.mirror import Mirror
+from wraft.coordination.client.queues import Queue, TakenItem
+from wraft.coordination.errors import Compacted, Conflict, CoordinationError, LeaseLost, LockLost
+from wraft.coordination.named_states import NamedNode, NamedStates
+from wraft.coordination.state.commands import Check, Delete, Holds, Put
+from wraft.coordination.state.coordination import Coordination
+from wraft.coordination.state.queries import Entries, Holder
+from wraft.coordination.state.store import Entry
+
+__all__ = [
+    "BlockingCluster",
+    "Check",
+    "Cluster",
+    "Compacted",
+    "Conflict",
+    "Connection",
+    "Coordination",
+    "CoordinationError",
+    "Delete",
+    "Entries",
+    "Entry",
+    "Holder",
+    "Holds",
+    "Lease",
+    "LeaseLost",
+    "Lock",
+    "LockLost",
+    "Mirror",
+    "NamedNode",
+    "NamedStates",
+    "Put",
+    "Queue",
+    "TakenItem",
+]

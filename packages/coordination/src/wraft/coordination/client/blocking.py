@@ -1,0 +1,169 @@
+"""The calls of `Cluster` for threads, and for programs without `async`."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from types import TracebackType
+from typing import Any, Generic, Protocol, TypeVar
+
+from wraft.coordination.client.cluster import Cluster
+from wraft.coordination.client.connection import Connection, connect
+from wraft.coordination.client.lease_block import Lease
+from wraft.coordination.client.locks import Lock
+from wraft.coordination.client.mirror import Mirror
+from wraft.coordination.client.queues import TakenItem
+from wraft.coordination.state.commands import Operation
+from wraft.coordination.state.queries import Entries, Holder
+from wraft.coordination.state.store import Entry
+from wraft.core import Node
+
+
+class _Block(Protocol):
+    async def acquire(self) -> object: ...
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+        /,
+    ) -> None: ...
+
+
+B = TypeVar("B", bound=_Block)
+
+
+class BlockingBlock(Generic[B]):
+    """A lock, a lease, an item of a queue or a mirror for `with`.
+
+    A thread cannot be cancelled. If the lock is lost, the block goes on: `is_held` tells it, and
+    the end of the block raises `LockLost`.
+    """
+
+    def __init__(self, block: B, connection: Connection, timeout: float | None = None) -> None:
+        self._block = block
+        self._connection = connection
+        self._timeout = timeout
+        self._is_interrupted = False
+
+    def __enter__(self) -> B:
+        """Wait for it.
+
+        :raises TimeoutError: it did not come in time
+        """
+        try:
+            self._connection.call(self._acquire)
+        except KeyboardInterrupt:  # The call goes on in the thread of the member.
+            self._is_interrupted = True
+            raise
+        return self._block
+
+    async def _acquire(self) -> None:
+        async with asyncio.timeout(self._timeout):
+            await self._block.acquire()
+        if self._is_interrupted:
+            await self._block.__aexit__(None, None, None)
+
+    def __exit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        """Give it back."""
+        self._connection.call(lambda: self._block.__aexit__(kind, error, trace))
+
+
+class BlockingCluster:
+    """`Cluster` for other threads than that of the member. Each method waits for its result.
+
+    Any number of threads can share it. The parameters are those of `Cluster`. Those that wait for
+    others have a `timeout` in seconds, after which they raise `TimeoutError`. With 0, a lock or an
+    item is taken only if it is free.
+    """
+
+    def __init__(
+        self, node: Node[Any, Any] | Connection, *, name: str | None = None, ttl: float = 10.0
+    ) -> None:
+        self._connection = connect(node, name)
+        self._cluster = Cluster(self._connection, ttl=ttl)
+
+    def get(self, key: str) -> str | None:
+        """See `Cluster.get`."""
+        return self._connection.call(lambda: self._cluster.get(key))
+
+    def entry(self, key: str) -> Entry:
+        """See `Cluster.entry`."""
+        return self._connection.call(lambda: self._cluster.entry(key))
+
+    def entries(self, prefix: str = "") -> Entries:
+        """See `Cluster.entries`."""
+        return self._connection.call(lambda: self._cluster.entries(prefix))
+
+    def put(
+        self,
+        key: str,
+        value: str,
+        *,
+        revision: int | None = None,
+        ttl: float | None = None,
+        lease: Lease | None = None,
+    ) -> int:
+        """See `Cluster.put`."""
+        return self._connection.call(
+            lambda: self._cluster.put(key, value, revision=revision, ttl=ttl, lease=lease)
+        )
+
+    def delete(self, key: str, *, revision: int | None = None) -> bool:
+        """See `Cluster.delete`."""
+        return self._connection.call(lambda: self._cluster.delete(key, revision=revision))
+
+    def transaction(self, *operations: Operation) -> int:
+        """See `Cluster.transaction`."""
+        return self._connection.call(lambda: self._cluster.transaction(*operations))
+
+    def add(self, key: str, amount: int = 1) -> int:
+        """See `Cluster.add`."""
+        return self._connection.call(lambda: self._cluster.add(key, amount))
+
+    def watch(self, prefix: str = "", *, after: int | None = None) -> Iterator[Entry]:
+        """See `Cluster.watch`. The thread waits for each change."""
+        events = self._cluster.watch(prefix, after=after)
+
+        while True:
+            yield self._connection.call(events.__anext__)
+
+    def mirror(self, prefix: str = "") -> BlockingBlock[Mirror]:
+        """See `Cluster.mirror`: `with cluster.mirror("settings/") as settings`."""
+        return BlockingBlock(self._cluster.mirror(prefix), self._connection)
+
+    def lock(
+        self, name: str, *, owner: str | None = None, timeout: float | None = None
+    ) -> BlockingBlock[Lock]:
+        """See `Cluster.lock`: `with cluster.lock("backup") as lock`."""
+        return self.semaphore(name, 1, owner=owner, timeout=timeout)
+
+    def semaphore(
+        self, name: str, limit: int, *, owner: str | None = None, timeout: float | None = None
+    ) -> BlockingBlock[Lock]:
+        """See `Cluster.semaphore`."""
+        lock = self._cluster.semaphore(name, limit, owner=owner, wait=timeout != 0)
+        return BlockingBlock(lock, self._connection, timeout or None)
+
+    def holders(self, name: str) -> tuple[Holder, ...]:
+        """See `Cluster.holders`."""
+        return self._connection.call(lambda: self._cluster.holders(name))
+
+    def lease(self, ttl: float | None = None) -> BlockingBlock[Lease]:
+        """See `Cluster.lease`: `with cluster.lease() as lease`."""
+        return BlockingBlock(self._cluster.lease(ttl), self._connection)
+
+    def enqueue(self, queue: str, value: str) -> None:
+        """See `Queue.put`."""
+        self._connection.call(lambda: self._cluster.queue(queue).put(value))
+
+    def take(self, queue: str, *, timeout: float | None = None) -> BlockingBlock[TakenItem]:
+        """See `Queue.take`: `with cluster.take("mail") as item`."""
+        item = self._cluster.queue(queue).take(wait=timeout != 0)
+        return BlockingBlock(item, self._connection, timeout or None)

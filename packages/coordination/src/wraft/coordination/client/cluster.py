@@ -1,0 +1,184 @@
+"""`Cluster`: all calls of a program."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from typing import Any, TypeVar
+
+from wraft.coordination.client.connection import Connection, connect
+from wraft.coordination.client.lease_block import Lease
+from wraft.coordination.client.leases import SharedLease
+from wraft.coordination.client.locks import Lock
+from wraft.coordination.client.mirror import Mirror
+from wraft.coordination.client.queues import Queue
+from wraft.coordination.client.watch import Watch
+from wraft.coordination.errors import Conflict, LockLost
+from wraft.coordination.state.commands import CONFLICT, Add, Delete, Operation, Put, Transaction
+from wraft.coordination.state.queries import Entries, GetEntries, GetEntry, GetHolders, Holder
+from wraft.coordination.state.store import Entry
+from wraft.core import Node, NoLeader, OutcomeUnknown
+
+T = TypeVar("T")
+
+
+class Cluster:
+    """The calls of a program whose member has the State `Coordination`: `Cluster(member.node)`.
+
+    Use one in the event loop of the member, for as long as the program runs. All calls also raise
+    what `Node.propose` and `Node.read` raise, for example `NoLeader`.
+
+    :param node: the member, or any other `Connection`
+    :param name: that of the `Coordination`, if the member has `NamedStates`
+    :param ttl: seconds without a sign of life after which this program loses its locks
+    """
+
+    def __init__(
+        self, node: Node[Any, Any] | Connection, *, name: str | None = None, ttl: float = 10.0
+    ) -> None:
+        self._connection = connect(node, name)
+        self._ttl = ttl
+        self._shared = SharedLease(self._connection, ttl)
+
+    # --- keys and values --------------------------------------------------------------------------
+
+    async def get(self, key: str) -> str | None:
+        """Return the value of a key, or None."""
+        return (await self.entry(key)).value
+
+    async def entry(self, key: str) -> Entry:
+        """Return a key with its value and revision: None and 0 if it does not exist."""
+        return await self._connection.query(GetEntry(key))
+
+    async def entries(self, prefix: str = "") -> Entries:
+        """Return all keys that begin with `prefix`, and the revision at which they were read."""
+        return await self._connection.query(GetEntries(prefix))
+
+    async def put(
+        self,
+        key: str,
+        value: str,
+        *,
+        revision: int | None = None,
+        ttl: float | None = None,
+        lease: Lease | None = None,
+    ) -> int:
+        """Set a key, and return its new revision.
+
+        :param revision: only if the key still has this revision; 0: only if it does not exist
+        :param ttl: delete the key after so many seconds, unless it is set again before
+        :param lease: delete the key when this lease ends. Excludes `ttl`
+        :raises Conflict: it has another revision, or the lease has ended
+        """
+        number = 0 if lease is None else lease.number
+        return _require(await self._connection.propose(Put(key, value, revision, number, ttl)))
+
+    async def delete(self, key: str, *, revision: int | None = None) -> bool:
+        """Delete a key. Return whether it existed.
+
+        :param revision: only if the key still has this revision
+        :raises Conflict: it has another revision
+        """
+        deleted = await self._connection.propose(Delete(key, revision)) != CONFLICT
+        return deleted if revision is None else bool(_require(deleted))
+
+    async def transaction(self, *operations: Operation) -> int:
+        """Do all operations, or none. Return the new revision.
+
+        `transaction(Holds(lock.name, lock.token), Put("a", "1"))` writes only if that lock was not
+        lost, also after a pause.
+
+        :raises Conflict: a condition is false
+        """
+        return _require(await self._connection.propose(Transaction(operations)))
+
+    async def add(self, key: str, amount: int = 1) -> int:
+        """Add to the whole number in a key, 0 if it does not exist. Return the sum.
+
+        :raises CommandFailed: the value is no whole number
+        """
+        return await self._connection.propose(Add(key, amount))
+
+    def watch(self, prefix: str = "", *, after: int | None = None) -> Watch:
+        """Follow the changes of keys that begin with `prefix`: `async for change in watch`.
+
+        They come in order and without gaps. A deleted key has the value None.
+
+        :param after: start after this revision, for example that of `entries`. The default is now,
+            when the loop begins. `Compacted` is raised if the cluster no longer has all changes
+            since then
+        """
+        return Watch(self._connection, prefix, after)
+
+    def mirror(self, prefix: str = "") -> Mirror:
+        """Return a local copy of the keys that begin with `prefix`, which follows all changes.
+
+        For settings that a program reads often: `async with cluster.mirror("settings/") as values`.
+        """
+        return Mirror(self._connection, prefix)
+
+    def lease(self, ttl: float | None = None) -> Lease:
+        """Return a lease for keys that exist while a block runs: `async with cluster.lease()`.
+
+        :param ttl: seconds after which the keys disappear if this program dies
+        """
+        return Lease(self._connection, self._ttl if ttl is None else ttl)
+
+    # --- locks and queues -------------------------------------------------------------------------
+
+    def lock(self, name: str, *, owner: str | None = None, wait: bool = True) -> Lock:
+        """Return a lock for one task: `async with cluster.lock("backup") as lock`.
+
+        :param owner: what `holders` tells others; the default is the id of this member
+        :param wait: False: the block raises `TimeoutError` at once if another program has the lock
+        """
+        return self.semaphore(name, 1, owner=owner, wait=wait)
+
+    def semaphore(
+        self, name: str, limit: int, *, owner: str | None = None, wait: bool = True
+    ) -> Lock:
+        """Return a lock that `limit` tasks can have at the same time. All should give the same."""
+        owner = self._connection.owner if owner is None else owner
+        return Lock(self._shared, name, limit, owner, wait=wait)
+
+    async def holders(self, name: str) -> tuple[Holder, ...]:
+        """Return who has a lock now."""
+        return await self._connection.query(GetHolders(name))
+
+    def queue(self, name: str) -> Queue:
+        """Return a queue of work."""
+        return Queue(self._shared, name)
+
+    async def lead(
+        self, name: str, job: Callable[[Lock], Awaitable[T]], *, owner: str | None = None
+    ) -> T:
+        """Run a job in one program of the cluster: wait until this one is elected, then run it.
+
+        The leader is who has the lock `name`. If it loses that, its job is cancelled, and it waits
+        until it is elected again, also while the cluster has no majority. Returns what the job
+        returns, and raises what it raises: a job that shall go on without a majority must catch
+        `NoLeader` and `OutcomeUnknown`.
+        """
+        while True:
+            lock = self.lock(name, owner=owner)
+            is_elected = False
+            try:
+                async with lock:
+                    is_elected = True
+                    try:
+                        return await job(lock)
+                    except Conflict:
+                        if lock.is_held:
+                            raise
+                        # A write with its token was refused: another program has the lock.
+            except LockLost as error:
+                if error.claim is not lock:
+                    raise
+            except (NoLeader, OutcomeUnknown):
+                if is_elected:  # The job has raised it.
+                    raise
+
+
+def _require(revision: int) -> int:
+    if revision == CONFLICT:
+        raise Conflict("a condition was false, so nothing was changed: read again, and repeat it")
+    return revision

@@ -1,0 +1,167 @@
+"""Several States in one cluster, each under its name."""
+
+from __future__ import annotations
+
+import functools
+import operator
+from collections.abc import Callable, Mapping
+from copy import deepcopy
+from dataclasses import dataclass
+from typing import Any, Generic, Self, TypeVar
+
+import msgspec
+from msgspec import Raw, Struct
+
+from wraft.core import Node, State, TimedState
+from wraft.core.state_machine.apply_types import takes_version, types_of_apply
+from wraft.core.state_machine.serialization import serializer_of
+
+Command = TypeVar("Command")
+Result = TypeVar("Result")
+T = TypeVar("T")
+
+_encode = msgspec.msgpack.Encoder().encode
+
+
+class _Part:
+    """One of the states, with its types."""
+
+    def __init__(self, name: str, state: State[Any, Any]) -> None:
+        command, result = types_of_apply(state)
+        self.state = state
+        self.timed = state if isinstance(state, TimedState) else None
+        self.takes_version = takes_version(state)
+        self.serializer = serializer_of(state)
+        self.first_snapshot = self.serializer.save()
+        self.wrapper = _wrapper(name, command)
+        self.decode_result = msgspec.msgpack.Decoder(result).decode
+
+
+@functools.cache
+def _wrapper(name: str, command: Any) -> type[Struct]:
+    """Return the type of a command with the name of its state.
+
+    So a member decodes the whole command before it applies it, as for any other State.
+    """
+    return msgspec.defstruct(
+        "NamedCommand",
+        [("command", command)],
+        tag=name,
+        array_like=True,
+        frozen=True,
+        namespace={"state_version": property(_version_of)},
+    )
+
+
+def _version_of(wrapped: Any) -> int:
+    version: int = getattr(wrapped.command, "state_version", 0)
+    return version
+
+
+@dataclass(init=False, eq=False)
+class NamedStates:
+    """A State that consists of others: `NamedStates({"shop": Shop(), "locks": Coordination()})`.
+
+    Use each part with `NamedNode(node, "shop")`, and a `Coordination` with
+    `Cluster(node, name="locks")`. For `wraft run --state module:function`, write a function
+    that returns it. A name can be added to a cluster like a new type of command.
+
+    :param state_version: the version of all parts together, see `wraft.core.VersionedState`
+    """
+
+    states: dict[str, Any]
+    state_version: int
+
+    def __init__(self, states: Mapping[str, State[Any, Any]], *, state_version: int = 0) -> None:
+        self.states = {**states}
+        self.state_version = state_version
+        self._parts = {name: _Part(name, state) for name, state in states.items()}
+        parts = {part.wrapper: part for part in self._parts.values()}
+
+        def apply(command: Any, version: int = 0) -> Raw:
+            part = parts[type(command)]
+            if part.takes_version:
+                versioned: Any = part.state
+                return Raw(_encode(versioned.apply(command.command, version)))
+            return Raw(_encode(part.state.apply(command.command)))
+
+        apply.__annotations__["command"] = functools.reduce(operator.or_, parts)
+        self.apply: Callable[[Any], Raw] = apply
+        """See `State`. Its types are those of the parts."""
+
+    def __deepcopy__(self, memo: dict[int, Any]) -> Self:
+        """Copy the states, for `BlockingNode.state`."""
+        return type(self)(deepcopy(self.states, memo), state_version=self.state_version)
+
+    def __getitem__(self, name: str) -> Any:
+        """Return the state with this name.
+
+        :raises LookupError: there is none
+        """
+        return self._part(name).state
+
+    def wrap(self, name: str, command: Any) -> Struct:
+        """Return a command of the state with this name as one of this State."""
+        return self._part(name).wrapper(command)
+
+    def decode_result(self, name: str, result: Raw) -> Any:
+        """Return the result of a command of the state with this name."""
+        return self._part(name).decode_result(result)
+
+    def _part(self, name: str) -> _Part:
+        if name not in self._parts:
+            raise LookupError(f"no state has the name {name!r}: {', '.join(self._parts)} are here")
+        return self._parts[name]
+
+    def timers(self) -> dict[tuple[str, Any], float]:
+        """See `TimedState`."""
+        return {
+            (name, key): seconds
+            for name, part in self._parts.items()
+            if part.timed is not None
+            for key, seconds in part.timed.timers().items()
+        }
+
+    def on_timer(self, key: tuple[str, Any]) -> Any:
+        """See `TimedState`."""
+        name, own_key = key
+        return self.wrap(name, self[name].on_timer(own_key))
+
+    def snapshot(self) -> bytes:
+        """See `SnapshotState`."""
+        return _encode({name: part.serializer.save() for name, part in self._parts.items()})
+
+    def restore(self, data: bytes) -> None:
+        """See `SnapshotState`. A state that the snapshot does not have is new."""
+        saved = msgspec.msgpack.decode(data, type=dict[str, bytes])
+        if unknown := saved.keys() - self._parts.keys():
+            raise LookupError(f"the snapshot has {', '.join(sorted(unknown))}, this program not")
+        for name, part in self._parts.items():
+            part.serializer.load(saved.get(name, part.first_snapshot))
+
+
+class NamedNode(Generic[Command, Result]):
+    """The calls of a `Node` for one of its `NamedStates`."""
+
+    def __init__(self, node: Node[Any, Any], name: str) -> None:
+        if not isinstance(node.state, NamedStates):
+            raise TypeError(
+                f"the state of this node is {type(node.state).__name__}, not NamedStates"
+            )
+        self._node = node
+        self._name = name
+        self._states = node.state
+        self.state: Any = node.state[name]
+        """The replica of this member. It may be old."""
+
+    async def propose(self, command: Command, *, timeout: float | None = None) -> Result:  # noqa: ASYNC109 - as in Node
+        """See `Node.propose`."""
+        wrapped = self._states.wrap(self._name, command)
+        result: Result = self._states.decode_result(
+            self._name, await self._node.propose(wrapped, timeout=timeout)
+        )
+        return result
+
+    async def read(self, query: Callable[[Any], T], *, timeout: float | None = None) -> T:  # noqa: ASYNC109 - as in Node
+        """See `Node.read`. The query gets the state with this name."""
+        return await self._node.read(lambda _: query(self.state), timeout=timeout)

@@ -1,0 +1,285 @@
+"""`Coordination`: the State with keys, leases, locks and queues."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any, Final
+
+import msgspec
+from msgspec import Struct
+
+from wraft.coordination.state.commands import (
+    CONFLICT,
+    LEASE_GONE,
+    Acquire,
+    Add,
+    Command,
+    Delete,
+    Expire,
+    Finish,
+    Grant,
+    Holds,
+    Operation,
+    Push,
+    Put,
+    Release,
+    Renew,
+    Revoke,
+    Take,
+    Transaction,
+)
+from wraft.coordination.state.leases import Lease, Leases, add_claim, remove_claim
+from wraft.coordination.state.locks import Claim, Locks
+from wraft.coordination.state.queues import Item, Queues, Taker
+from wraft.coordination.state.store import Store
+
+
+class Coordination(Struct):
+    """A replicated key/value store with leases, locks and queues. Use it through `Cluster`.
+
+    It is a `State` of wraft.core, and a `TimedState`: the leader proposes the end of a lease.
+    """
+
+    revision: int = 0
+    """Counts the changes."""
+    store: Store = msgspec.field(default_factory=Store)
+    leases: Leases = msgspec.field(default_factory=Leases)
+    locks: Locks = msgspec.field(default_factory=Locks)
+    queues: Queues = msgspec.field(default_factory=Queues)
+
+    def apply(self, command: Command) -> int:
+        """Apply a command. Its own description says what it returns.
+
+        :raises ValueError: a number of the command is invalid, or `Add` finds no number
+        """
+        return _HANDLERS[type(command)](self, command)
+
+    # --- keys and values --------------------------------------------------------------------------
+
+    def put(self, command: Put) -> int:
+        """See `Put`."""
+        if (
+            command.revision is not None
+            and not self.store.has_revision(command.key, command.revision)
+        ) or (command.lease and command.lease not in self.leases.by_number):
+            return CONFLICT
+        if command.ttl is not None:
+            _require_ttl(command)
+        self.revision = revision = self.revision + 1
+        self._put(command, revision)
+        return revision
+
+    def _put(self, command: Put, revision: int) -> None:
+        key, leases = command.key, self.leases
+        if key in leases.of_keys:
+            leases.detach(key)
+        self.store.put(key, command.value, revision)
+        if command.lease:
+            leases.attach(key, command.lease)
+        elif command.ttl is not None:
+            if revision in leases.by_number:  # That of another key in the same transaction.
+                revision = self.revision = self.revision + 1
+            leases.by_number[revision] = Lease(command.ttl, of_key=True)
+            leases.attach(key, revision)
+
+    def delete(self, command: Delete) -> int:
+        """See `Delete`."""
+        key = command.key
+        if key not in self.store.entries or (
+            command.revision is not None and not self.store.has_revision(key, command.revision)
+        ):
+            return CONFLICT
+        self.revision += 1
+        self._delete(key, self.revision)
+        return self.revision
+
+    def _delete(self, key: str, revision: int) -> None:
+        self.leases.detach(key)
+        self.store.delete(key, revision)
+
+    def transact(self, command: Transaction) -> int:
+        """See `Transaction`."""
+        if not all(map(self._is_possible, command.operations)):
+            return CONFLICT
+        self.revision = revision = self.revision + 1
+        for operation in command.operations:
+            if isinstance(operation, Put):
+                self._put(operation, revision)
+            elif isinstance(operation, Delete) and operation.key in self.store.entries:
+                self._delete(operation.key, revision)
+        return revision
+
+    def _is_possible(self, operation: Operation) -> bool:
+        if isinstance(operation, Holds):
+            return self.locks.has_token(operation.lock, operation.token)
+        if isinstance(operation, Put):
+            if operation.ttl is not None:
+                _require_ttl(operation)
+            if operation.lease and operation.lease not in self.leases.by_number:
+                return False
+        return operation.revision is None or self.store.has_revision(
+            operation.key, operation.revision
+        )
+
+    def add(self, command: Add) -> int:
+        """See `Add`."""
+        entry = self.store.entries.get(command.key)
+        try:
+            total = command.amount + (0 if entry is None else int(entry.value or ""))
+        except ValueError:
+            raise ValueError(f"the value of {command.key!r} is no whole number") from None
+        self.revision += 1
+        self.store.put(command.key, str(total), self.revision)
+        return total
+
+    # --- leases -----------------------------------------------------------------------------------
+
+    def grant(self, command: Grant) -> int:
+        """See `Grant`."""
+        _require_ttl(command)
+        self.revision += 1
+        self.leases.by_number[self.revision] = Lease(command.ttl)
+        return self.revision
+
+    def renew(self, command: Renew) -> int:
+        """See `Renew`."""
+        lease = self.leases.by_number.get(command.lease)
+        if lease is None:
+            return LEASE_GONE
+        lease.renewals += 1
+        return 1
+
+    def revoke(self, command: Revoke) -> int:
+        """See `Revoke`."""
+        lease = self.leases.by_number.get(command.lease)
+        if lease is None:
+            return LEASE_GONE
+        self.revision += 1
+        for key in tuple(lease.keys):
+            self._delete(key, self.revision)
+        for name in lease.locks:
+            self.locks.end_lease(name, command.lease, self.revision)
+        for name in lease.queues:
+            self.queues.end_lease(name, command.lease)
+        self.leases.by_number.pop(command.lease, None)
+        return 1
+
+    def expire(self, command: Expire) -> int:
+        """See `Expire`."""
+        lease = self.leases.by_number.get(command.lease)
+        if lease is None or lease.renewals != command.renewals:
+            return LEASE_GONE
+        return self.revoke(Revoke(command.lease))
+
+    def timers(self) -> Mapping[tuple[int, int], float]:
+        """See `TimedState`."""
+        return self.leases.timers()
+
+    def on_timer(self, key: tuple[int, int]) -> Command:
+        """See `TimedState`."""
+        return Expire(*key)
+
+    # --- locks and queues -------------------------------------------------------------------------
+
+    def acquire(self, command: Acquire) -> int:
+        """See `Acquire`."""
+        name, number = command.name, command.claim
+        if command.limit < 1:
+            raise ValueError(f"limit is {command.limit}, but must be above 0")
+        claim = self.locks.find(name, command.lease, number)
+        if claim is None:
+            lease = self._lease_for_claim(command.lease, number)
+            if lease is None:
+                return LEASE_GONE
+            self.revision += 1
+            add_claim(lease.locks, name)
+            claim = Claim(command.lease, number, command.limit, command.owner)
+            self.locks.add(name, claim, self.revision)
+        return claim.token or -self.revision
+
+    def release(self, command: Release) -> int:
+        """See `Release`."""
+        claim = self.locks.find(command.name, command.lease, command.claim)
+        if claim is None:
+            self._refuse(command.lease, command.claim)
+            return 0
+        self.revision += 1
+        remove_claim(self.leases.by_number[command.lease].locks, command.name)
+        self.locks.remove(command.name, claim, self.revision)
+        return 1 if claim.token else 0
+
+    def push(self, command: Push) -> int:
+        """See `Push`."""
+        self.revision += 1
+        self.queues.push(command.queue, Item(self.revision, command.value))
+        return self.revision
+
+    def take(self, command: Take) -> int:
+        """See `Take`."""
+        name, number = command.queue, command.claim
+        taker = self.queues.find(name, command.lease, number)
+        if taker is None:
+            lease = self._lease_for_claim(command.lease, number)
+            if lease is None:
+                return LEASE_GONE
+            self.revision += 1
+            add_claim(lease.queues, name)
+            taker = Taker(command.lease, number)
+            self.queues.take(name, taker)
+        return -self.revision if taker.item is None else self.revision
+
+    def finish(self, command: Finish) -> int:
+        """See `Finish`."""
+        taker = self.queues.find(command.queue, command.lease, command.claim)
+        if taker is None:
+            self._refuse(command.lease, command.claim)
+            return 0
+        self.revision += 1
+        remove_claim(self.leases.by_number[command.lease].queues, command.queue)
+        self.queues.finish(command.queue, taker, done=command.done)
+        return 0 if taker.item is None else 1
+
+    def _lease_for_claim(self, number: int, claim: int) -> Lease | None:
+        lease = self.leases.by_number.get(number)
+        return None if lease is None or claim in lease.refused else lease
+
+    def _refuse(self, number: int, claim: int) -> None:
+        """A claim ends that is not there. Its command may still come."""
+        lease = self.leases.by_number.get(number)
+        if lease is not None and claim not in lease.refused:
+            lease.refused.append(claim)
+
+    # --- snapshots --------------------------------------------------------------------------------
+
+    def snapshot(self) -> bytes:
+        """See `SnapshotState`."""
+        return msgspec.msgpack.encode(self)
+
+    def restore(self, data: bytes) -> None:
+        """See `SnapshotState`."""
+        other = msgspec.msgpack.decode(data, type=Coordination)
+        for name in self.__struct_fields__:
+            setattr(self, name, getattr(other, name))
+
+
+def _require_ttl(command: Put | Grant) -> None:
+    """:raises ValueError: the duration is not above 0, or not finite"""
+    if command.ttl is None or not 0 < command.ttl < float("inf"):
+        raise ValueError(f"ttl is {command.ttl}, but must be above 0 seconds")
+
+
+_HANDLERS: Final[dict[type, Callable[[Coordination, Any], int]]] = {
+    Put: Coordination.put,
+    Delete: Coordination.delete,
+    Transaction: Coordination.transact,
+    Add: Coordination.add,
+    Grant: Coordination.grant,
+    Renew: Coordination.renew,
+    Revoke: Coordination.revoke,
+    Expire: Coordination.expire,
+    Acquire: Coordination.acquire,
+    Release: Coordination.release,
+    Push: Coordination.push,
+    Take: Coordination.take,
+    Finish: Coordination.finish,
+}

@@ -1,0 +1,140 @@
+"""What clients can ask. Each query is data, and can be answered from any member's state."""
+
+from __future__ import annotations
+
+from typing import Protocol, TypeAlias, TypeVar
+
+from msgspec import Struct
+
+from wraft.coordination.state.coordination import Coordination
+from wraft.coordination.state.queues import Item
+from wraft.coordination.state.store import Entry
+
+Answer_co = TypeVar("Answer_co", covariant=True)
+
+
+class Query(Protocol[Answer_co]):
+    """A question about the state."""
+
+    def answer(self, state: Coordination, /) -> Answer_co:
+        """Return the answer. None: there is none yet, if somebody waits for it."""
+        ...
+
+
+class Entries(Struct, frozen=True, array_like=True):
+    """The keys with a prefix, in their order, and the revision of the state that had them."""
+
+    entries: tuple[Entry, ...]
+    revision: int
+
+
+class Changes(Struct, frozen=True, array_like=True):
+    """All changes up to a revision of the state, in their order."""
+
+    events: tuple[Entry, ...]
+    revision: int
+    compacted: bool = False
+    """Earlier changes are missing."""
+
+
+class Holder(Struct, frozen=True, array_like=True):
+    """Who has a lock."""
+
+    owner: str
+    token: int
+
+
+class GetEntry(Struct, frozen=True, array_like=True, tag="entry"):
+    """Read one key."""
+
+    key: str
+
+    def answer(self, state: Coordination, /) -> Entry:
+        """Return it, without a value if it does not exist."""
+        return state.store.entries.get(self.key) or Entry(self.key)
+
+
+class GetEntries(Struct, frozen=True, array_like=True, tag="entries"):
+    """Read all keys with a prefix."""
+
+    prefix: str = ""
+
+    def answer(self, state: Coordination, /) -> Entries:
+        """Return them. This takes about a millisecond for each 10,000 keys of the state."""
+        prefix = self.prefix
+        found = [entry for key, entry in state.store.entries.items() if key.startswith(prefix)]
+        found.sort(key=lambda entry: entry.key)
+        return Entries(tuple(found), state.revision)
+
+
+class GetRevision(Struct, frozen=True, array_like=True, tag="revision"):
+    """Ask for the revision of the state."""
+
+    def answer(self, state: Coordination, /) -> int:
+        """Return it."""
+        return state.revision
+
+
+class GetChanges(Struct, frozen=True, array_like=True, tag="changes"):
+    """Wait for changes of keys with a prefix."""
+
+    prefix: str
+    after: int
+
+    def answer(self, state: Coordination, /) -> Changes | None:
+        """Return all changes after the revision `after`, or None if there are none yet."""
+        store = state.store
+        if self.after < store.compacted:
+            return Changes((), store.compacted, compacted=True)
+        events = store.events(self.prefix, self.after)
+        return Changes(events, state.revision) if events else None
+
+
+class GetHolders(Struct, frozen=True, array_like=True, tag="holders"):
+    """Ask who has a lock."""
+
+    name: str
+
+    def answer(self, state: Coordination, /) -> tuple[Holder, ...]:
+        """Return all holders: more than one only of a semaphore."""
+        claims = state.locks.by_name.get(self.name, ())
+        return tuple(Holder(claim.owner, claim.token) for claim in claims if claim.token)
+
+
+class GetToken(Struct, frozen=True, array_like=True, tag="token"):
+    """Wait until a claim has its lock."""
+
+    name: str
+    lease: int
+    claim: int
+    revision: int
+    """The state had the claim at this revision."""
+
+    def answer(self, state: Coordination, /) -> int | None:
+        """Return the fencing token, or 0 if the claim is gone."""
+        if state.revision < self.revision:
+            return None
+        claim = state.locks.find(self.name, self.lease, self.claim)
+        return 0 if claim is None else claim.token or None
+
+
+class GetItem(Struct, frozen=True, array_like=True, tag="item"):
+    """Wait until a claim has an item of a queue."""
+
+    queue: str
+    lease: int
+    claim: int
+    revision: int
+    """The state had the claim at this revision."""
+
+    def answer(self, state: Coordination, /) -> Item | None:
+        """Return the item, or one with the number 0 if the claim is gone."""
+        if state.revision < self.revision:
+            return None
+        taker = state.queues.find(self.queue, self.lease, self.claim)
+        return Item(0, "") if taker is None else taker.item
+
+
+AnyQuery: TypeAlias = (
+    GetEntry | GetEntries | GetRevision | GetChanges | GetHolders | GetToken | GetItem
+)

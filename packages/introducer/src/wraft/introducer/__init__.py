@@ -1,0 +1,17 @@
+"""The server through which members of a cluster find each other: a WebRTC signalling server.
+
+Members that share a cluster key join the same room. The introducer relays their signals and reports
+who joins and leaves. It never receives the key or the cluster's data, and a connected cluster does
+not need it.
+
+`serve` runs it in a program, and the command `wraft introducer` by itself.
+docs/reference/introducer.md has the protocol.
+"""
+
+from wraft.introducer.admission.client_address import TrustedProxies
+from wraft.introducer.frames import PROTOCOL
+from wraft.introducer.ice_servers import IceServers
+from wraft.introducer.limits import Limits
+from wraft.introducer.websocket_server import Server, serve
+
+__all__ = ["PROTOCOL", "IceServers", "Limits", "Server", "TrustedProxies", "serve"]

@@ -1,0 +1,91 @@
+"""The command `wraft introducer`."""
+
+import asyncio
+import contextlib
+import errno
+import signal
+import socket
+import sys
+from collections.abc import Sequence
+
+from wraft.introducer.garbage_collection import collect_in_larger_steps
+from wraft.introducer.monitoring.log import write_log
+from wraft.introducer.monitoring.page_server import MetricsAddressError
+from wraft.introducer.monitoring.status_pages import HEALTH_PATH
+from wraft.introducer.network.shutdown import Shutdown
+from wraft.introducer.open_files import OpenFileReports, raise_file_limit
+from wraft.introducer.options import Options, parse
+from wraft.introducer.websocket_server import BACKLOG, Server
+from wraft.introducer.workers.parent import Parent
+
+_OTHER_FILES = 64
+"""Open files besides those of the connections."""
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Run an introducer until SIGINT or SIGTERM. Return 0, or 1 if it cannot listen."""
+    options = parse(arguments)
+    write_log(options.log_level)
+    collect_in_larger_steps()
+    _allow_connections(options.settings.limits.connections)  # workers inherit the limit
+    try:
+        asyncio.run(_run(options))
+    except OSError as error:
+        print(f"wraft introducer: {_explain(error, options)}", file=sys.stderr)
+        return 1
+    except KeyboardInterrupt:  # on Windows, where the event loop cannot handle signals
+        return 0
+    return 0
+
+
+async def _run(options: Options) -> None:
+    shutdown = Shutdown()
+    loop = asyncio.get_running_loop()
+    loop.set_exception_handler(OpenFileReports())
+    for number in (signal.SIGINT, signal.SIGTERM):
+        with contextlib.suppress(NotImplementedError):
+            loop.add_signal_handler(number, shutdown.request)
+    address = (options.host, options.port)
+    async with (
+        Server(address, options.settings) if options.workers == 1 else Parent(address, options)
+    ) as server:
+        health = server.url.replace("ws:", "http:").rpartition("/")[0] + HEALTH_PATH
+        print(f"The introducer listens at {server.url} (health: {health}); Ctrl-C stops it.")
+        sys.stdout.flush()
+        await shutdown.wait(server, options.drain_seconds)
+    print("The introducer has stopped.")
+
+
+def _allow_connections(connections: int) -> None:
+    """Raise the limit of open files, and warn if it is too low for so many connections."""
+    # Twice, because sockets that wait for their handshake or are refused need a file, too. And the
+    # event loop accepts as many as wait before the server can refuse one.
+    limit = raise_file_limit(2 * connections + BACKLOG + _OTHER_FILES)
+    if limit is not None and limit < connections + _OTHER_FILES:
+        print(
+            f"wraft introducer: {connections} connections need more than the {limit} open files"
+            f" that this process may have. Raise the limit (ulimit -n), or use --connections"
+            f" {max(1, limit - _OTHER_FILES)}",
+            file=sys.stderr,
+        )
+
+
+def _explain(error: OSError, options: Options) -> str:
+    """Return the problem and what to do about it."""
+    host, port, option = options.host, options.port, "--port"
+    if isinstance(error, MetricsAddressError):
+        host, port, option = error.host, error.port, "--metrics-address"
+    if error.errno == errno.EADDRINUSE:
+        return (
+            f"another program uses port {port} on {host}. Stop that one, or choose another port"
+            f" with {option}"
+        )
+    if error.errno == errno.EACCES:
+        return f"port {port} needs more privileges. Choose one above 1023 with {option}"
+    problem = error.strerror or error
+    if isinstance(error, socket.gaierror) or error.errno == errno.EADDRNOTAVAIL:
+        problem = (
+            "this machine does not have that address. Take 127.0.0.1 for programs on this machine,"
+            " or 0.0.0.0 for all"
+        )
+    return f"cannot listen on {host} port {port}: {problem}"

@@ -1,0 +1,120 @@
+"""One connection of a client: its room, its rate, and the frames that wait for it. And a room."""
+
+from collections import deque
+from typing import Final
+
+from wraft.introducer.admission.address_limits import AddressUse
+from wraft.introducer.incarnation import Incarnation
+from wraft.introducer.limits import Limits, TokenBucket
+from wraft.introducer.refusals import Closing
+
+_MOST_WAITING: Final = 128 << 20
+"""Bytes for all clients together. With more, nothing is added for those that already have much."""
+
+
+class Waiting:
+    """What waits for all connections of an introducer."""
+
+    __slots__ = ("bytes",)
+
+    def __init__(self) -> None:
+        self.bytes = 0
+
+
+class Connection:
+    """A connection as `Introducer` sees it. `Introducer.on_opened` makes it.
+
+    The server sends the frames that `take` returns. When there are none and `closing` is set, it
+    closes the WebSocket.
+
+    :param number: counts connections, so the newer one of two has the higher number
+    :param waiting: counts what waits for all of them together
+    """
+
+    __slots__ = (
+        "_limits",
+        "_queue",
+        "_queue_bytes",
+        "address_use",
+        "bucket",
+        "closing",
+        "incarnation",
+        "member",
+        "number",
+        "room",
+        "waiting",
+    )
+
+    def __init__(
+        self, limits: Limits, now: float, number: int = 0, waiting: Waiting | None = None
+    ) -> None:
+        self.number = number
+        self.room: str | None = None
+        """None before the client has joined a room, and after it has left."""
+        self.member: str | None = None
+        """The client's member id in the room."""
+        self.incarnation: Incarnation | None = None
+        """The client's incarnation; None if the member does not number them."""
+        self.address_use: AddressUse | None = None
+        """What the client's address uses; None if it has no limits."""
+        self.closing: Closing | None = None
+        """How to close the connection. Once it is set, no frame is added."""
+        self.bucket = TokenBucket(limits.rate, limits.burst, now)
+        self.waiting = waiting or Waiting()
+        self._limits = limits
+        self._queue: deque[bytes] = deque()
+        self._queue_bytes = 0
+
+    @property
+    def queued(self) -> tuple[int, int]:
+        """The number of frames that wait, and their bytes."""
+        return len(self._queue), self._queue_bytes
+
+    def put(self, frame: bytes) -> bool:
+        """Add a frame to the queue. False: it does not fit, and is not added."""
+        size = self._queue_bytes + len(frame)
+        if len(self._queue) >= self._limits.queue_frames or size > self._limits.queue_bytes:
+            return False
+        if self.waiting.bytes > _MOST_WAITING and size > 2 * self._limits.message_bytes:
+            return False
+        self._queue.append(frame)
+        self._queue_bytes = size
+        self.waiting.bytes += len(frame)
+        return True
+
+    def take(self) -> bytes | None:
+        """Remove and return the next frame to send; None if there is none."""
+        if not self._queue:
+            return None
+        frame = self._queue.popleft()
+        self._queue_bytes -= len(frame)
+        self.waiting.bytes -= len(frame)
+        return frame
+
+    def clear(self) -> None:
+        """Drop all frames that wait."""
+        self._queue.clear()
+        self.waiting.bytes -= self._queue_bytes
+        self._queue_bytes = 0
+
+    def close(self, closing: Closing, last_frame: bytes | None = None) -> None:
+        """Close the connection after the frames that wait and `last_frame`.
+
+        If the last frame does not fit, the others are dropped: it says why the connection ends.
+        """
+        if last_frame is not None and not self.put(last_frame):
+            self.clear()
+            self.put(last_frame)
+        self.closing = closing
+
+
+class Room(dict[str, Connection]):
+    """The connections of a room by their member ids."""
+
+    __slots__ = ("bucket", "opened_at")
+
+    def __init__(self, bucket: TokenBucket, now: float) -> None:
+        super().__init__()
+        self.opened_at = now
+        self.bucket = bucket
+        """For the frames of all members."""

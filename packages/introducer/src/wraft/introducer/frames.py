@@ -1,0 +1,237 @@
+"""The frames of the protocol, version 1, and their JSON.
+
+docs/reference/introducer.md has the tables.
+`decode` checks a frame by itself. `room_rules.py` decides which frame may come when.
+"""
+
+import re
+from typing import Literal
+
+import msgspec
+from msgspec import Raw, Struct
+
+from wraft.introducer.ice_servers import IceServer
+from wraft.introducer.incarnation import Incarnation
+from wraft.introducer.refusals import Code, RefusalError
+
+PROTOCOL = 1
+"""The version of the protocol."""
+MAX_BODY_DEPTH = 16
+"""How deep objects and arrays may be nested in a signal. Otherwise a member could send another one
+a signal that exceeds the recursion limit of its JSON parser."""
+
+ROOM_PATTERN = re.compile(r"[0-9a-f]{64}")
+MEMBER_PATTERN = re.compile(r"[0-9a-f]{16}|[a-z0-9][a-z0-9-]{0,31}-[0-9a-f]{8}")
+
+
+class Join(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", tag="join"):
+    """The first frame of a client: joins a room as a member."""
+
+    protocol: int
+    room: str
+    member: str
+    incarnation: Incarnation | None = msgspec.field(name="start", default=None)
+
+
+class Signal(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", tag="signal"):
+    """Sends a signal to another member of the room."""
+
+    to: str
+    body: Raw
+
+
+class Leave(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", tag="leave"):
+    """The last frame of a client: leaves the room."""
+
+
+ClientFrame = Join | Signal | Leave
+
+
+class WelcomeLimits(Struct, frozen=True):
+    """The limits that concern clients; see `Limits`."""
+
+    message_bytes: int
+    room_members: int
+    rate: float
+    burst: int
+
+
+class Welcome(Struct, frozen=True, tag_field="type", tag="welcome", omit_defaults=True):
+    """The answer to `Join`."""
+
+    protocol: int
+    member: str
+    members: tuple[str, ...]
+    """The others in the room."""
+    limits: WelcomeLimits
+    ice_servers: tuple[IceServer, ...]
+    replaced: Incarnation | None = None
+    """An older incarnation of the member that was connected until now."""
+    resumed: bool = False
+    """The member's place was kept since `Reconnect`. All frames that it missed follow."""
+
+
+class NewIceServers(Struct, frozen=True, tag_field="type", tag="ice_servers"):
+    """Replaces the ICE servers of the welcome, because their credentials expire soon."""
+
+    ice_servers: tuple[IceServer, ...]
+
+
+class Joined(Struct, frozen=True, tag_field="type", tag="joined"):
+    """Another member joined the room."""
+
+    member: str
+
+
+LeftReason = Literal["left", "lost", "replaced"]
+"""The member sent `Leave`, its connection ended, or it joined again on a newer connection."""
+
+
+class Left(Struct, frozen=True, tag_field="type", tag="left"):
+    """Another member left the room."""
+
+    member: str
+    reason: LeftReason
+
+
+class RelayedSignal(Struct, frozen=True, tag_field="type", tag="signal"):
+    """A signal of another member. The body has the same bytes as in `Signal`."""
+
+    sender: str
+    body: Raw
+
+
+class OlderIncarnationRefused(Struct, frozen=True, tag_field="type", tag="elsewhere"):
+    """An older incarnation of the receiver tried to join, and was refused."""
+
+    incarnation: Incarnation = msgspec.field(name="start")
+
+
+class Reconnect(Struct, frozen=True, tag_field="type", tag="reconnect"):
+    """The client should connect again now; see `reconnections.py`."""
+
+
+class Refused(Struct, frozen=True, tag_field="type", tag="refused", omit_defaults=True):
+    """The introducer refused a frame or the connection."""
+
+    code: Code
+    message: str
+    fatal: bool
+    """This is the last frame: the introducer closes the connection."""
+    by: Incarnation | None = None
+    """The newer incarnation of the member that is the reason."""
+
+
+ServerFrame = (
+    Welcome
+    | NewIceServers
+    | Joined
+    | Left
+    | RelayedSignal
+    | OlderIncarnationRefused
+    | Reconnect
+    | Refused
+)
+
+
+class _Version(Struct, tag_field="type", tag="join"):
+    """The field that a join has in every version of the protocol."""
+
+    protocol: int
+
+
+_client_decoder = msgspec.json.Decoder(ClientFrame)
+_version_decoder = msgspec.json.Decoder(_Version)
+_encoder = msgspec.json.Encoder()
+
+_INVALID_JSON = (msgspec.DecodeError, UnicodeError, RecursionError)
+
+
+def encode(frame: ServerFrame) -> bytes:
+    """Return the UTF-8 bytes of a text frame."""
+    return _encoder.encode(frame)
+
+
+def decode(data: bytes) -> ClientFrame:
+    """Decode and check a client's text frame: valid UTF-8.
+
+    The body of a signal is valid JSON, but its numbers can be out of the range of a parser.
+
+    :raises RefusalError: `bad_frame`, `bad_protocol`, `bad_room` or `bad_member`
+    """
+    try:
+        frame: ClientFrame = _client_decoder.decode(data)
+        if isinstance(frame, Signal):
+            _check_body(bytes(frame.body))
+    except _INVALID_JSON as error:
+        _check_version(data)
+        raise _bad_frame(str(error)) from None
+    if isinstance(frame, Join):
+        _check_join(frame)
+    elif isinstance(frame, Signal):
+        _check_member(frame.to)
+    return frame
+
+
+def _check_join(frame: Join) -> None:
+    if frame.protocol != PROTOCOL:
+        raise _bad_protocol()
+    if ROOM_PATTERN.fullmatch(frame.room) is None:
+        raise RefusalError(
+            Code.BAD_ROOM,
+            "The room must have 64 lower-case hexadecimal digits: a hash of the cluster key.",
+        )
+    _check_member(frame.member)
+
+
+def _check_member(member: str) -> None:
+    if MEMBER_PATTERN.fullmatch(member) is None:
+        raise RefusalError(
+            Code.BAD_MEMBER,
+            "A member id must have 16 lower-case hexadecimal digits, or a name, '-' and 8 of them.",
+        )
+
+
+_STRING = re.compile(rb'"[^"\\]*(?:\\.[^"\\]*)*"')
+_BRACKETS = bytes.maketrans(b"{}", b"[]")
+_NO_BRACKETS = bytes(byte for byte in range(256) if byte not in b"{}[]")
+
+
+def _check_body(body: bytes) -> None:
+    """Check that a body is an object, and not nested too deep. It is valid JSON.
+
+    That takes a millisecond for the worst body. Decoding it could take a hundred times as long.
+    """
+    if not body.lstrip().startswith(b"{"):
+        raise _bad_frame("the body must be an object")
+    if body.count(b"{") + body.count(b"[") <= MAX_BODY_DEPTH:
+        return
+    brackets = _STRING.sub(b"", body).translate(_BRACKETS, _NO_BRACKETS)
+    for _ in range(MAX_BODY_DEPTH):
+        brackets = brackets.replace(b"[]", b"")  # the innermost ones
+        if not brackets:
+            return
+    raise _bad_frame(f"the body has more than {MAX_BODY_DEPTH} levels")
+
+
+def _check_version(data: bytes) -> None:
+    """Refuse a join of another version as such, even if its other fields are unknown here."""
+    try:
+        version = _version_decoder.decode(data)
+    except _INVALID_JSON:
+        return
+    if version.protocol != PROTOCOL:
+        raise _bad_protocol()
+
+
+def _bad_protocol() -> RefusalError:
+    return RefusalError(
+        Code.BAD_PROTOCOL,
+        f"The introducer speaks version {PROTOCOL} of the protocol, and this device another one."
+        " Reload the page, or use an introducer of the same version.",
+    )
+
+
+def _bad_frame(problem: str) -> RefusalError:
+    # The text of msgspec can quote a name from the frame, of any length.
+    return RefusalError(Code.BAD_FRAME, f"The frame is invalid: {problem[:120]}.")

@@ -1,0 +1,125 @@
+"""The limits of an introducer, and the token bucket that limits the rate of a client."""
+
+from typing import Annotated
+
+import msgspec
+from msgspec import Meta, Struct
+
+Count = Annotated[int, Meta(ge=1)]
+Seconds = Annotated[float, Meta(gt=0, le=86_400)]
+
+BYTES_PER_TOKEN = 1024
+SHARED_SECONDS = 60
+"""The tokens of so many seconds can be saved up by an address or a room."""
+
+
+class Limits(Struct, frozen=True, kw_only=True):
+    """The limits of an introducer. The defaults suit a public one on a small machine.
+
+    :raises ValueError: a value is out of range, or two of them contradict each other. The message
+        begins with the field's name.
+    """
+
+    message_bytes: Annotated[int, Meta(ge=1024, le=1 << 20)] = 65_536
+    """The largest frame of a client."""
+    room_members: Annotated[int, Meta(ge=2, le=1000)] = 128
+    """Each member that joins costs a frame for each other one. After a restart of the introducer
+    all join at once, which makes 16,000 frames in a room of this size. It is also as many members
+    as a leader accepts (`wraft.core.Config.max_members`)."""
+    rooms: Count = 4000
+    connections: Count = 4000
+    """Connections at a time, also those that have not joined a room."""
+    address_connections: Count = 1000
+    """Connections at a time from one address. A school or an office has one address for all."""
+    address_attempts: Count = 2000
+    """New connections and other HTTP requests in a minute from one address. After a restart of the
+    introducer all connect at once."""
+    rate: Annotated[float, Meta(gt=0, le=1_000_000)] = 50.0
+    """Tokens that a connection gets in a second. `token_cost` says how many a frame costs."""
+    burst: Count = 1000
+    """Tokens that a connection can save up. A member that connects to all others of a full room
+    sends each one about six small frames."""
+    address_rate: Annotated[float, Meta(gt=0, le=1_000_000)] = 3000.0
+    """Tokens that all connections of one address get in a second. They can save up a minute's:
+    enough for 1000 windows that open at once, each in a room of 30 members."""
+    room_rate: Annotated[float, Meta(gt=0, le=1_000_000)] = 2000.0
+    """Tokens that all connections of a room get in a second. They can save up a minute's:
+    enough when all members of a full room connect to all others at once."""
+    queue_frames: Annotated[int, Meta(ge=16)] = 1000
+    """Frames that can wait for one connection. With more it is closed. That member also receives as
+    many."""
+    queue_bytes: Annotated[int, Meta(ge=32_768)] = 1 << 20
+    """Bytes that can wait for one connection. With more it is closed."""
+    join_seconds: Seconds = 10.0
+    """For the WebSocket handshake, and again for the `join` frame."""
+    ping_seconds: Seconds = 10.0
+    """Between two pings."""
+    pong_seconds: Seconds = 10.0
+    """For the answer to a ping."""
+    check_seconds: Seconds = 60.0
+    """Between two checks whether the load balancer still sends a room here. A member connects again
+    for each."""
+    resume_seconds: Seconds = 5.0
+    """For a member that was asked to connect again. Until then it keeps its place in the room."""
+    close_seconds: Seconds = 5.0
+    """For the last frames and the closing handshake."""
+
+    def __post_init__(self) -> None:
+        # msgspec checks a Struct only when it decodes one, not when one is constructed.
+        for field in msgspec.structs.fields(self):
+            value = getattr(self, field.name)
+            try:
+                msgspec.convert(value, field.type)
+            except msgspec.ValidationError as error:
+                allowed = str(error).removeprefix("Expected ").partition(",")[0].replace("`", "")
+                raise ValueError(f"{field.name} is {value!r}, but must be {allowed}") from None
+        largest = token_cost(self.message_bytes)
+        if self.burst < largest:
+            raise ValueError(
+                f"burst is {self.burst}, but must be at least {largest} for a frame of"
+                f" {self.message_bytes} bytes"
+            )
+        if self.queue_bytes < 2 * self.message_bytes:
+            raise ValueError(
+                f"queue_bytes is {self.queue_bytes}, but must be at least twice message_bytes"
+            )
+
+
+def token_cost(size: int) -> int:
+    """Return the tokens for a frame of `size` bytes: one for each KiB begun, and at least one."""
+    return max(1, -(-size // BYTES_PER_TOKEN))
+
+
+class TokenBucket:
+    """Gets `rate` tokens a second, holds at most `burst`, and starts full.
+
+    All times are seconds of any clock. If it stops or goes back, the bucket gets no tokens.
+    """
+
+    __slots__ = ("_burst", "_filled_at", "_rate", "_tokens")
+
+    def __init__(self, rate: float, burst: int, now: float) -> None:
+        self._rate = rate
+        self._burst = float(burst)
+        self._tokens = float(burst)
+        self._filled_at = now
+
+    def take(self, cost: int, now: float) -> bool:
+        """Take `cost` tokens. False: there are too few, and none is taken."""
+        if now > self._filled_at:
+            tokens = self._tokens + (now - self._filled_at) * self._rate
+            self._tokens = min(self._burst, tokens)
+            self._filled_at = now
+        if self._tokens < cost:
+            return False
+        self._tokens -= cost
+        return True
+
+    def is_full(self, now: float) -> bool:
+        """Whether it has all tokens that it can hold, so that a new one would be the same."""
+        return self._tokens + max(0.0, now - self._filled_at) * self._rate >= self._burst
+
+
+def shared_bucket(rate: float, now: float) -> TokenBucket:
+    """Return the bucket of an address or a room."""
+    return TokenBucket(rate, round(rate * SHARED_SECONDS), now)

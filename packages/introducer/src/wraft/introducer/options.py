@@ -1,0 +1,314 @@
+"""The options of the command `wraft introducer`."""
+
+import argparse
+import contextlib
+import os
+import re
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+import msgspec
+
+from wraft.introducer.admission.access_tokens import check_secret
+from wraft.introducer.admission.client_address import TrustedProxies, parse_network
+from wraft.introducer.ice_servers import IceServers
+from wraft.introducer.limits import Limits
+from wraft.introducer.network.handshake import parse_origin
+from wraft.introducer.settings import Settings
+
+DEFAULT_PORT = 8765
+_MAX_DRAIN_SECONDS = 3600
+_MAX_WORKERS = 256
+
+_LIMITS = {
+    "message_bytes": "largest frame of a client",
+    "room_members": "members in a room",
+    "rooms": "rooms at a time",
+    "connections": "connections at a time",
+    "address_connections": "connections at a time from one client address",
+    "address_attempts": "new connections in a minute from one client address",
+    "rate": "frames a second from a client; a larger frame counts once for each KiB",
+    "burst": "frames that a client can save up and send at once",
+    "address_rate": "like --rate, for all connections of one client address together",
+    "room_rate": "like --rate, for all members of a room together",
+    "queue_frames": "frames that can wait for a slow client",
+    "queue_bytes": "bytes that can wait for a slow client",
+    "join_seconds": "time for the first frame of a client",
+    "ping_seconds": "time between pings",
+    "pong_seconds": "time for the answer to a ping",
+    "check_seconds": "time between checks whether the load balancer has moved a room",
+    "resume_seconds": "time for a member to connect again when asked to",
+    "close_seconds": "time for a client's last frames and the closing handshake",
+}
+
+
+class Options(msgspec.Struct, frozen=True):
+    """What the command line says."""
+
+    host: str
+    port: int
+    log_level: str
+    settings: Settings
+    workers: int = 1
+    """Processes that share the rooms."""
+    drain_seconds: float = 0.0
+    """Over how long clients are sent elsewhere before the introducer stops."""
+
+
+def parse(arguments: Sequence[str] | None) -> Options:
+    """Parse the command line. Exits with code 2 and a message if it is wrong."""
+    parser = _make_parser()
+    given = parser.parse_args(arguments)
+    try:
+        limits = Limits(**{name: getattr(given, name) for name in _LIMITS})
+        ice_servers = IceServers(
+            stun_urls=tuple(given.stun_url),
+            turn_urls=tuple(given.turn_url),
+            turn_secret=_turn_secret(given),
+            turn_seconds=given.turn_seconds,
+        )
+        proxies = TrustedProxies(
+            networks=tuple(given.trusted_proxy or TrustedProxies().networks),
+            header=given.client_address_header,
+        )
+        token_secret = _read_secret(given, "token_secret")
+        check_secret(token_secret)
+    except ValueError as error:
+        field, space, problem = str(error).partition(" ")
+        option = field.replace("_urls", "_url").replace("_", "-")
+        parser.error(f"--{option}{space}{problem}")
+    settings = Settings(
+        limits=limits,
+        ice_servers=ice_servers,
+        origins=None if given.origin is None else frozenset(given.origin),
+        proxies=proxies,
+        token_secret=token_secret,
+        metrics_address=given.metrics_address,
+        log_clients=given.log_clients,
+    )
+    return Options(
+        given.host,
+        given.port,
+        given.log_level,
+        settings,
+        workers=given.workers,
+        drain_seconds=given.drain_seconds,
+    )
+
+
+def _make_parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(
+        prog="wraft introducer",
+        description="The server through which members of a cluster find each other.",
+    )
+    parser.add_argument(
+        "--host",
+        type=_host,
+        default="127.0.0.1",
+        help="address to listen on; 0.0.0.0 for all IPv4 addresses (%(default)s)",
+    )
+    parser.add_argument(
+        "--port",
+        type=_port,
+        default=DEFAULT_PORT,
+        help="port to listen on; 0 selects a free one (%(default)s)",
+    )
+    parser.add_argument(
+        "--log-level",
+        choices=("debug", "info", "warning", "error"),
+        default="info",
+        help="least severity of messages on stderr (%(default)s)",
+    )
+    parser.add_argument(
+        "--log-clients",
+        action="store_true",
+        help="log who joins and leaves: address, member id and beginning of the room's name",
+    )
+    parser.add_argument(
+        "--metrics-address",
+        type=_address,
+        metavar="HOST:PORT",
+        help="serve /metrics there instead of at --port, like 127.0.0.1:9101",
+    )
+    _add_processes(parser.add_argument_group("several introducers"))
+    _add_admission(parser.add_argument_group("who may connect"))
+    _add_ice_servers(parser.add_argument_group("STUN and TURN servers for members"))
+    group = parser.add_argument_group("limits")
+    for field in msgspec.structs.fields(Limits):
+        group.add_argument(
+            f"--{field.name.replace('_', '-')}",
+            type=type(field.default),
+            default=field.default,
+            metavar="N",
+            help=f"{_LIMITS[field.name]} (%(default)s)",
+        )
+    return parser
+
+
+def _add_processes(group: argparse._ArgumentGroup) -> None:
+    group.add_argument(
+        "--workers",
+        type=_workers,
+        default=1,
+        metavar="N",
+        help="processes that share the rooms, one for each processor; each has the limits below"
+        " (%(default)s)",
+    )
+    group.add_argument(
+        "--drain-seconds",
+        type=_seconds,
+        default=0.0,
+        metavar="N",
+        help="when stopped, first send all clients to other introducers, spread over this time"
+        " (%(default)g)",
+    )
+
+
+def _add_admission(group: argparse._ArgumentGroup) -> None:
+    group.add_argument(
+        "--origin",
+        action="append",
+        type=_origin,
+        help="serve only pages of this origin, like https://example.org; can be repeated (all)",
+    )
+    group.add_argument(
+        "--token-secret-file",
+        type=Path,
+        metavar="FILE",
+        help="admit only clients with a token that is signed with the secret in this file;"
+        " alternatively, set INTRODUCER_TOKEN_SECRET",
+    )
+    group.add_argument(
+        "--trusted-proxy",
+        action="append",
+        type=_network,
+        metavar="NETWORK",
+        help="a reverse proxy that tells the addresses of its clients, like 192.0.2.1 or"
+        " 10.0.0.0/8; can be repeated (this machine)",
+    )
+    group.add_argument(
+        "--client-address-header",
+        type=_header,
+        default=TrustedProxies().header,
+        metavar="NAME",
+        help="the header in which it tells them, also Forwarded (%(default)s)",
+    )
+
+
+def _add_ice_servers(group: argparse._ArgumentGroup) -> None:
+    group.add_argument(
+        "--stun-url",
+        action="append",
+        default=[],
+        metavar="URL",
+        help="a STUN server, like stun:stun.example.org:3478; can be repeated",
+    )
+    group.add_argument(
+        "--turn-url",
+        action="append",
+        default=[],
+        metavar="URL",
+        help="a TURN server, like turn:turn.example.org:3478; can be repeated",
+    )
+    secret = group.add_mutually_exclusive_group()
+    secret.add_argument(
+        "--turn-secret",
+        default="",
+        metavar="SECRET",
+        help="the TURN server's static-auth-secret; other users of this machine can see it here",
+    )
+    secret.add_argument(
+        "--turn-secret-file",
+        type=Path,
+        metavar="FILE",
+        help="a file with the secret; alternatively, set INTRODUCER_TURN_SECRET",
+    )
+    group.add_argument(
+        "--turn-seconds",
+        type=float,
+        default=IceServers().turn_seconds,
+        metavar="N",
+        help="time until TURN credentials expire (%(default)s)",
+    )
+
+
+def _turn_secret(given: argparse.Namespace) -> str:
+    secret: str = given.turn_secret
+    if secret or not (given.turn_url or given.turn_secret_file):
+        return secret
+    return _read_secret(given, "turn_secret")
+
+
+def _read_secret(given: argparse.Namespace, name: str) -> str:
+    """Return the secret in the file that an option names, or in the environment, or "".
+
+    :raises ValueError: the file cannot be read, or has no secret.
+    """
+    file: Path | None = getattr(given, f"{name}_file")
+    if file is None:
+        return os.environ.get(f"INTRODUCER_{name.upper()}", "")
+    try:
+        secret = file.read_text(encoding="utf-8").strip()
+    except OSError as error:
+        raise ValueError(f"{name}_file: cannot read {file}: {error.strerror}") from None
+    except UnicodeError:
+        raise ValueError(f"{name}_file: {file} is not a text file") from None
+    if not secret:
+        raise ValueError(f"{name}_file: {file} is empty")  # that would switch off what it protects
+    return secret
+
+
+def _workers(text: str) -> int:
+    if not text.isdecimal() or not 1 <= int(text) <= _MAX_WORKERS:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a number from 1 to {_MAX_WORKERS}")
+    if int(text) > 1 and sys.platform == "win32":
+        raise argparse.ArgumentTypeError(
+            "Windows cannot pass connections to other processes. Start several introducers behind a"
+            " load balancer"
+        )
+    return int(text)
+
+
+def _seconds(text: str) -> float:
+    with contextlib.suppress(ValueError):
+        if 0 <= (seconds := float(text)) <= _MAX_DRAIN_SECONDS:
+            return seconds
+    raise argparse.ArgumentTypeError(f"{text!r} is not a time from 0 to {_MAX_DRAIN_SECONDS}")
+
+
+def _port(text: str) -> int:
+    if not text.isdecimal() or int(text) > 65535:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a port from 0 to 65535")
+    return int(text)
+
+
+def _address(text: str) -> tuple[str, int]:
+    host, colon, port = text.rpartition(":")
+    if not colon or not host:
+        raise argparse.ArgumentTypeError(f"{text!r} is not an address like 127.0.0.1:9101")
+    return host.strip("[]"), _port(port)
+
+
+def _host(text: str) -> str:
+    return text.strip("[]")  # an IPv6 address, written as in a URL
+
+
+def _header(text: str) -> str:
+    if re.fullmatch(r"[A-Za-z0-9-]+", text) is None:
+        raise argparse.ArgumentTypeError(f"{text!r} is not the name of a header")
+    return text
+
+
+def _network(text: str) -> str:
+    try:
+        return str(parse_network(text))
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from None
+
+
+def _origin(text: str) -> str:
+    try:
+        return parse_origin(text)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from None

@@ -1,0 +1,400 @@
+"""The introducer's rules: rooms, their members, and who may send what. No I/O and no clock.
+
+The server reports what happens to a WebSocket to the `on_...` methods of `Introducer`. They return
+the connections that have something to do: frames to send, and then perhaps a close.
+
+Two rules hold whatever a client sends:
+
+- A member communicates only with members of its own room, and cannot forge a sender.
+- An error of a client ends only its own connection. The others learn that it left.
+
+Each connection, client address and room has limits of its own, so that none slows down all others.
+"""
+
+from collections import deque
+from collections.abc import Callable
+
+from msgspec import Struct
+
+from wraft.introducer.admission.address_limits import AddressLimits, AddressUse
+from wraft.introducer.admission.limit_checks import (
+    check_connections,
+    check_frame,
+    check_members,
+    check_room_rate,
+    too_many_of_address,
+)
+from wraft.introducer.connection import Connection, Room
+from wraft.introducer.connections import Connections
+from wraft.introducer.frames import (
+    PROTOCOL,
+    Join,
+    Joined,
+    Left,
+    LeftReason,
+    NewIceServers,
+    OlderIncarnationRefused,
+    Refused,
+    RelayedSignal,
+    Signal,
+    Welcome,
+    WelcomeLimits,
+    decode,
+    encode,
+)
+from wraft.introducer.ice_servers import IceServer
+from wraft.introducer.incarnation import Incarnation
+from wraft.introducer.limits import Limits, shared_bucket, token_cost
+from wraft.introducer.monitoring.metrics import Counts, Metrics
+from wraft.introducer.reconnections import Reconnections
+from wraft.introducer.refusals import GOING_AWAY, LEFT, UNANSWERED, Closing, Code, RefusalError
+
+_REPLACED = (
+    "This member is connected again, so this older connection was closed. Reload the page, unless"
+    " the member runs in another window."
+)
+
+
+class _Departure(Struct, frozen=True):
+    room: str
+    member: str
+    reason: LeftReason
+
+
+def _no_servers(_member: str) -> tuple[IceServer, ...]:
+    return ()
+
+
+class Introducer:
+    """All rooms and connections of an introducer.
+
+    :param ice_servers: returns the ICE servers for a member
+    """
+
+    def __init__(
+        self,
+        limits: Limits,
+        ice_servers: Callable[[str], tuple[IceServer, ...]] = _no_servers,
+    ) -> None:
+        self._limits = limits
+        self._ice_servers = ice_servers
+        self.metrics = Metrics()
+        self._addresses = AddressLimits(limits)
+        self._rooms: dict[str, Room] = {}
+        self._connections = Connections()
+        self._last_number = 0
+        self._stopped = False
+        # A dict serves as an ordered set, so that the same inputs have the same results.
+        self._ready: dict[Connection, None] = {}
+        # Reporting a departure can overflow the queue of another member, which then departs, too.
+        # A queue avoids a recursion that is as deep as the room has members.
+        self._departures: deque[_Departure] = deque()
+        self._reconnections = Reconnections(
+            limits,
+            self._rooms,
+            send=self._send,
+            give_up=lambda connection: self._end(connection, GOING_AWAY, "lost"),
+        )
+
+    def counts(self) -> Counts:
+        """Return how many rooms, members and connections there are."""
+        return Counts(
+            rooms=len(self._rooms),
+            members=sum(map(len, self._rooms.values())),
+            connections=len(self._connections),
+        )
+
+    # ------------------------------------------------------------------------ reports of the server
+
+    def may_connect(self, address: str | None, now: float) -> bool:
+        """Count an HTTP request of a client. False: its address sent too many in a minute.
+
+        :param address: see `ClientAddresses.find`; None has no limits
+        :param now: seconds of any clock that does not go back
+        """
+        return address is None or self._addresses.find(address, now).attempts.take(1, now)
+
+    def on_opened(
+        self, now: float, address: str | None = None, refusal: RefusalError | None = None
+    ) -> tuple[Connection, tuple[Connection, ...]]:
+        """Make the connection of a WebSocket that opened. Call `on_closed` when it has closed.
+
+        :param refusal: why the client may not use the introducer
+        """
+        self._last_number += 1
+        self.metrics.opened += 1
+        connection = Connection(self._limits, now, self._last_number, self._connections.waiting)
+        if self._stopped:
+            self._end(connection, GOING_AWAY, "lost")
+            return connection, self._take_ready()
+        use = None if address is None else self._addresses.find(address, now)
+        try:
+            if refusal is not None:
+                raise refusal
+            if len(self._connections) >= self._limits.connections:
+                self._make_room(use)
+            check_connections(self._limits, len(self._connections), use)
+        except RefusalError as error:
+            self._refuse(connection, error)
+        else:
+            self._connections.add(connection, use)
+        return connection, self._take_ready()
+
+    def on_frame(
+        self, connection: Connection, data: str | bytes, now: float
+    ) -> tuple[Connection, ...]:
+        """Handle a text frame (str) or a binary frame (bytes)."""
+        if connection.closing is None:
+            try:
+                self._handle(connection, data, now)
+            except RefusalError as refusal:
+                self._refuse(connection, refusal)
+        return self._take_ready()
+
+    def on_other_frame(self, connection: Connection, now: float) -> tuple[Connection, ...]:
+        """Count a ping, or a fragment of a frame: the server handles each one, too."""
+        if connection.closing is None:
+            try:
+                check_frame(self._limits, 0, connection.bucket, connection.address_use, now)
+            except RefusalError as refusal:
+                self._refuse(connection, refusal)
+        return self._take_ready()
+
+    def on_join_timeout(self, connection: Connection) -> tuple[Connection, ...]:
+        """Refuse a client that has not joined a room within `Limits.join_seconds`."""
+        if connection.closing is None and connection.room is None:
+            self._refuse(
+                connection,
+                RefusalError(
+                    Code.NOT_JOINED,
+                    f"No join frame arrived within {self._limits.join_seconds:g} seconds.",
+                ),
+            )
+        return self._take_ready()
+
+    def on_pong_timeout(self, connection: Connection) -> tuple[Connection, ...]:
+        """Close a connection that has not answered a ping within `Limits.pong_seconds`."""
+        if connection.closing is None:
+            self._end(connection, UNANSWERED, "lost")
+        return self._take_ready()
+
+    def on_time(self, now: float) -> tuple[Connection, ...]:
+        """Check rooms that are due; see `reconnections.py`. Call it about once a second."""
+        self._reconnections.on_time(now)
+        return self._take_ready()
+
+    def on_drain(self, members: int, now: float) -> tuple[Connection, ...]:
+        """Ask rooms to connect elsewhere, so many members since the first call."""
+        self._reconnections.ask_rooms(members, now)
+        return self._take_ready()
+
+    def on_credentials_due(self) -> tuple[Connection, ...]:
+        """Send new ICE servers to all members: the old credentials expire soon."""
+        members = [item for room in self._rooms.values() for item in room.items()]
+        for member, connection in members:
+            if connection.closing is None:
+                self._send(connection, encode(NewIceServers(self._ice_servers(member))))
+        return self._take_ready()
+
+    def on_closed(self, connection: Connection) -> tuple[Connection, ...]:
+        """Remove the connection of a WebSocket that has closed. Idempotent."""
+        self._connections.remove(connection)
+        self._depart(connection, "lost")
+        connection.clear()
+        return self._take_ready()
+
+    def on_stop(self) -> tuple[Connection, ...]:
+        """Close all connections, and all that open later, without reporting who leaves."""
+        self._stopped = True
+        self._rooms.clear()
+        for connection in self._connections:
+            connection.room = connection.member = connection.incarnation = None
+            if connection.closing is None:
+                connection.close(GOING_AWAY)
+                self._ready[connection] = None
+        return self._take_ready()
+
+    # ------------------------------------------------------------------------------ clients' frames
+
+    def _handle(self, connection: Connection, data: str | bytes, now: float) -> None:
+        if isinstance(data, bytes):
+            raise RefusalError(
+                Code.BAD_FRAME, "The frame is binary, but must be a text frame with JSON."
+            )
+        encoded = data.encode("utf-8", "surrogatepass")
+        check_frame(self._limits, len(encoded), connection.bucket, connection.address_use, now)
+        frame = decode(encoded)
+        if isinstance(frame, Join):
+            self._on_join(connection, frame, now)
+        elif connection.room is None or connection.member is None:
+            raise RefusalError(Code.NOT_JOINED, "The first frame must be a join.")
+        elif isinstance(frame, Signal):
+            room = self._rooms.get(connection.room)
+            if room is None:
+                return  # the client has connected again and left, before it closed this connection
+            check_room_rate(self._limits, token_cost(len(encoded)), room.bucket, now)
+            self._on_signal(room, connection.member, frame)
+        else:
+            self._end(connection, LEFT, "left")
+
+    def _on_join(self, connection: Connection, join: Join, now: float) -> None:
+        if connection.room is not None:
+            raise RefusalError(
+                Code.ALREADY_JOINED,
+                "This connection has joined a room before. Each room and member needs its own"
+                " connection.",
+            )
+        room = self._rooms.get(join.room) or Room(shared_bucket(self._limits.room_rate, now), now)
+        present = room.get(join.member)
+        older = None
+        if present is None:
+            check_members(self._limits, len(room), len(self._rooms))
+        elif self._reconnections.may_resume(present, join.incarnation):
+            missed = self._reconnections.resume(present, connection)
+            welcome = self._welcome(join.member, tuple(room)[:-1], resumed=True)
+            self._send(connection, encode(welcome))
+            for frame in missed:
+                self._send(connection, frame)
+            return
+        # The others are notified that the member joins, and later that it leaves.
+        check_room_rate(self._limits, 2 * len(room), room.bucket, now)
+        if present is not None:
+            older = self._replace(present, connection, join.incarnation)
+        self._rooms[join.room] = room
+        others = dict(room)
+        self.metrics.joins += 1
+        room[join.member] = connection
+        connection.room, connection.member = join.room, join.member
+        connection.incarnation = join.incarnation
+        self._send(connection, encode(self._welcome(join.member, tuple(others), older)))
+        joined = encode(Joined(join.member))
+        for other in others.values():
+            self._send(other, joined)
+
+    def _replace(
+        self, old: Connection, new: Connection, incarnation: Incarnation | None
+    ) -> Incarnation | None:
+        """Replace the connection of a member that joins again. Return its incarnation if older.
+
+        :raises RefusalError: `superseded` if an older incarnation joins; `replaced` if the same one
+            joins on an older connection
+        """
+        present = old.incarnation
+        if present is not None and incarnation is not None and present.is_newer_than(incarnation):
+            self._send(old, encode(OlderIncarnationRefused(incarnation)))
+            raise RefusalError(
+                Code.SUPERSEDED,
+                "This member was started again later, and runs elsewhere. A copy of a profile or"
+                " data directory cannot run at the same time as the original.",
+                by=present,
+            )
+        is_newer = incarnation is not None and incarnation.is_newer_than(present)
+        if not is_newer and new.number < old.number:
+            # The client has given up this connection, but its join was delayed. The present one
+            # must not be replaced: after that a client does not connect again by itself.
+            raise RefusalError(Code.REPLACED, _REPLACED)
+        by = incarnation if is_newer else None
+        self._refuse(old, RefusalError(Code.REPLACED, _REPLACED, by), reason="replaced")
+        self._report_departures()  # before `joined`, so that the others never see the member twice
+        return present if is_newer else None
+
+    def _welcome(
+        self,
+        member: str,
+        members: tuple[str, ...],
+        replaced: Incarnation | None = None,
+        *,
+        resumed: bool = False,
+    ) -> Welcome:
+        limits = WelcomeLimits(
+            message_bytes=self._limits.message_bytes,
+            room_members=self._limits.room_members,
+            rate=self._limits.rate,
+            burst=self._limits.burst,
+        )
+        ice_servers = self._ice_servers(member)
+        return Welcome(PROTOCOL, member, members, limits, ice_servers, replaced, resumed)
+
+    def _on_signal(self, room: Room, sender: str, signal: Signal) -> None:
+        receiver = room.get(signal.to)
+        if receiver is None or signal.to == sender:
+            raise RefusalError(
+                Code.UNKNOWN_PEER, f"There is no other member {signal.to} in this room."
+            )
+        frame = encode(RelayedSignal(sender, signal.body))
+        self.metrics.signals += 1
+        self.metrics.signal_bytes += len(frame)
+        self._send(receiver, frame)
+
+    def _make_room(self, use: AddressUse | None) -> None:
+        """Close a connection of the address that has most, if this one has clearly fewer."""
+        excess = self._connections.find_excess(use)
+        if excess is not None:
+            self._connections.remove(excess)
+            self._refuse(excess, too_many_of_address(self._limits))
+
+    # ------------------------------------------------------------------------ frames to the clients
+
+    def _send(self, connection: Connection, frame: bytes) -> None:
+        """Queue a frame, or close the connection if its queue is full."""
+        self._ready[connection] = None
+        if not connection.put(frame):
+            self._refuse(
+                connection,
+                RefusalError(
+                    Code.SLOW_READER, "Too many frames wait, because the client reads too slowly."
+                ),
+            )
+
+    def _refuse(
+        self, connection: Connection, refusal: RefusalError, reason: LeftReason = "lost"
+    ) -> None:
+        """Send a refusal. If it is fatal, also close the connection."""
+        self.metrics.count_refusal(refusal.code)
+        closing = refusal.closing
+        fatal = closing is not None
+        frame = encode(Refused(refusal.code, refusal.message, fatal=fatal, by=refusal.by))
+        if closing is None:
+            self._send(connection, frame)
+        else:
+            self._end(connection, closing, reason, frame)
+
+    def _end(
+        self,
+        connection: Connection,
+        closing: Closing,
+        reason: LeftReason,
+        last_frame: bytes | None = None,
+    ) -> None:
+        connection.close(closing, last_frame)
+        self._ready[connection] = None
+        self._depart(connection, reason)
+
+    def _depart(self, connection: Connection, reason: LeftReason) -> None:
+        """Remove a connection from its room, and the room if it is empty then."""
+        name, member = connection.room, connection.member
+        connection.room = connection.member = connection.incarnation = None
+        if name is None or member is None:
+            return
+        room = self._rooms.get(name)
+        if room is None or room.get(member) is not connection:
+            return  # the member connects again, and keeps its place
+        del room[member]
+        if not room:
+            del self._rooms[name]
+        self._departures.append(_Departure(name, member, reason))
+
+    def _report_departures(self) -> None:
+        while self._departures:
+            departure = self._departures.popleft()
+            left = encode(Left(departure.member, departure.reason))
+            for other in tuple(self._rooms.get(departure.room, {}).values()):
+                self._send(other, left)
+
+    def _take_ready(self) -> tuple[Connection, ...]:
+        """Report departures, and return the connections that have something to do."""
+        if self._departures:
+            self._report_departures()
+        ready = tuple(self._ready)
+        self._ready.clear()
+        return ready

@@ -1,0 +1,24 @@
+"""All settings of an introducer but the address at which it listens."""
+
+from msgspec import Struct
+
+from wraft.introducer.admission.client_address import TrustedProxies
+from wraft.introducer.ice_servers import IceServers
+from wraft.introducer.limits import Limits
+
+
+class Settings(Struct, frozen=True, kw_only=True):
+    """See `introducer.serve` for the fields."""
+
+    limits: Limits = Limits()
+    ice_servers: IceServers = IceServers()
+    origins: frozenset[str] | None = None
+    """In the form of browsers: see `parse_origin`."""
+    proxies: TrustedProxies = TrustedProxies()
+    token_secret: str = ""
+    metrics_address: tuple[str, int] | None = None
+    log_clients: bool = False
+
+    def __repr__(self) -> str:
+        # Without the secret, which must not get into a log.
+        return f"Settings(limits={self.limits}, ice_servers={self.ice_servers})"

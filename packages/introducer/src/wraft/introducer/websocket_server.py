@@ -1,0 +1,179 @@
+"""The server: listens, and stops in an orderly way. `clients.py` has what happens in between."""
+
+import asyncio
+import contextlib
+import math
+import socket
+import time
+from collections.abc import Iterable
+from types import TracebackType
+from typing import Self
+
+from wraft.introducer.admission.access_tokens import check_secret
+from wraft.introducer.admission.client_address import TrustedProxies
+from wraft.introducer.ice_servers import IceServer, IceServers
+from wraft.introducer.limits import Limits
+from wraft.introducer.monitoring.metrics import Counts, Metrics
+from wraft.introducer.monitoring.page_server import serve_pages
+from wraft.introducer.monitoring.status_pages import StatusPages
+from wraft.introducer.network.clients import Clients
+from wraft.introducer.network.handshake import Handshake, parse_origin
+from wraft.introducer.network.own_address import address_of, url_of
+from wraft.introducer.network.send_buffers import limit_send_buffers
+from wraft.introducer.room_rules import Introducer
+from wraft.introducer.settings import Settings
+
+BACKLOG = 1000
+"""Clients that can connect at the same moment. After a restart all of them do."""
+_DRAIN_STEP = 0.1
+"""Seconds between rooms that are asked to connect elsewhere."""
+
+
+class Server:
+    """A running introducer. `serve` makes it. Use it once, as an async context manager."""
+
+    def __init__(self, address: tuple[str | None, int] | None, settings: Settings) -> None:
+        self._address = address
+        """None: it serves only connections that `adopt` gets."""
+        self._settings = settings
+        self._renewal: asyncio.TimerHandle | None = None
+        self._introducer = Introducer(settings.limits, self._ice_servers_for)
+        self._pages = StatusPages(self._introducer)
+        self._handshake = Handshake(self._introducer, self._pages, settings)
+        self._clients: Clients
+        self._listener: asyncio.Server | None = None
+        self._metrics_listener: asyncio.Server | None = None
+
+    @property
+    def port(self) -> int:
+        """The TCP port, of the first address if `host` has several."""
+        return address_of(self._listener)[1]
+
+    @property
+    def url(self) -> str:
+        """The URL for clients on this machine, of the first address if `host` has several."""
+        return url_of(self._listener)
+
+    def counts(self) -> Counts:
+        """Return how many rooms, members and connections there are."""
+        return self._introducer.counts()
+
+    @property
+    def metrics(self) -> Metrics:
+        """What has happened since the start."""
+        return self._introducer.metrics
+
+    async def adopt(self, connection: socket.socket) -> None:
+        """Serve a TCP connection that another process has accepted."""
+        loop = asyncio.get_running_loop()
+        with contextlib.suppress(OSError):  # the client has gone
+            await loop.connect_accepted_socket(self._clients.make_websocket, connection)
+
+    async def drain(self, seconds: float) -> None:
+        """Send all clients to other introducers, one room after the other, spread over this time.
+
+        New clients are refused meanwhile, so that the load balancer sends them elsewhere, too.
+        """
+        self._pages.is_ready = False
+        steps = max(1, round(seconds / _DRAIN_STEP))
+        members = self.counts().members
+        for step in range(1, steps + 1):
+            now = asyncio.get_running_loop().time()
+            self._clients.send(self._introducer.on_drain(math.ceil(members * step / steps), now))
+            await asyncio.sleep(_DRAIN_STEP)
+
+    async def __aenter__(self) -> Self:
+        self._clients = Clients(self._introducer, self._handshake, self._settings)
+        if self._address is not None and self._settings.metrics_address is not None:
+            self._metrics_listener = await serve_pages(self._pages, *self._settings.metrics_address)
+        if self._address is not None:
+            self._listener = await asyncio.get_running_loop().create_server(
+                self._clients.make_websocket, *self._address, backlog=BACKLOG
+            )
+            limit_send_buffers(self._listener)
+        self._renew_credentials_later()
+        return self
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        if self._renewal is not None:
+            self._renewal.cancel()
+        if self._metrics_listener is not None:
+            self._metrics_listener.close()
+        if self._listener is not None:
+            self._listener.close()
+        await self._clients.stop()
+        if self._listener is not None:
+            await self._listener.wait_closed()
+
+    def _ice_servers_for(self, member: str) -> tuple[IceServer, ...]:
+        return self._settings.ice_servers.for_member(member, time.time())
+
+    def _renew_credentials_later(self) -> None:
+        seconds = self._settings.ice_servers.renew_every
+        if seconds is not None:
+            self._renewal = asyncio.get_running_loop().call_later(seconds, self._renew_credentials)
+
+    def _renew_credentials(self) -> None:
+        self._clients.send(self._introducer.on_credentials_due())
+        self._renew_credentials_later()
+
+
+def serve(
+    host: str | None = "127.0.0.1",
+    port: int = 0,
+    *,
+    limits: Limits | None = None,
+    origins: Iterable[str] | None = None,
+    ice_servers: IceServers | None = None,
+    proxies: TrustedProxies | None = None,
+    token_secret: str = "",
+    metrics_address: tuple[str, int] | None = None,
+    log_clients: bool = False,
+) -> Server:
+    """Run an introducer: `async with introducer.serve() as server: ...`.
+
+    At the end of the block all connections are closed with code 1001, and no socket or task is
+    left. That takes up to `Limits.close_seconds` if a client does not answer.
+
+    :param host: the address or name to listen on; None for all addresses of this machine
+    :param port: the TCP port; 0 selects a free one, which `Server.port` returns
+    :param origins: the origins whose pages may connect, like "https://example.org"; None allows all
+    :param ice_servers: the STUN and TURN servers that members use; None for none
+    :param proxies: the reverse proxies that tell the addresses of their clients; None for this
+        machine
+    :param token_secret: admit only clients whose token is signed with this secret; "" admits all
+    :param metrics_address: the host and port at which `/metrics` is served; None for those above
+    :param log_clients: whether the log has the addresses, members and rooms of clients
+    :raises TypeError: an argument has the wrong type.
+    :raises ValueError: the port is out of range, an origin is malformed, or the secret is short.
+    :raises OSError: it cannot listen on this address. Raised at the beginning of the block.
+    """
+    for name, value, kind, expected in (
+        ("host", host, str | None, "a string or None"),
+        ("port", port, int, "a whole number"),
+        ("limits", limits, Limits | None, "a Limits"),
+        ("ice_servers", ice_servers, IceServers | None, "an IceServers"),
+        ("proxies", proxies, TrustedProxies | None, "a TrustedProxies"),
+    ):
+        if not isinstance(value, kind):
+            raise TypeError(f"{name} is {value!r}, but must be {expected}")
+    if isinstance(origins, str):
+        raise TypeError(f"origins is {origins!r}, but must be a list: write [{origins!r}]")
+    if not 0 <= port <= 65_535:
+        raise ValueError(f"port is {port!r}, but must be from 0 to 65535")
+    check_secret(token_secret)
+    settings = Settings(
+        limits=limits or Limits(),
+        ice_servers=ice_servers or IceServers(),
+        origins=None if origins is None else frozenset(map(parse_origin, origins)),
+        proxies=proxies or TrustedProxies(),
+        token_secret=token_secret,
+        metrics_address=metrics_address,
+        log_clients=log_clients,
+    )
+    return Server((host, port), settings)

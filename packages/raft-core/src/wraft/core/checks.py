@@ -1,0 +1,69 @@
+"""Checks the arguments of public constructors: a wrong value fails where it is given."""
+
+from collections.abc import Collection
+from typing import Any
+
+from wraft.core.errors import InvalidConfig
+
+
+def check_number(name: str, value: Any, *, whole: bool = False, may_be_zero: bool = False) -> None:
+    """:raises InvalidConfig: ``value`` is not a number above 0, or not a whole one."""
+    is_number = isinstance(value, int if whole else int | float) and not isinstance(value, bool)
+    if is_number and (value > 0 or (may_be_zero and value == 0)):
+        return
+    kind = "a whole number" if whole else "a number"
+    least = "of 0 or more" if may_be_zero else "above 0"
+    raise InvalidConfig(f"{name} is {value!r}, but must be {kind} {least}")
+
+
+def check_type(name: str, value: object, expected: Any, description: str) -> None:
+    """:raises InvalidConfig: ``value`` is not an instance of ``expected``, a type or a union."""
+    if not isinstance(value, expected):
+        raise InvalidConfig(f"{name} is {value!r}, but must be {description}")
+
+
+def check_flag(name: str, value: object) -> None:
+    """:raises InvalidConfig: ``value`` is neither True nor False."""
+    check_type(name, value, bool, "True or False")
+
+
+def check_bootstrap(bootstrap: object, expect: Any) -> None:
+    """:raises InvalidConfig: ``expect`` is not odd, or both are given, or of a wrong type"""
+    check_flag("bootstrap", bootstrap)
+    if expect is None:
+        return
+    check_number("bootstrap_expect", expect, whole=True)
+    if expect % 2 == 0:
+        raise InvalidConfig(
+            f"bootstrap_expect is {expect}, but must be odd: one more voter adds no fault tolerance"
+        )
+    if bootstrap:
+        raise InvalidConfig("bootstrap and bootstrap_expect exclude each other")
+
+
+def check_methods(name: str, value: object, methods: tuple[str, ...]) -> None:
+    """:raises InvalidConfig: ``value`` lacks one of these methods, or is a class."""
+    missing = [method for method in methods if not callable(getattr(value, method, None))]
+    if missing or isinstance(value, type):
+        needed = ", ".join(methods)
+        raise InvalidConfig(f"{name} is {value!r}, but must be an object with {needed}")
+
+
+def check_node_id(value: object, name: str = "node_id") -> None:
+    """:raises InvalidConfig: ``value`` is not a string that UTF-8 can encode, or is empty."""
+    if isinstance(value, str) and value:
+        try:
+            value.encode()
+        except UnicodeEncodeError:
+            pass
+        else:
+            return
+    raise InvalidConfig(f"{name} is {value!r}, but must be a string that is not empty")
+
+
+def check_names(name: str, values: object) -> None:
+    """:raises InvalidConfig: ``values`` is not a collection of strings, but, say, a single one."""
+    if isinstance(values, str | bytes) or not isinstance(values, Collection):
+        raise InvalidConfig(f"{name} is {values!r}, but must be a list of strings")
+    for value in values:
+        check_node_id(value, f"an item of {name}")

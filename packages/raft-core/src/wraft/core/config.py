@@ -1,0 +1,178 @@
+"""The settings of a member."""
+
+from typing import Final
+
+from msgspec import Struct
+
+from wraft.core.checks import check_flag, check_number
+from wraft.core.errors import InvalidConfig
+
+MAX_LEASE: Final = 0.9
+"""The longest ``read_lease``, as a part of ``election_timeout``."""
+
+_MAY_BE_ZERO: Final = frozenset(
+    {
+        "read_lease",
+        "commit_notice_delay",
+        "thrifty_delay",
+        "commit_save_delay",
+        "trailing_entries",
+        "trailing_bytes",
+        "voter_priority",
+    }
+)
+
+
+class Config(Struct, frozen=True, kw_only=True):
+    """The settings of a member. Times are in seconds, sizes in bytes.
+
+    The defaults are for three browser windows on one machine. All members of a cluster should have
+    the same settings; with a ``read_lease`` they must. Different ones do no harm to the data, but a
+    member with an ``election_timeout`` near the leader's ``heartbeat_interval`` starts useless
+    elections.
+
+    :raises InvalidConfig: a value has the wrong type or is out of range
+    """
+
+    heartbeat_interval: float = 0.1
+    """A leader sends each peer a message at least this often, unless it is idle."""
+    election_timeout: float = 1.0
+    """The shortest time without a leader after which a voter starts an election. Each time the
+    member draws a random value from here up to ``election_timeout_max`` (paper, 9.3). It waits only
+    a few heartbeat intervals if its connection to the leader ends. Also how long a leader waits for
+    a majority before it steps down (thesis, 6.2)."""
+    election_timeout_max: float = 1.5
+    idle_after: float = 5.0
+    """A leader sends fewer heartbeats when nothing has happened for so long
+    (``consensus.idle_heartbeats``). If it fails then, and its connections stay open, it is replaced
+    two ``election_timeout`` later. ``math.inf``: never."""
+    read_lease: float = 0.0
+    """How long a leader may answer reads without asking the others again (thesis, 6.4.1). The time
+    counts from the start of a round of heartbeats that a majority answered. 0: no lease, every read
+    waits for a round. To be useful the lease must be longer than ``heartbeat_interval`` and a round
+    trip; it can be at most nine tenths of ``election_timeout``.
+
+    This is the only setting that relies on clocks. The clock of each ``Node`` must include the time
+    while its machine sleeps or its window is frozen, and no clock may run faster than another by
+    the factor ``election_timeout / read_lease``, which is 1.11 for the longest lease. Python's
+    ``time.monotonic`` stops while a machine with Linux or macOS sleeps, and may stop in a page.
+    Where that can happen, use no lease, or pass another clock.
+
+    If the clocks break this rule, ``Node.read`` may return old state. Writes are never affected.
+
+    All members must have the same ``read_lease`` and ``election_timeout``, since a member with a
+    lease does not vote within ``election_timeout`` after its start. Members whose settings could
+    break a lease ignore each other, and ``Status.incompatible`` has both values. To introduce a
+    lease in a running cluster, first restart each member with a lease of a microsecond, then each
+    with the intended one. To remove it, do the same in reverse."""
+    commit_notice_delay: float = 0.005
+    """How long a leader waits for a message that can contain a new commit index, before it sends
+    one only for that."""
+
+    thrifty: bool = False
+    """Whether a leader sends new entries at once only to the fastest majority, and to the other
+    members ``thrifty_delay`` later in one message (``consensus.thrifty``). This saves messages and
+    writes where processors are busy, for example if several windows share a machine. The other
+    members see new state a little later.
+
+    Safety and availability stay the same. If the fastest members are late, the leader sends to all
+    at once until they are fast again."""
+    thrifty_delay: float = 0.005
+    """How long a thrifty leader holds back new entries at most. It should be less than
+    ``heartbeat_interval``, because a heartbeat contains them anyway. Late timers, as in a hidden
+    window, make it longer."""
+
+    commit_save_delay: float = 1.0
+    """How long a new commit index waits for a write that can contain it, before the member writes
+    it separately. A member that starts alone can then show everything that it knew to be
+    committed. A member that stops cleanly writes it at once."""
+
+    target_size: int = 3
+    """Up to how many voters the cluster grows by itself. It must be odd."""
+    voter_priority: int = 2
+    """How suitable this member is as a voter: the leader prefers higher values
+    (``configuration.automatic_membership``). A process has 2, a browser window 1, and a phone on
+    battery 0."""
+    max_members: int = 128
+    """How many voters and learners a leader accepts by itself. It sends messages to each of them:
+    ``docs/explanation/performance.md`` has what that costs."""
+    learner_timeout: float = 30.0
+    """A leader removes a learner that it has not heard for so long. It can come back."""
+    replacement_timeout: float = 10.0
+    """How long a process must be disconnected and silent before a learner takes its place as a
+    voter. It should be longer than a restart. A window loses its place at once. Also how long a
+    learner must be connected before a voter with a lower ``voter_priority`` gives its place to
+    it."""
+    catch_up_timeout: float = 20.0
+    """How long a new voter may take to receive the log, before the leader gives up the change."""
+    manual_upgrade: bool = False
+    """Whether the cluster uses a newer version of the state only after ``Node.upgrade_state``.
+    Otherwise it does so as soon as every member can apply it (``interfaces.VersionedState``)."""
+    change_timeout: float = 30.0
+    """The default timeout of ``Node.change_members``."""
+
+    max_append_entries: int = 1024
+    """How many entries one message can contain. Commands proposed at the same time share one."""
+    max_append_bytes: int = 64 * 1024
+    """The size of the entries in one message. A larger entry is sent alone."""
+    max_inflight_messages: int = 8
+    """How many AppendEntries may be sent to a peer before it replies. Under load, fewer messages
+    are larger and cheaper, and more messages arrive earlier."""
+    max_inflight_bytes: int = 1024 * 1024
+    """The size of the entries in these messages."""
+    snapshot_entries: int = 50_000
+    """A member takes a snapshot after it has applied so many entries. Each member does so up to a
+    quarter earlier, so that not all are busy at the same time (``journal.compaction``)."""
+    snapshot_bytes: int = 1024 * 1024
+    """A member also takes a snapshot when its journal has grown by so many bytes, or by the size of
+    its last checkpoint if that is larger. Each member does so up to a quarter earlier."""
+    trailing_entries: int = 1024
+    """How many entries stay in the log after a snapshot, for peers that are a little behind."""
+    trailing_bytes: int = 128 * 1024
+    """The size of these entries."""
+    max_snapshot_bytes: int = 64 * 1024 * 1024
+    """The size of the largest snapshot that a member takes or accepts."""
+    snapshot_chunk_bytes: int = 32 * 1024
+    """The size of the part of a snapshot in one message."""
+    max_inflight_snapshot_bytes: int = 256 * 1024
+    """How much of a snapshot may be sent to a peer before it replies. Heartbeats wait behind it."""
+    max_proposal_bytes: int = 256 * 1024
+    """The size of the largest command, encoded and with its session data."""
+    max_uncommitted_bytes: int = 8 * 1024 * 1024
+    """The size of a leader's uncommitted entries, and of a member's pending proposals. Above it
+    proposals are refused with ``Overloaded``."""
+    max_inbox: int = 16384
+    """How many inputs may wait for a step; also how many proposals, reads, and messages that wait
+    for the storage may be pending. Above it messages are dropped, and requests are refused with
+    ``Overloaded``."""
+    propose_timeout: float = 10.0
+    """The default timeout of ``Node.propose``, ``read`` and ``transfer_leadership``."""
+    retry_interval: float = 1.0
+    """A request without an answer is repeated after this time. A command is still applied once."""
+
+    def __post_init__(self) -> None:
+        for name, kind in Config.__annotations__.items():
+            value = getattr(self, name)
+            if kind is bool:
+                check_flag(name, value)
+            else:
+                check_number(name, value, whole=kind is int, may_be_zero=name in _MAY_BE_ZERO)
+        if self.election_timeout < 2 * self.heartbeat_interval:
+            least = f"at least twice heartbeat_interval ({self.heartbeat_interval})"
+            raise self._error("election_timeout", f"{least}, better ten times")
+        if self.election_timeout_max <= self.election_timeout:
+            least = f"above election_timeout ({self.election_timeout})"
+            raise self._error("election_timeout_max", f"{least}, or elections collide")
+        if self.read_lease > MAX_LEASE * self.election_timeout:
+            most = f"at most {MAX_LEASE:g} of election_timeout ({self.election_timeout})"
+            raise self._error("read_lease", most)
+        if self.target_size % 2 == 0:
+            raise self._error("target_size", "odd: one more voter adds no fault tolerance")
+        if self.max_members < self.target_size:
+            raise self._error("max_members", f"at least target_size ({self.target_size})")
+        if self.max_uncommitted_bytes < self.max_proposal_bytes:
+            least = f"at least max_proposal_bytes ({self.max_proposal_bytes})"
+            raise self._error("max_uncommitted_bytes", least)
+
+    def _error(self, name: str, allowed: str) -> InvalidConfig:
+        return InvalidConfig(f"{name} is {getattr(self, name)!r}, but must be {allowed}")

@@ -1,0 +1,74 @@
+"""The version of the replicated state, and members that cannot apply an entry.
+
+Members run different programs while they are updated one after the other. Each says in the header
+of its messages which version of the state it can apply. The leader raises the version of the
+cluster, with a configuration entry, once every member can apply it. It never goes down. So the
+version in force at an entry is that of the last configuration before it, on every member.
+
+A member may still get an entry that it cannot apply: it was started with an older program, say. Its
+state stays where it is, but it stores entries and votes as before, so the cluster loses no fault
+tolerance. A restart with a newer program continues from there. Meanwhile it should not lead,
+because a leader answers for its state:
+
+- A leader that cannot apply an entry transfers its leadership.
+- A voter in this situation does not campaign, unless another voter is connected that can apply the
+  log and does not win within an election timeout. That one may lack committed entries, or not know
+  yet that it is a voter. This member then leads until it has brought the other one up to date.
+"""
+
+from wraft.core.consensus.cluster import skipped_entries
+from wraft.core.consensus.effects import ApplyFailed
+from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.types import NodeId, RequestId
+from wraft.core.wire.header import NO_HEADER
+from wraft.core.wire.proposals import TOO_NEW, Answer, StateVersions, encode_versions
+
+
+def on_apply_failed(raft: RaftState, item: ApplyFailed) -> None:
+    """Apply nothing more until the next start, or until all members skip the entry."""
+    raft.can_apply = False
+    raft.applied_index = item.applied_index
+    skipped_entries.on_apply_failed(raft, item)
+    raft.reconsider = True
+
+
+def outdated_members(raft: RaftState) -> frozenset[NodeId]:
+    """Return the members that cannot apply all entries, as far as this one knows."""
+    return frozenset(
+        member
+        for member in raft.configuration.members
+        if not (raft.can_apply if member == raft.node_id else raft.may_lead(member))
+    )
+
+
+def common_version(raft: RaftState) -> int:
+    """Return the latest version that all members can apply. A member that has not said it has 0."""
+    return min(members_versions(raft).values())
+
+
+def why_no_upgrade(raft: RaftState) -> str | None:
+    """Return which members prevent a newer version of the state; None: the newest can be used."""
+    versions = members_versions(raft)
+    newest, used = max(versions.values()), raft.configuration.state_version
+    if min(versions.values()) > used or newest <= used:
+        return None
+    names = ", ".join(f"{name} (version {of})" for name, of in versions.items() if of <= used)
+    return f"the cluster uses version {used} of the state: first update {names}"
+
+
+def members_versions(raft: RaftState) -> dict[NodeId, int]:
+    """Return the latest version that each member can apply, as far as this leader knows."""
+    return {member: version_of(raft, member) for member in sorted(raft.configuration.members)}
+
+
+def version_of(raft: RaftState, member: NodeId) -> int:
+    """Return the latest version that a member can apply, as far as this one knows."""
+    if member == raft.node_id:
+        return raft.state_version
+    return raft.headers.get(member, NO_HEADER).state_version
+
+
+def refuse_too_new(raft: RaftState, request: RequestId) -> Answer:
+    """Return the answer to a command that some members cannot apply."""
+    versions = StateVersions(raft.configuration.state_version, members_versions(raft))
+    return Answer(request, TOO_NEW, encode_versions(versions))

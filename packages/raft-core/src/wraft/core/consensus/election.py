@@ -1,0 +1,154 @@
+"""Elections: pre-vote, vote and count (paper, section 5.2; thesis, 9.6)."""
+
+from math import inf
+
+from wraft.core.configuration.quorum import Vote, vote_result
+from wraft.core.consensus import leader
+from wraft.core.consensus.cluster import bootstrap
+from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.types import NodeId, Role
+from wraft.core.wire.messages import RequestVote, VoteReply
+
+# --- candidates ---------------------------------------------------------------------------------
+
+
+def on_election_timeout(raft: RaftState) -> None:
+    """Start an election, because no leader was heard for an election timeout."""
+    if raft.campaigns():
+        if raft.can_apply or raft.has_waited:
+            campaign(raft)
+            return
+        # A voter that can apply the log may win meanwhile (``consensus.cluster.state_versions``).
+        raft.become_follower(raft.term, None)
+        raft.has_waited = True
+        raft.reset_election_timer()
+    elif raft.leader is not None:
+        # A member that cannot campaign must still notice that the leader is gone.
+        raft.become_follower(raft.term, None)
+
+
+def on_disconnected(raft: RaftState, lost: frozenset[NodeId]) -> None:
+    """Start an election soon if the leader is among ``lost``: its process has probably ended.
+
+    The first of the other voters waits for one heartbeat interval, the next one for two, and so on.
+    So they do not split their votes, and a leader that still runs can connect again. Voters that
+    hear it ignore the pre-vote. With read leases nobody is early: all voters have promised to wait.
+    """
+    if raft.leader not in lost or raft.config.read_lease:
+        return
+    raft.leader_heard = -inf
+    voters = sorted(raft.configuration.all_voters - lost)
+    if raft.node_id in voters:
+        wait = raft.config.heartbeat_interval * (voters.index(raft.node_id) + 1)
+        raft.election_deadline = min(raft.election_deadline, raft.now + wait)
+
+
+def campaign(raft: RaftState) -> None:
+    """Ask for pre-votes: whether the others would vote for this member in the next term.
+
+    So a member that was disconnected does not disturb the others when it returns. A candidate whose
+    own vote is not durable yet waits: a new term would need another write after that one.
+    """
+    if raft.role is Role.CANDIDATE and raft.node_id not in raft.votes:
+        raft.reset_election_timer()
+        return
+    raft.become_pre_candidate()
+    if _finish_election(raft):
+        return
+    _request_votes(raft, pre=True)
+
+
+def on_timeout_now(raft: RaftState, sender: NodeId) -> None:
+    """Start an election without pre-votes, because the leader of this term wants it."""
+    if sender == raft.leader and raft.role is Role.FOLLOWER and raft.can_apply and raft.campaigns():
+        raft.become_candidate()
+        _request_votes(raft, pre=False, transfer=True)
+
+
+def _request_votes(raft: RaftState, *, pre: bool, transfer: bool = False) -> None:
+    """Ask all other voters. A request for a vote waits until this member's own vote is durable."""
+    expected = raft.pending_bootstrap()
+    if expected is None:
+        voters = raft.configuration.all_voters
+    else:
+        voters = raft.connected if pre else expected.voters
+    others = tuple(sorted(voters - {raft.node_id}))
+    if not others:
+        return
+    log = raft.log
+    term = raft.term + 1 if pre else raft.term
+    count = 0 if expected is None else expected.count
+    message = RequestVote(term, log.last_index, log.last_term, pre, transfer, count)
+    raft.send(others, message, durable=not pre)
+
+
+def on_vote_reply(raft: RaftState, sender: NodeId, message: VoteReply) -> None:
+    """Count a reply, if it belongs to the current election."""
+    wanted = Role.PRE_CANDIDATE if message.pre else Role.CANDIDATE
+    if raft.role is not wanted:
+        return
+    raft.note_recovering(sender, recovering=message.recovering)
+    if message.pre and message.granted and message.term != raft.term + 1:
+        return
+    count_vote(raft, sender, granted=message.granted)
+
+
+def count_vote(raft: RaftState, voter: NodeId, *, granted: bool) -> None:
+    """Count the vote or pre-vote of ``voter``. Only its first reply counts."""
+    raft.votes.setdefault(voter, granted)
+    _finish_election(raft)
+
+
+def _finish_election(raft: RaftState) -> bool:
+    """Act on the result of the election. Returns False if there is none yet."""
+    expected = raft.pending_bootstrap()
+    if expected is None:
+        result = vote_result(raft.configuration, raft.votes)
+    else:
+        result = bootstrap.election_result(raft, expected)
+    if result is Vote.PENDING:
+        return False
+    if result is Vote.LOST:
+        raft.become_follower(raft.term, None)
+    elif raft.role is Role.PRE_CANDIDATE:
+        raft.become_candidate()
+        _request_votes(raft, pre=False)
+    else:
+        raft.become_leader()
+        if expected is not None:
+            bootstrap.start_cluster(raft, expected)
+        leader.start_term(raft)
+    return True
+
+
+# --- voters -------------------------------------------------------------------------------------
+
+
+def on_request_vote(raft: RaftState, sender: NodeId, message: RequestVote) -> None:
+    """Vote for the first candidate whose log is up to date (paper, sections 5.2 and 5.4.1).
+
+    A pre-vote promises nothing and resets no timer. A recovering member votes for nobody: it cannot
+    know whether the candidate's log has all that it acknowledged itself.
+    """
+    if raft.recovering:
+        raft.send(
+            (sender,), VoteReply(raft.term, False, message.pre, recovering=True), durable=True
+        )
+        return
+    newer = raft.log.is_up_to_date(message.last_log_index, message.last_log_term)
+    if message.bootstrap_expect:
+        newer = newer and bootstrap.may_vote(raft, sender, message)
+    if message.pre:
+        granted = newer and message.term > raft.term
+        term = message.term if granted else raft.term
+    else:
+        free = raft.voted_for == sender or (
+            raft.voted_for is None
+            and raft.leader is None
+            and (message.transfer or not raft.hears_leader())
+        )
+        granted = newer and free
+        term = raft.term
+        if granted and raft.voted_for != sender:
+            raft.vote_for(sender)
+    raft.send((sender,), VoteReply(term, granted, message.pre), durable=True)

@@ -1,0 +1,68 @@
+"""Fewer heartbeats while nothing happens, so that open windows and phones use little power.
+
+A leader is *idle* if for ``Config.idle_after`` the log has not grown and no peer has connected or
+disconnected. It then sends a heartbeat only once in an election timeout, and says so in it. Its
+followers wait two election timeouts longer than usual, so they still miss three heartbeats before
+they start an election. The first new entry or connection ends this in the same step.
+
+Other systems stop the heartbeats of idle groups (TiKV's hibernated regions, CockroachDB's quiesced
+ranges), and need another way to notice that a leader has failed. Here it takes two election
+timeouts longer, but only if the leader's connections stay open. One that stops cleanly still hands
+over at once.
+
+It is safe, because members only wait longer:
+
+- No election depends on time for its safety. A follower that does not learn that the leader is busy
+  again waits for the longer time once.
+- Voters keep the promise of a read lease for longer than they must. A leader with leases is never
+  idle, since heartbeats extend the lease.
+- Check-quorum allows for the longer silence, also just after its end (``leader``).
+- A follower with an earlier version ignores the notice. Its pre-votes are refused as long as a
+  majority hears the leader.
+"""
+
+from typing import Final
+
+from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.log.progress import REPLICATE
+
+INTERVAL: Final = 1.0
+"""The time between two heartbeats of an idle leader, as a part of ``election_timeout``."""
+
+
+def check_activity(raft: RaftState) -> None:
+    """Notice what has happened. An idle leader does this in each step, others with a heartbeat."""
+    if raft.reconsider or raft.log.last_index != raft.last_active_index:
+        on_activity(raft)
+
+
+def on_activity(raft: RaftState) -> None:
+    """The log has grown, or other peers are connected: send heartbeats as usual."""
+    raft.last_active = raft.now
+    raft.last_active_index = raft.log.last_index
+    if raft.idle:
+        raft.idle = False
+        raft.busy_since = raft.now
+        usual = raft.now + raft.config.heartbeat_interval
+        raft.heartbeat_deadline = min(raft.heartbeat_deadline, usual)
+
+
+def schedule_heartbeat(raft: RaftState) -> None:
+    """With each heartbeat: decide whether this leader is idle, and when the next one is due."""
+    config = raft.config
+    if not raft.idle and _nothing_happens(raft):
+        raft.idle = True
+        raft.learner_deadline = raft.now  # The learners must know it, too.
+    interval = INTERVAL * config.election_timeout if raft.idle else config.heartbeat_interval
+    raft.heartbeat_deadline = raft.now + interval
+
+
+def _nothing_happens(raft: RaftState) -> bool:
+    if raft.now - raft.last_active < raft.config.idle_after or raft.config.read_lease:
+        return False
+    last = raft.log.last_index
+    return raft.commit_index == last and all(
+        progress.match_index == last and progress.state is REPLICATE
+        for peer, progress in raft.progress.items()
+        if peer in raft.connected
+    )

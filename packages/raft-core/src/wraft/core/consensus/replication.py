@@ -1,0 +1,244 @@
+"""What a leader sends to its followers, and what their replies commit (paper, section 5.3)."""
+
+from collections.abc import Collection, Sequence
+from math import inf
+from typing import Final
+
+from wraft.core.configuration.quorum import quorum_value
+from wraft.core.consensus import amnesia, clone_recovery, snapshot_transfer, thrifty
+from wraft.core.consensus.cluster import skipped_entries
+from wraft.core.consensus.effects import Unreachable
+from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.errors import InvariantBroken
+from wraft.core.log.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
+from wraft.core.types import Index, NodeId
+from wraft.core.wire.batching import fitting
+from wraft.core.wire.entries import Entry
+from wraft.core.wire.messages import AppendEntries, AppendReply
+
+LEARNER_INTERVAL: Final = 0.4
+"""The time between two heartbeats to a learner, as a part of ``election_timeout``. If one is late,
+the learner still hears the leader."""
+
+# --- replies ------------------------------------------------------------------------------------
+
+
+def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> None:
+    """Note how much of the log a peer has, and commit what a quorum has."""
+    progress = raft.progress.get(sender)
+    if progress is None:
+        return
+    recovering = (
+        message.recovering
+        or message.memory_epoch != progress.memory_epoch
+        or raft.recovering_members
+    )
+    if recovering and not _is_of_latest_epoch(raft, sender, progress, message):
+        return
+    progress.last_heard = raft.now
+    if message.read_round:
+        raft.reads.acknowledge(sender, message.read_round)
+    if not message.accepted:
+        clone_recovery.check_refusal(raft, sender, progress, message)
+        agreement = raft.log.agreement_hint(message.hint_index, message.hint_term)
+        progress.on_refused(message.match_index, agreement)
+    elif message.match_index <= raft.log.last_index and progress.on_accepted(message.match_index):
+        if raft.fast_quorum is not None:
+            raft.fast_quorum.response_times[sender].on_acknowledged(message.match_index, raft.now)
+        if progress.state is SNAPSHOT and progress.match_index >= raft.log.base_index:
+            progress.replicate()
+        if progress.match_index > raft.commit_index:
+            advance_commit(raft)
+    if message.exhausted_at:
+        skipped_entries.on_held(raft, sender, message)
+    if message.recovering:
+        amnesia.finish_recovery(raft, sender, progress, message)
+
+
+def _is_of_latest_epoch(
+    raft: RaftState, peer: NodeId, progress: PeerProgress, message: AppendReply
+) -> bool:
+    was_clone = peer in raft.clones
+    if not amnesia.check_epoch(raft, peer, progress, message):
+        return False
+    if was_clone and peer not in raft.clones:
+        advance_commit(raft)  # Its entries count from now on.
+    return True
+
+
+def advance_commit(raft: RaftState) -> None:
+    """Commit what a quorum has, if the last of it is of this term (paper, 5.4.2 and figure 8)."""
+    reached = {peer: progress.match_index for peer, progress in raft.progress.items()}
+    reached[raft.node_id] = raft.pending_writes.durable_index
+    for clone in raft.clones:
+        reached[clone] = 0
+    index = int(quorum_value(raft.configuration, reached.__getitem__))
+    if index > raft.commit_index and raft.log.term_at(index) == raft.term:
+        # Without learners and without a change under way the members stay as they are.
+        changing = raft.commit_index < max(raft.term_start, raft.configuration_index)
+        raft.reconsider = raft.reconsider or changing or bool(raft.configuration.learners)
+        raft.commit_index = index
+        raft.notice_deadline = raft.now + raft.config.commit_notice_delay
+
+
+# --- links --------------------------------------------------------------------------------------
+
+
+def on_unreachable(raft: RaftState, item: Unreachable) -> None:
+    """Stop sending entries to this peer until it replies or the next heartbeat is due."""
+    progress = raft.progress.get(item.peer)
+    if progress is None:
+        return
+    if item.offset is None:
+        progress.on_unsent(item.next_index)
+    elif progress.snapshot is not None:
+        progress.snapshot.on_unsent(item.offset)
+
+
+def on_connected(raft: RaftState, peers: frozenset[NodeId]) -> None:
+    """Probe peers with a new link: messages on the old one may be lost."""
+    for peer in peers & raft.progress.keys():
+        progress = raft.progress[peer]
+        last = max(raft.log.last_index, raft.log.first_index)
+        progress.probe(max(min(progress.next_index, last), progress.match_index + 1))
+
+
+# --- messages -----------------------------------------------------------------------------------
+
+
+def replicate(raft: RaftState, *, heartbeat: bool) -> None:
+    """Send to each peer what it lacks, if its window is open, and a heartbeat if one is due.
+
+    Peers with the same ``next_index`` share a message.
+    """
+    config = raft.config
+    last = raft.log.last_index
+    messages, size = config.max_inflight_messages, config.max_inflight_bytes
+    behind: dict[Index, list[NodeId]] = {}
+    idle: dict[Index, list[NodeId]] = {}
+    held_back: list[NodeId] = []
+    notice = raft.now >= raft.notice_deadline
+    if notice:
+        raft.notice_deadline = inf
+    fast = raft.fast_quorum
+    # Peers that must get a message because a read round starts.
+    asked: Collection[NodeId] = raft.configuration.all_voters if raft.reads.starts else ()
+    if fast is not None:
+        asked = thrifty.start_sending(raft, fast, to_all=heartbeat or notice)
+    if heartbeat:
+        asked = _receivers_of_heartbeat(raft)
+    base = raft.log.base_index
+    for peer, progress in raft.progress.items():
+        if progress.next_index <= base or progress.state is SNAPSHOT:
+            snapshot_transfer.send_snapshot(raft, peer, heartbeat=heartbeat)
+        elif progress.next_index <= last and progress.may_send(messages, size):
+            if fast is not None and fast.holds_back_from(peer, progress):
+                held_back.append(peer)
+            else:
+                behind.setdefault(progress.next_index, []).append(peer)
+        elif peer in asked or (notice and _needs_notice(raft, progress)):
+            idle.setdefault(progress.next_index, []).append(peer)
+    if behind:
+        _send_missing(raft, behind)
+        _cancel_needless_notice(raft)
+    if fast is not None and not thrifty.finish_sending(raft, fast, held_back):
+        _send_missing(raft, _by_next_index(raft, held_back))
+    for next_index, peers in idle.items():
+        _send_empty(raft, peers, next_index)
+
+
+def _receivers_of_heartbeat(raft: RaftState) -> Collection[NodeId]:
+    """Return who gets this heartbeat. Learners that follow get fewer: there can be many."""
+    if raft.now >= raft.learner_deadline:
+        raft.learner_deadline = raft.now + LEARNER_INTERVAL * raft.config.election_timeout
+        return raft.progress.keys()
+    probed = {peer for peer, progress in raft.progress.items() if progress.state is not REPLICATE}
+    return probed | raft.configuration.all_voters
+
+
+def _needs_notice(raft: RaftState, progress: PeerProgress) -> bool:
+    """Whether a peer was sent the whole log, but not the commit index: no entry will carry it."""
+    return (
+        progress.state is REPLICATE
+        and progress.next_index > raft.log.last_index
+        and progress.sent_commit < raft.commit_index
+    )
+
+
+def _cancel_needless_notice(raft: RaftState) -> None:
+    if raft.notice_deadline < inf:
+        for progress in raft.progress.values():  # any() with a generator takes twice as long.
+            if _needs_notice(raft, progress):
+                return
+        raft.notice_deadline = inf
+
+
+def _by_next_index(raft: RaftState, peers: Sequence[NodeId]) -> dict[Index, list[NodeId]]:
+    groups: dict[Index, list[NodeId]] = {}
+    for peer in peers:
+        groups.setdefault(raft.progress[peer].next_index, []).append(peer)
+    return groups
+
+
+def _send_missing(raft: RaftState, behind: dict[Index, list[NodeId]]) -> None:
+    """Send as many messages with entries as the windows of the peers allow."""
+    config = raft.config
+    last = raft.log.last_index
+    while behind:
+        next_index, peers = behind.popitem()
+        entries = _batch(raft, next_index)
+        _send_entries(raft, peers, next_index, entries)
+        upto = entries[-1].index
+        weight = sum([len(entry.data) for entry in entries])
+        for peer in peers:
+            progress = raft.progress[peer]
+            progress.on_sent(upto, weight)
+            if raft.fast_quorum is not None:
+                raft.fast_quorum.response_times[peer].on_sent(upto, raft.now)
+            if progress.next_index <= last and progress.may_send(
+                config.max_inflight_messages, config.max_inflight_bytes
+            ):
+                behind.setdefault(progress.next_index, []).append(peer)
+
+
+def _batch(raft: RaftState, start: Index) -> Sequence[Entry]:
+    """Return the entries from ``start`` on that fit into one message, at least one."""
+    stop = min(raft.log.last_index, start + raft.config.max_append_entries - 1) + 1
+    entries = raft.log.slice(start, stop)
+    return entries[: fitting(entries, raft.config.max_append_bytes)]
+
+
+def _send_empty(raft: RaftState, peers: Sequence[NodeId], next_index: Index) -> None:
+    """Send a message without entries: a heartbeat, a new commit index, or a read round."""
+    _send_entries(raft, peers, next_index, ())
+    for peer in peers:
+        if raft.progress[peer].state is PROBE:
+            raft.progress[peer].paused = True
+
+
+def _send_entries(
+    raft: RaftState, peers: Sequence[NodeId], next_index: Index, entries: Sequence[Entry]
+) -> None:
+    prev = next_index - 1
+    prev_term = raft.log.term_at(prev)
+    if prev_term is None:
+        raise InvariantBroken(f"next_index {next_index} of {peers} is outside the log")
+    waits = raft.uncommitted_configuration < inf and amnesia.was_alone(raft)
+    for commit, group in _by_commit_index(raft, peers).items():
+        message = AppendEntries(
+            raft.term, prev, prev_term, commit, tuple(entries), raft.reads.round, raft.idle
+        )
+        raft.send(tuple(group), message, durable=waits)
+        known = min(commit, prev + len(entries))
+        for peer in group:
+            raft.progress[peer].sent_commit = max(raft.progress[peer].sent_commit, known)
+
+
+def _by_commit_index(raft: RaftState, peers: Sequence[NodeId]) -> dict[Index, Sequence[NodeId]]:
+    """Group the peers by the commit index that they may know."""
+    if not raft.configuration.learners:
+        return {raft.commit_index: peers}
+    groups: dict[Index, list[NodeId]] = {}
+    for peer in peers:
+        groups.setdefault(skipped_entries.commit_index_for(raft, peer), []).append(peer)
+    return dict(groups)

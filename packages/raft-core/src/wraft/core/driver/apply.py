@@ -1,0 +1,130 @@
+"""Applies committed commands, and finds out which of a peer's proposals are applied already."""
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from wraft.core.configuration.configuration import decode_configuration
+from wraft.core.consensus.effects import Applied, ApplyFailed, Input, Output, Resolved
+from wraft.core.driver.durable_queue import DurableQueue
+from wraft.core.driver.proposals import Proposals
+from wraft.core.driver.remote_clients import RemoteClients
+from wraft.core.errors import StateFailed, UnsupportedVersion
+from wraft.core.state_machine.sessions import Outcome
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import NodeId, RequestId
+from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
+from wraft.core.wire.proposals import EXPIRED, Answer, Forward
+
+
+def apply_committed(
+    out: Output,
+    machine: StateMachine[Any, Any],
+    proposals: Proposals,
+    queue: DurableQueue,
+    clients: RemoteClients,
+) -> list[Input]:
+    """Apply the snapshot and the committed entries, and give this member's clients their results.
+
+    Returns the inputs of the next step: results for other members, and proposals of this member
+    that must be repeated. If something cannot be applied, it sets ``StateMachine.problem`` and
+    ignores everything from there on.
+    """
+    machine.problem = None
+    try:
+        _prepare(out, machine)
+    except UnsupportedVersion as error:
+        machine.problem = str(error)
+        return [ApplyFailed(0)]
+    if out.install is not None:
+        proposals.on_snapshot_installed()
+        queue.on_snapshot_installed()
+        clients.on_snapshot_installed()
+    proposers = {item.index: item for item in out.resolved}
+    remote: list[tuple[NodeId, Answer]] = []
+    follows: list[Input] = []
+    for entry in out.apply:
+        try:
+            if entry.kind != COMMAND:
+                _take_version(entry, machine)
+                continue
+            skipped = entry.index in out.skipped
+            client, first, outcomes = machine.apply(entry.data, skipped=skipped)
+        except (UnsupportedVersion, StateFailed) as error:
+            machine.problem = f"entry {entry.index} cannot be applied: {error}"
+            follows.append(ApplyFailed(entry.index - 1, isinstance(error, StateFailed)))
+            break
+        count = machine.sessions.command_count
+        if client == proposals.client:
+            again = proposals.on_applied(first, outcomes, entry.data, count)
+            if again is not None:
+                follows.append(again)
+        elif client in queue.clients:
+            queue.on_applied(first, outcomes, entry.data)
+        elif client in clients.connected:
+            clients.on_applied(client, first, outcomes, entry.data, count)
+        elif entry.index in proposers:
+            remote.extend(_answers(proposers[entry.index], outcomes))
+    if remote:
+        follows.append(Applied(tuple(remote)))
+    return follows
+
+
+def _prepare(out: Output, machine: StateMachine[Any, Any]) -> None:
+    """Bring the state to the entry before the first one to apply.
+
+    :raises UnsupportedVersion: this member cannot read the snapshot, or that contains an entry that
+        all voters skip
+    """
+    if out.install is None:
+        if out.apply[0].index == 1:
+            machine.start()
+        return
+    wrong = [index for index in out.skipped if index <= out.install.index]
+    if wrong:
+        raise UnsupportedVersion(
+            f"this member has applied entry {wrong[0]} and stored a snapshot, but the cluster has "
+            "skipped that entry: start this member with an empty storage and a new id"
+        )
+    machine.restore(out.install.data, out.install.configuration.state_version)
+
+
+def _take_version(entry: Entry, machine: StateMachine[Any, Any]) -> None:
+    """A configuration says in which version of the state the next commands are applied."""
+    if entry.kind == CONFIGURATION:
+        machine.use_version(decode_configuration(entry.data).state_version)
+
+
+def _answers(item: Resolved, outcomes: Sequence[Outcome]) -> Iterable[tuple[NodeId, Answer]]:
+    """Return the answers for the member that proposed an entry, except for expired sessions."""
+    for request, outcome in enumerate(outcomes, item.request):
+        if outcome.status != EXPIRED:
+            yield item.origin, Answer(request, outcome.status, outcome.data)
+
+
+def split_forwarded(
+    message: Forward, machine: StateMachine[Any, Any]
+) -> tuple[Forward, list[Answer], dict[RequestId, UnsupportedVersion]]:
+    """Split a peer's proposals: those to append to the log, answers for applied ones, and errors.
+
+    There is an error for each proposal that this member could not apply, although its proposer did
+    not say that it needs a newer version of the state.
+    """
+    new = []
+    answers = []
+    errors = {}
+    for proposal in message.proposals:
+        if proposal.state_version > machine.supported_version:
+            new.append(proposal)  # The leader refuses it.
+            continue
+        try:
+            outcomes = machine.known_outcomes(proposal.data)
+        except UnsupportedVersion as error:
+            errors[proposal.request] = error
+            continue
+        if outcomes is None:
+            new.append(proposal)
+            continue
+        for request, outcome in enumerate(outcomes, proposal.request):
+            answers.append(Answer(request, outcome.status, outcome.data))
+    is_new = len(new) == len(message.proposals)
+    return message if is_new else Forward(tuple(new)), answers, errors

@@ -1,0 +1,361 @@
+"""Commands that wait for a majority, survive restarts, and are applied in order, each once.
+
+A command is stored when it is added, and removed when this member has applied it.
+
+- **Order.** Commands share batches, and only one batch is under way. Otherwise the network could
+  lose an addition, and the change of what it adds would arrive first.
+- **Once.** A command is stored with its client and sequence number, and with ``proposed_at`` before
+  it is first proposed. So ``state_machine.sessions`` recognizes a repetition, also after a restart.
+  Each incarnation is a new client: after a crash that lost the last records, a number cannot be
+  used again for another command.
+- **A restart or a snapshot** can hide the result of a batch. Before it is proposed again, its
+  results are looked up in this member's own sessions. If the session has expired, nobody knows
+  whether it was applied: the caller must decide (``SessionExpired``).
+- **Without a majority** nothing is proposed: a member must first have applied an entry of its
+  leader's term. So a command that waited for a year has a new ``proposed_at`` and cannot expire.
+
+A refused command stays, with its error, until it is discarded. Commands after it do not wait.
+The caller passes the time; there is no clock here.
+"""
+
+import logging
+from collections.abc import Callable, Iterable, Sequence
+from math import inf
+from typing import Any, Final, TypeAlias
+
+import msgspec
+from msgspec import Struct
+from msgspec.structs import replace
+
+from wraft.core.config import Config
+from wraft.core.consensus.effects import Proposed
+from wraft.core.consensus.raft import Raft
+from wraft.core.errors import (
+    ClusterVersionTooLow,
+    CommandFailed,
+    Overloaded,
+    ProposalTooLarge,
+    RaftError,
+    SessionExpired,
+    StorageFailed,
+    UnsupportedVersion,
+)
+from wraft.core.interfaces import QueueStorage
+from wraft.core.state_machine.sessions import (
+    RESULTS_UNKNOWN,
+    SESSION_OVERHEAD,
+    Outcome,
+    SessionCommands,
+    encode_session_commands,
+)
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import RequestId
+from wraft.core.wire.newer_versions import UNREADABLE
+from wraft.core.wire.proposals import APPLIED, EXPIRED, FAILED, TOO_NEW, Answer, decode_versions
+
+Done: TypeAlias = Callable[[Any], None]
+"""Called once with the result, or with a ``RaftError``. What it raises is logged."""
+
+Refusal: TypeAlias = Callable[[Any, Any], str]
+"""Says why the result of a command is a refusal; "" if it is none."""
+
+_log = logging.getLogger("wraft.core")
+
+
+class _Record(Struct, frozen=True, array_like=True):
+    """A stored command."""
+
+    client: str
+    sequence: RequestId
+    command: bytes
+    state_version: int
+    proposed_at: int | None = None
+    """None if it was never proposed."""
+    refusal: Outcome | None = None
+
+
+_encode: Final = msgspec.msgpack.Encoder().encode
+_decode: Final = msgspec.msgpack.Decoder(_Record).decode
+
+
+class QueuedCommand:
+    """A command in the queue, perhaps from before a restart."""
+
+    __slots__ = ("command", "done", "error", "key", "record")
+
+    def __init__(self, key: int, record: _Record, command: Any) -> None:
+        self.command = command
+        self.error = None if record.refusal is None else _error(record, record.refusal)
+        """Why it was refused; None while it waits. A refused command is never proposed again."""
+        self.done: Done | None = None
+        """Called when the command has ended. Set it for commands from before a restart."""
+        self.key = key
+        self.record = record
+        """Both belong to ``DurableQueue``."""
+
+
+class DurableQueue:
+    """The queue of one incarnation of a member.
+
+    :param storage: has the commands of earlier incarnations
+    :param client: unique among all clients that ever existed
+    :param first: the first sequence number; random, as in ``Proposals``
+    :param refusal: see ``Node``
+    """
+
+    def __init__(
+        self,
+        storage: QueueStorage,
+        machine: StateMachine[Any, Any],
+        config: Config,
+        *,
+        client: str,
+        first: RequestId,
+        refusal: Refusal = lambda _command, _result: "",
+    ) -> None:
+        self.clients = {client}
+        """Those of the stored commands, and the one of this incarnation."""
+        self.commands: dict[int, QueuedCommand] = {}
+        """All commands in order, by their keys in the storage."""
+        self.deadline = inf
+        """Call ``retry`` no later than this."""
+        self._storage = storage
+        self._machine = machine
+        self._config = config
+        self._client = client
+        self._refusal = refusal
+        self._next_sequence = first
+        self._next_key = 0
+        self._proposed: Proposed | None = None
+        """The batch under way."""
+        self._under_way: dict[RequestId, QueuedCommand] = {}
+        """Its commands without a result."""
+        self._load()
+
+    def _load(self) -> None:
+        for key, data in sorted(self._storage.items()):
+            self._next_key = key + 1
+            try:
+                record = _decode(data)
+                command = self._machine.decode_command(record.command)
+            except (UnsupportedVersion, *UNREADABLE) as error:
+                # Its place stays taken: a newer program can propose it.
+                _log.warning("a queued command cannot be read by this version: %s", error)
+                continue
+            self.commands[key] = QueuedCommand(key, record, command)
+            self.clients.add(record.client)
+
+    # --- commands ------------------------------------------------------------------------------
+
+    def add(self, command: Any, done: Done | None) -> QueuedCommand:
+        """Store a command. ``take`` proposes it.
+
+        :raises Overloaded: too many commands wait; this one was not added
+        :raises ProposalTooLarge, StorageFailed, TypeError: it was not added
+        """
+        data = self._machine.encode_command(command)
+        version = self._machine.version_needed_by(command)
+        record = _Record(self._client, self._next_sequence, data, version)
+        size, limit = len(data) + SESSION_OVERHEAD, self._config.max_proposal_bytes
+        if size > limit:
+            raise ProposalTooLarge(size, limit)
+        if len(self.commands) >= self._config.max_inbox:
+            raise Overloaded("queued commands", self._config.max_inbox)
+        item = QueuedCommand(self._next_key, record, command)
+        item.done = done
+        try:
+            self._storage[item.key] = _encode(record)
+        except Exception as error:
+            raise StorageFailed(f"the storage refused the command: {error}") from error
+        self._next_key += 1
+        self._next_sequence += 1
+        self.commands[item.key] = item
+        return item
+
+    def discard(self, item: QueuedCommand) -> None:
+        """Remove a refused command. One that waits stays."""
+        if item.error is not None and self.commands.pop(item.key, None) is not None:
+            self._delete(item)
+
+    # --- to the log ----------------------------------------------------------------------------
+
+    def take(self, now: float, raft: Raft) -> list[Proposed]:
+        """Return the next batch, if none is under way and a majority was there a moment ago."""
+        while self._proposed is None and _is_current(raft) and (batch := self._next_batch()):
+            self.deadline = now + self._config.retry_interval
+            if batch[0].record.proposed_at is None and not self._store_time(batch):
+                break
+            commands = _session_commands(batch)
+            known = self._machine.sessions.find_outcomes(commands)
+            if len(known) == len(batch):
+                self._end(zip(batch, known.values(), strict=True))
+                continue
+            self._under_way = dict(zip(commands.sequences, batch, strict=True))
+            data = encode_session_commands(commands)
+            self._proposed = Proposed(commands.first, data, self._version_for(batch[0]))
+            return [self._proposed]
+        return []
+
+    def retry(self, now: float, raft: Raft) -> list[Proposed]:
+        """Return the batch under way again, or the next one. Call it for each new leader."""
+        self.deadline = inf
+        if self._proposed is None:
+            return self.take(now, raft)
+        if raft.leader is None:
+            return []
+        self.deadline = now + self._config.retry_interval
+        return [self._proposed]
+
+    def _next_batch(self) -> list[QueuedCommand]:
+        """Return the first commands that can share an entry of the log."""
+        batch: list[QueuedCommand] = []
+        space = self._config.max_append_bytes // 2
+        for item in self.commands.values():
+            if item.error is not None:
+                continue
+            space -= len(item.record.command)
+            if batch and (
+                space < 0
+                or self._version_for(item)
+                or self._version_for(batch[0])
+                or not _is_next(item.record, batch[0].record, len(batch))
+            ):
+                break
+            batch.append(item)
+        return batch
+
+    def _version_for(self, item: QueuedCommand) -> int:
+        """Return the version that a command needs if the cluster may not have it; otherwise 0."""
+        version = item.record.state_version
+        return version if version > self._machine.version else 0
+
+    def _store_time(self, batch: Sequence[QueuedCommand]) -> bool:
+        """Store that a batch is proposed now for the first time. Return whether that succeeded."""
+        proposed_at = self._machine.sessions.command_count
+        for item in batch:
+            item.record = replace(item.record, proposed_at=proposed_at)
+        if all(self._store(item) for item in batch):
+            return True
+        for item in batch:
+            item.record = replace(item.record, proposed_at=None)
+        return False
+
+    # --- results -------------------------------------------------------------------------------
+
+    def on_applied(self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes) -> None:
+        """This member has applied commands of one of ``clients``.
+
+        :param attempt: the data of their entry
+        """
+        ended = []
+        for sequence, outcome in enumerate(outcomes, first):
+            item = self._under_way.get(sequence)
+            if item is None:
+                continue  # It was applied before.
+            if outcome.status == EXPIRED:
+                if self._proposed is None or attempt != self._proposed.data:
+                    continue  # An earlier attempt. The latest one can still be applied.
+                # It was not applied: this member would know. As it is, it never will be.
+                item.record = replace(item.record, proposed_at=None)
+            else:
+                ended.append((item, outcome))
+            self._proposed = None
+        if self._proposed is None:
+            self._under_way = {}
+        self._end(ended)
+
+    def on_snapshot_installed(self) -> None:
+        """A snapshot replaced entries that this member did not apply."""
+        self._proposed = None
+        self._under_way = {}
+
+    def on_answers(self, answers: Iterable[Answer]) -> None:
+        """Handle the refusals of the leader. Results come from the state of this member."""
+        for answer in answers if self._proposed is not None else ():
+            if answer.status == TOO_NEW and answer.request in self._under_way:
+                # A command that may be too new has a batch of its own.
+                self._proposed = None
+                item = self._under_way.pop(answer.request)
+                self._end([(item, Outcome(TOO_NEW, answer.data))])
+
+    def _end(self, ended: Iterable[tuple[QueuedCommand, Outcome]]) -> None:
+        """Remove the applied commands, and mark the refused ones. Then tell their callers."""
+        results = []
+        for item, outcome in ended:
+            result, refusal = self._judge(item.command, outcome)
+            if refusal is None:
+                del self.commands[item.key]
+                self._delete(item)
+            else:
+                item.record = replace(item.record, refusal=refusal)
+                result = item.error = _error(item.record, refusal)
+                self._store(item)
+            results.append((item, result))
+        for item, result in results:
+            if item.done is not None:
+                try:
+                    item.done(result)
+                except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it
+                    _log.exception("a callback of a queued command failed")
+
+    def _judge(self, command: Any, outcome: Outcome) -> tuple[Any, Outcome | None]:
+        """Return the result of a command, and why it counts as refused."""
+        if outcome.status != APPLIED:
+            error = CommandFailed(outcome.data.decode(errors="backslashreplace"))
+            return error, None if outcome in RESULTS_UNKNOWN else outcome
+        try:
+            result = self._machine.decode_result(outcome)
+            reason = self._refusal(command, result)
+        except Exception as error:  # noqa: BLE001 - the user's code; the member must not stop for it
+            _log.exception("the result of a queued command cannot be judged")
+            return CommandFailed(str(error)), None
+        return result, Outcome(FAILED, reason.encode()) if reason else None
+
+    # --- storage -------------------------------------------------------------------------------
+
+    def _store(self, item: QueuedCommand) -> bool:
+        try:
+            self._storage[item.key] = _encode(item.record)
+        except Exception as error:  # noqa: BLE001 - any storage
+            _log.warning("the storage of the queue refused a change: %s", error)
+            return False
+        return True
+
+    def _delete(self, item: QueuedCommand) -> None:
+        """If this fails, the next incarnation finds out that the command was applied."""
+        try:
+            del self._storage[item.key]
+        except Exception as error:  # noqa: BLE001 - any storage
+            _log.warning("the storage of the queue refused a change: %s", error)
+
+
+def _is_current(raft: Raft) -> bool:
+    """Whether the state has all that was committed before the leader's term."""
+    return raft.leader is not None and raft.log.term_at(raft.applied_index) == raft.term
+
+
+def _is_next(record: _Record, first: _Record, count: int) -> bool:
+    """Whether a command belongs to the batch that has ``count`` commands and starts with first."""
+    return (record.client, record.sequence, record.proposed_at) == (
+        first.client,
+        first.sequence + count,
+        first.proposed_at,
+    )
+
+
+def _session_commands(batch: Sequence[QueuedCommand]) -> SessionCommands:
+    first = batch[0].record
+    commands = tuple(item.record.command for item in batch)
+    # All earlier commands of this client have ended.
+    return SessionCommands(
+        first.client, first.sequence, first.sequence, commands, first.proposed_at or 0
+    )
+
+
+def _error(record: _Record, refusal: Outcome) -> RaftError:
+    if refusal.status == TOO_NEW:
+        versions = decode_versions(refusal.data)
+        return ClusterVersionTooLow(record.state_version, versions.cluster, versions.members)
+    if refusal.status == EXPIRED:
+        return SessionExpired("the session has expired: the command may have been applied")
+    return CommandFailed(refusal.data.decode(errors="backslashreplace"))

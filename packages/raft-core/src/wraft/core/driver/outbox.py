@@ -1,0 +1,78 @@
+"""Sends the algorithm's messages, each as soon as the write that it depends on is durable."""
+
+from collections import deque
+from collections.abc import Callable, Sequence
+
+from wraft.core.consensus.effects import Send, Unreachable
+from wraft.core.driver.dropped_messages import DroppedMessages
+from wraft.core.types import NodeId, WriteId
+from wraft.core.wire.datagrams import Datagrams
+from wraft.core.wire.header import WITHOUT_HEADER
+from wraft.core.wire.message_codec import encode_message
+from wraft.core.wire.messages import AppendEntries, InstallSnapshot
+
+
+class Outbox:
+    """The messages of one member on their way to the transport.
+
+    :param send: ``Transport.send``
+    :param on_unreachable: called when the transport refuses entries or a piece of a snapshot
+    :param max_waiting: how many messages may wait for the storage
+    """
+
+    def __init__(
+        self,
+        send: Callable[[NodeId, bytes], bool],
+        on_unreachable: Callable[[Unreachable], None],
+        dropped: DroppedMessages,
+        max_waiting: int,
+    ) -> None:
+        self.durable_write: WriteId = 0
+        self.waiting: deque[Send] = deque()
+        """Messages that depend on a write which is not durable, in the order of the writes."""
+        self.header = WITHOUT_HEADER
+        """The header of all messages (``driver.peer_headers``)."""
+        self._send = send
+        self._on_unreachable = on_unreachable
+        self._dropped = dropped
+        self._max_waiting = max_waiting
+        self._unreachable: set[NodeId] = set()
+        """Peers for which the transport refused entries of the latest step."""
+
+    def send(self, sends: Sequence[Send]) -> None:
+        """Send the messages of one step, or keep them until their write is durable."""
+        self._unreachable.clear()
+        for send in sends:
+            if send.after <= self.durable_write:
+                self.transmit(send)
+            elif len(self.waiting) < self._max_waiting:
+                self.waiting.append(send)
+            else:
+                # The storage is stalled. Raft tolerates lost messages; memory is limited.
+                self._dropped.count += 1
+
+    def send_waiting(self) -> None:
+        """Send what waited for ``durable_write``."""
+        while self.waiting and self.waiting[0].after <= self.durable_write:
+            self.transmit(self.waiting.popleft())
+
+    def transmit(self, send: Send) -> None:
+        """Send a message now."""
+        message = send.message
+        payload = encode_message(message, self.header)
+        if type(message) is AppendEntries:
+            for peer in send.to:
+                # The peer would reject what follows a lost message.
+                if peer not in self._unreachable and not self._send(peer, payload):
+                    self._unreachable.add(peer)
+                    self._on_unreachable(Unreachable(peer, message.prev_log_index + 1))
+            return
+        for peer in send.to:
+            # The next heartbeat repeats a request without data.
+            sent = self._send(peer, payload)
+            if not sent and isinstance(message, InstallSnapshot) and message.data:
+                self._on_unreachable(Unreachable(peer, offset=message.offset))
+
+    def transmit_datagrams(self, peer: NodeId, message: Datagrams) -> None:
+        """Send datagrams now. They may get lost."""
+        self._send(peer, encode_message(message, self.header))

@@ -1,0 +1,209 @@
+"""Checks the header of each message that arrives, and makes that of this member's messages."""
+
+from collections.abc import Callable
+from collections.abc import Set as AbstractSet
+from math import inf
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from wraft.core.consensus.cluster.peer_headers import are_separate, own_header, why_refused
+from wraft.core.consensus.cluster.replacement import (
+    has_data,
+    is_replaced,
+    notice_for_empty,
+    replacement_notice,
+)
+from wraft.core.consensus.effects import HeaderReceived, Input, Send
+from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.driver.dropped_messages import DroppedMessages
+from wraft.core.types import Index, NodeId
+from wraft.core.wire.header import (
+    NO_HEADER,
+    UNNAMED,
+    Header,
+    decode_header,
+    encode_header,
+    header_size,
+)
+from wraft.core.wire.message_codec import decode_any_message
+from wraft.core.wire.messages import AnyMessage, AppendEntries, Greeting, InstallSnapshot, Removal
+
+
+class OtherCluster(Struct, frozen=True):
+    """The cluster of a connected peer that is not in this member's cluster."""
+
+    cluster: str
+    """Its id."""
+    voters: int
+    commit_index: Index
+    """How many entries it has committed, as far as the peer knows."""
+
+
+class PeerHeaders:
+    """What connected peers say about themselves.
+
+    :param put: takes an input for the next step
+    :param send: sends a message at once
+    """
+
+    def __init__(
+        self,
+        raft: RaftState,
+        dropped: DroppedMessages,
+        put: Callable[[Input], None],
+        send: Callable[[Send], None],
+    ) -> None:
+        self.other_clusters: dict[NodeId, OtherCluster] = {}
+        self.configuration = raft.configuration
+        """The configuration at the last ``update``."""
+        self._own = own_header(raft)
+        self.encoded = encode_header(self._own)
+        """The header of this member's messages."""
+        self._raft = raft
+        self._dropped = dropped
+        self._put = put
+        self._send = send
+        self._received: dict[NodeId, Header] = {}
+        """The latest header of each peer. That in ``raft`` may be older, until the next step."""
+        self._accepted: dict[NodeId, bytes] = {}
+        """The start of each peer's messages, since its header was checked."""
+        self._empty: set[str] = set()
+        """Other clusters without data. Their last members may come after their leader has left."""
+        self._greeting = self._make_greeting()
+        """The latest greeting."""
+        self._next_greeting = -inf
+
+    def update(self) -> bool:
+        """Make the header again, after the configuration, the leader or the term has changed.
+
+        If it has changed, too, this returns True: then call ``greet_all``.
+        """
+        self.configuration = self._raft.configuration
+        own = own_header(self._raft)
+        if own == self._own:
+            return False
+        self._own, self.encoded = own, encode_header(own)
+        self._accepted.clear()  # Other peers may be acceptable now.
+        return True
+
+    def peers_changed(self, connected: AbstractSet[NodeId]) -> None:
+        """Greet new peers, and forget those that are gone."""
+        for known in (self._received, self._accepted, self.other_clusters):
+            for peer in known.keys() - connected:
+                del known[peer]
+        new = connected - self._raft.connected
+        if new and own_header(self._raft) != NO_HEADER:
+            self._greet(tuple(sorted(new)))
+
+    def check(self, peer: NodeId, payload: bytes) -> int:
+        """Return the size of the header, or 0 if the message does not count.
+
+        :raises MalformedMessage, UnsupportedVersion: its header cannot be read
+        """
+        start = self._accepted.get(peer)
+        if start is not None and payload.startswith(start):
+            return len(start)
+        return header_size(payload) if self._accepts(peer, payload) else 0
+
+    def _accepts(self, peer: NodeId, payload: bytes) -> bool:
+        raft = self._raft
+        header, own = self._read_header(peer, payload), own_header(raft)
+        known = self._received.get(peer, raft.headers.get(peer, NO_HEADER))
+        self._received[peer] = header
+        if header != known:
+            self._put(HeaderReceived(peer, header))
+        if are_separate(own, header):
+            return self._is_removal(peer, header, decode_any_message(payload))
+        self.other_clusters.pop(peer, None)
+        refusal = why_refused(own, header)
+        if refusal is not None:
+            self._dropped.count += 1
+            self._dropped.add_incompatible(peer, refusal)
+            return False
+        if header.cluster or own.cluster == UNNAMED:  # It may join an unnamed cluster.
+            self._accepted[peer] = payload[: header_size(payload)]
+        return True
+
+    def _read_header(self, peer: NodeId, payload: bytes) -> Header:
+        """Return the header, with ``UNNAMED`` if the peer's cluster is older than cluster ids."""
+        header = decode_header(payload)
+        if header.cluster:
+            return header
+        known = self._raft.headers.get(peer, NO_HEADER).cluster == UNNAMED
+        if known or header.survivor or _is_from_cluster(decode_any_message(payload)):
+            return replace(header, cluster=UNNAMED)
+        return header
+
+    def _is_removal(self, peer: NodeId, header: Header, message: AnyMessage) -> bool:
+        """Answer a member of another cluster. Only one of its messages counts: a removal.
+
+        It does if the other cluster replaces this one (``consensus.cluster.replacement``).
+        """
+        if isinstance(message, Removal):
+            return bool(message.replaced_clusters)
+        if isinstance(message, Greeting):
+            is_known = peer in self.other_clusters
+            self._on_greeting(peer, header.cluster_id, message)
+        else:
+            is_known = False
+            self._dropped.count += 1
+        if not is_known:
+            # The peer may have taken an earlier greeting for that of its own cluster.
+            self._greet((peer,))
+        if is_replaced(self._raft, header):
+            self._send(Send((peer,), replacement_notice(self._raft)))
+        else:
+            self._notify_empty(peer, header)
+        return False
+
+    def _on_greeting(self, peer: NodeId, cluster: str, greeting: Greeting) -> None:
+        self.other_clusters[peer] = OtherCluster(cluster, greeting.voters, greeting.commit_index)
+        if greeting.has_data:
+            self._empty.discard(cluster)
+        elif greeting.has_data is False and cluster not in self._empty:
+            self._empty.add(cluster)
+            self._notify_all_empty()
+
+    def _notify_empty(self, peer: NodeId, header: Header) -> None:
+        """Stop a member of an empty cluster that gives way to this one."""
+        if header.cluster_id in self._empty:
+            notice = notice_for_empty(self._raft, header)
+            if notice is not None:
+                self._send(Send((peer,), notice))
+
+    def _notify_all_empty(self) -> None:
+        for peer in sorted(self.other_clusters):
+            self._notify_empty(peer, self._raft.headers.get(peer, NO_HEADER))
+
+    def greet_all(self) -> None:
+        """Tell all connected peers the new header.
+
+        They may have taken this member for one of another cluster, or that may begin now.
+        """
+        self._greet(tuple(sorted(self._raft.connected)))
+
+    def greet_other_clusters(self, now: float) -> None:
+        """Tell their members once in each election timeout what this cluster has.
+
+        A person may be about to choose one of the clusters.
+        """
+        if now >= self._next_greeting and self._make_greeting() != self._greeting:
+            self._next_greeting = now + self._raft.config.election_timeout
+            self._greet(tuple(sorted(self.other_clusters)))
+            self._notify_all_empty()
+
+    def _greet(self, peers: tuple[NodeId, ...]) -> None:
+        self._greeting = self._make_greeting()
+        self._send(Send(peers, self._greeting))
+
+    def _make_greeting(self) -> Greeting:
+        raft = self._raft
+        return Greeting(len(raft.configuration.voters), raft.commit_index, has_data(raft))
+
+
+def _is_from_cluster(message: AnyMessage) -> bool:
+    """Whether only a member of a cluster can have sent this."""
+    if isinstance(message, Greeting):
+        return message.voters > 0
+    return isinstance(message, AppendEntries | InstallSnapshot | Removal)

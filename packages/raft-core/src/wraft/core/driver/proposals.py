@@ -1,0 +1,369 @@
+"""The proposals of this member's clients, from the call to the result: numbers, retries, timeouts.
+
+Proposals that wait for the same step share an entry of the log (``proposal_batch``). A batch
+without an answer is proposed again with the same sequence numbers, and ``state_machine.sessions``
+applies each command only once. The caller passes the time; there is no clock and no I/O here.
+"""
+
+from collections.abc import Callable, Container, Sequence
+from math import inf
+from typing import Final, Self, TypeAlias
+
+from msgspec import Struct
+
+from wraft.core.config import Config
+from wraft.core.consensus.effects import Proposed
+from wraft.core.driver.proposal_batch import ProposalBatch, take_fitting
+from wraft.core.errors import (
+    ClusterVersionTooLow,
+    NoLeader,
+    OutcomeUnknown,
+    Overloaded,
+    RaftError,
+    SessionExpired,
+)
+from wraft.core.state_machine.sessions import (
+    SESSION_OVERHEAD,
+    Outcome,
+    SessionCommands,
+    decode_session_commands,
+    encode_session_commands,
+)
+from wraft.core.types import NodeId, RequestId
+from wraft.core.wire.proposals import (
+    APPLIED,
+    EXPIRED,
+    FAILED,
+    NOT_LEADER,
+    OVERLOADED,
+    TOO_NEW,
+    Answer,
+    decode_versions,
+)
+
+Done: TypeAlias = Callable[[Outcome | RaftError], None]
+"""Called once with the outcome, or with an error that says what is known about it."""
+
+MAX_SMALL_BATCHES: Final = 4
+"""How many small batches can be under way at the same time: see ``Proposals.is_ready``."""
+
+
+class _Pending(Struct, frozen=True, eq=False):
+    """A proposal without a result."""
+
+    size: int
+    expires: float
+    done: Done
+
+
+class Proposals:
+    """The pending proposals of one client. Each incarnation of a member is a client.
+
+    :param client: unique among all clients that ever existed
+    :param first: the number of the first request. It must be random: an answer for an earlier
+        incarnation may still arrive, and must not match a new request
+    :param retry_interval: seconds without an answer after which a batch is proposed again
+    :param limit: how many proposals may be pending
+    :param max_bytes: how many bytes of commands may be pending. A leader accepts no more
+        uncommitted bytes anyway
+    :param batch_bytes: the size of a batch; a larger command is proposed alone
+    """
+
+    def __init__(
+        self,
+        client: str,
+        *,
+        first: RequestId,
+        retry_interval: float,
+        limit: int,
+        max_bytes: int,
+        batch_bytes: int,
+    ) -> None:
+        self.client = client
+        self.deadline = inf
+        """Call ``due`` no later than this."""
+        self.leader: NodeId | None = None
+        """The last known leader, for error messages."""
+        self.waiting: list[bytes] = []
+        """The latest commands, which are in no batch yet."""
+        self._retry_interval = retry_interval
+        self._limit = limit
+        self._max_bytes = max_bytes
+        self._batch_bytes = batch_bytes
+        self._pending: dict[RequestId, _Pending] = {}
+        self._batches: dict[RequestId, ProposalBatch] = {}
+        """The batches with a pending proposal, by their first requests."""
+        self._alone: dict[RequestId, int] = {}
+        """Waiting commands that the leader may refuse, and the versions of the state they need."""
+        self._bytes = 0
+        self._next = self._oldest = first
+
+    @classmethod
+    def for_member(cls, config: Config, client: str, *, first: RequestId) -> Self:
+        """Make the proposals of a member with these settings."""
+        return cls(
+            client,
+            first=first,
+            retry_interval=config.retry_interval,
+            limit=config.max_inbox,
+            max_bytes=config.max_uncommitted_bytes,
+            batch_bytes=min(
+                config.max_append_bytes // 2, config.max_proposal_bytes - SESSION_OVERHEAD
+            ),
+        )
+
+    def __len__(self) -> int:
+        return len(self._pending)
+
+    # --- from the call to the log --------------------------------------------------------------
+
+    def add(
+        self, command: bytes, now: float, timeout: float, done: Done, state_version: int = 0
+    ) -> RequestId:
+        """Add a proposal to the next batch.
+
+        :param state_version: the version of the state that it needs; 0: the cluster uses it. Such a
+            proposal gets a batch of its own, because the leader may refuse it
+        :raises Overloaded: too much is pending; nothing was added
+        """
+        if len(self._pending) >= self._limit:
+            raise Overloaded("proposals", self._limit)
+        size = len(command)
+        if self._bytes + size > self._max_bytes and self._pending:
+            raise Overloaded("bytes of proposals", self._max_bytes)
+        self._bytes += size
+        request = self._next
+        self._next += 1
+        expires = now + timeout
+        self._pending[request] = _Pending(size, expires, done)
+        self.waiting.append(command)
+        if state_version:
+            self._alone[request] = state_version
+        self.deadline = min(self.deadline, expires)
+        return request
+
+    def is_ready(self) -> bool:
+        """Whether the next batch is large enough for a step.
+
+        If many other proposals are pending, a few wait for the next results: clients often propose
+        again as soon as they get one, and a larger batch is cheaper.
+        """
+        return bool(self.waiting) and len(self.waiting) * MAX_SMALL_BATCHES >= len(self._pending)
+
+    def take(self, now: float, proposed_at: int) -> Proposed:
+        """Return the next batch, to be proposed in the next step.
+
+        :param proposed_at: the state's number of applied commands, see ``SessionCommands``
+        """
+        waiting = self.waiting
+        first = self._next - len(waiting)
+        commands = take_fitting(waiting, len(self._pending), self._batch_bytes)
+        if self._alone:
+            commands = commands[: self._count_shared(first, len(commands))]
+        del waiting[: len(commands)]
+        requests = range(first, first + len(commands))
+        data = self._encode(first, commands, proposed_at)
+        version = self._alone.pop(first, 0)
+        batch = ProposalBatch(requests, data, now + self._retry_interval, version)
+        if self._is_pending(batch):  # The clients may have cancelled all of it.
+            self._batches[first] = batch
+            self.deadline = min(self.deadline, batch.retry_at)
+        return batch.proposed
+
+    def _count_shared(self, first: RequestId, count: int) -> int:
+        """Return how many of these commands can share a batch."""
+        if first in self._alone:
+            return 1
+        return min(count, *(request - first for request in self._alone))
+
+    def retry_all(self, now: float) -> list[Proposed]:
+        """Propose all batches again, because there is a new leader."""
+        retry_at = now + self._retry_interval
+        return [batch.retry(retry_at) for batch in self._batches.values()]
+
+    def due(self, now: float) -> list[Proposed]:
+        """End the proposals whose time is over, and return the batches to propose again."""
+        if now < self.deadline:
+            return []
+        self._expire(now)
+        retry_at = now + self._retry_interval
+        retried = [
+            batch.retry(retry_at) for batch in self._batches.values() if batch.retry_at <= now
+        ]
+        self.deadline = min(
+            min((item.expires for item in self._pending.values()), default=inf),
+            min((batch.retry_at for batch in self._batches.values()), default=inf),
+        )
+        return retried
+
+    # --- results -------------------------------------------------------------------------------
+
+    def on_answers(self, answers: Sequence[Answer]) -> None:
+        """Handle the algorithm's answers.
+
+        A refusal names the first request of a batch. It comes from this member itself, so the
+        refused attempt cannot reach the log.
+        """
+        closed = False
+        for answer in answers:
+            if answer.status in (APPLIED, FAILED):
+                item = self._close(answer.request)
+                if item is not None:
+                    closed = True
+                    item.done(Outcome(answer.status, answer.data))
+            elif answer.status in (NOT_LEADER, OVERLOADED):
+                batch = self._batches.get(answer.request)
+                if batch is None:
+                    continue  # Another attempt was answered before.
+                batch.attempts -= 1
+                if answer.status == OVERLOADED and not batch.attempts:
+                    self._fail(batch, Overloaded, "uncommitted bytes", self._max_bytes)
+            elif answer.status == TOO_NEW:
+                batch = self._batches.get(answer.request)
+                if batch is not None:
+                    versions = decode_versions(answer.data)
+                    needed = batch.state_version
+                    self._fail(
+                        batch, ClusterVersionTooLow, needed, versions.cluster, versions.members
+                    )
+        if closed:
+            self._drop_closed_batches()
+
+    def on_applied(
+        self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes, proposed_at: int
+    ) -> Proposed | None:
+        """This member has applied a batch. Return what to propose again.
+
+        :param attempt: the data of its entry
+        """
+        expired = False
+        close = self._pending.pop
+        for request, outcome in enumerate(outcomes, first):
+            if outcome.status == EXPIRED:
+                expired = True
+                continue
+            item = close(request, None)
+            if item is not None:
+                self._bytes -= item.size
+                item.done(outcome)
+        if expired:
+            self._drop_closed_batches()
+            return self._renew_expired(first, attempt, proposed_at)
+        self._batches.pop(first, None)
+        return None
+
+    def on_snapshot_installed(self) -> None:
+        """A snapshot replaced entries that this member did not apply."""
+        for batch in self._batches.values():
+            batch.uncertain = True
+
+    def _renew_expired(self, first: RequestId, attempt: bytes, proposed_at: int) -> Proposed | None:
+        """The session of a batch expired before the batch reached the log, so it was not applied.
+
+        As it is, it never will be. This member has applied every entry and would know of an earlier
+        attempt that was applied, so it can propose the batch again in a new session. After a
+        snapshot it cannot know.
+        """
+        batch = self._batches.get(first)
+        if batch is None or attempt != batch.data:
+            return None  # An earlier attempt. The latest one can still be applied.
+        if batch.uncertain:
+            reason = "the session has expired: the command may have been applied"
+            self._fail(batch, SessionExpired, reason)
+            return None
+        commands = decode_session_commands(batch.data).commands
+        batch.data = self._encode(first, commands, proposed_at)
+        batch.attempts += 1
+        return batch.proposed
+
+    # --- the end -------------------------------------------------------------------------------
+
+    def forget(self, request: RequestId) -> None:
+        """Do not call ``done`` of this proposal. It may still be applied."""
+        if self._close(request) is not None:
+            self._drop_closed_batches()
+
+    def fail_all(self, error: Callable[[], RaftError]) -> None:
+        """End all proposals, because this member stops."""
+        items = list(self._pending.values())
+        self._pending.clear()
+        self._batches.clear()
+        self.waiting.clear()
+        self._alone.clear()
+        self._bytes = 0
+        self.deadline = inf
+        for item in items:
+            item.done(error())
+
+    def _fail(
+        self, batch: ProposalBatch, error: Callable[..., RaftError], *arguments: object
+    ) -> None:
+        del self._batches[batch.requests.start]
+        for request in batch.requests:
+            item = self._close(request)
+            if item is not None:
+                item.done(error(*arguments))
+
+    def _expire(self, now: float) -> None:
+        """End the proposals whose time is over.
+
+        A proposal is certainly not applied if no attempt can reach the log and its whole batch ends
+        with it: otherwise the batch is proposed again as a whole.
+        """
+        expired = {request: item for request, item in self._pending.items() if item.expires <= now}
+        unsent = {
+            request
+            for batch in self._batches.values()
+            if not batch.attempts
+            and all(request in expired for request in batch.pending(self._pending))
+            for request in batch.requests
+        }
+        unsent.update(self._drop_waiting(expired))
+        for request, item in expired.items():
+            if self._close(request) is None:
+                continue  # The callback of an earlier one has cancelled it.
+            if request in unsent:
+                reason = "no leader was found in time: the command is not applied"
+                item.done(NoLeader(reason, self.leader))
+            else:
+                reason = "no answer in time: the command may be applied already, later or never"
+                item.done(OutcomeUnknown(reason))
+        if expired:
+            self._drop_closed_batches()
+
+    def _drop_waiting(self, expired: Container[RequestId]) -> range:
+        """Remove the first of the waiting commands that nobody waits for. Return their requests.
+
+        Others like them must stay: the numbers in a batch have no gaps.
+        """
+        first = after = self._next - len(self.waiting)
+        while after < self._next and (after in expired or after not in self._pending):
+            self._alone.pop(after, None)
+            after += 1
+        del self.waiting[: after - first]
+        return range(first, after)
+
+    # --- bookkeeping ---------------------------------------------------------------------------
+
+    def _encode(self, first: RequestId, commands: tuple[bytes, ...], proposed_at: int) -> bytes:
+        # Finding the first key of a dict gets slower with each key removed from its front.
+        while self._oldest < self._next and self._oldest not in self._pending:
+            self._oldest += 1
+        return encode_session_commands(
+            SessionCommands(self.client, first, self._oldest, commands, proposed_at)
+        )
+
+    def _close(self, request: RequestId) -> _Pending | None:
+        """Remove a proposal. Call ``_drop_closed_batches`` after the last one."""
+        item = self._pending.pop(request, None)
+        if item is not None:
+            self._bytes -= item.size
+        return item
+
+    def _is_pending(self, batch: ProposalBatch) -> bool:
+        return not self._pending.keys().isdisjoint(batch.requests)
+
+    def _drop_closed_batches(self) -> None:
+        closed = [first for first, batch in self._batches.items() if not self._is_pending(batch)]
+        for first in closed:
+            del self._batches[first]

@@ -1,0 +1,114 @@
+"""Clients that are not members: their batches on the way to the log, and the outcomes.
+
+Such a client has its own ``Proposals``, in its own process. It numbers its commands and repeats
+batches without an answer, at this member or at another one. So this member keeps no queue for it.
+``state_machine.sessions`` applies each command once, as always.
+"""
+
+from collections.abc import Iterable, Sequence
+from typing import Protocol
+
+from msgspec import Struct
+
+from wraft.core.consensus.effects import Proposed
+from wraft.core.state_machine.sessions import Outcome
+from wraft.core.types import RequestId
+from wraft.core.wire.proposals import APPLIED, FAILED, Answer
+
+
+class RemoteClient(Protocol):
+    """Takes the messages for a client. What it is told must arrive, or its connection must end.
+
+    The methods are those of ``Proposals``, and must not raise.
+    """
+
+    def on_answers(self, answers: Sequence[Answer]) -> None:
+        """The leader has answered: the commands of a batch are applied, or it was refused."""
+
+    def on_applied(
+        self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes, proposed_at: int
+    ) -> None:
+        """This member has applied a batch. No outcomes: the client has them from the leader."""
+
+    def on_snapshot_installed(self) -> None:
+        """A snapshot replaced entries that this member did not apply."""
+
+
+class _Batch(Struct, eq=False):
+    """A batch under way."""
+
+    client: RemoteClient
+    answered: int = 0
+    """How many of its commands the leader has answered."""
+
+
+class RemoteClients:
+    """The clients that are connected to this member."""
+
+    def __init__(self) -> None:
+        self.connected: dict[str, RemoteClient] = {}
+        """By their names."""
+        self._batches: dict[RequestId, _Batch] = {}
+        """By their first requests. These begin at a random number, so no two are equal."""
+
+    def add(self, name: str, client: RemoteClient) -> None:
+        """Add a client. If it was here already, its old connection gets nothing any more."""
+        if (old := self.connected.get(name)) is not None:
+            # Answers that the old connection has lost must not count as received.
+            self.remove(name, old)
+        self.connected[name] = client
+
+    def remove(self, name: str, client: RemoteClient) -> None:
+        """Remove a client, unless it has connected again."""
+        if self.connected.get(name) is client:
+            del self.connected[name]
+        self._batches = {
+            first: batch for first, batch in self._batches.items() if batch.client is not client
+        }
+
+    def on_proposed(self, client: RemoteClient, batch: Proposed) -> None:
+        """A batch of this client is about to be proposed."""
+        self._batches[batch.request] = _Batch(client)
+
+    def on_answers(self, answers: Iterable[Answer]) -> None:
+        """Pass on the answers of the leader. This member applies a command a little later.
+
+        The answers for a batch follow each other.
+        """
+        groups: list[tuple[_Batch, list[Answer]]] = []
+        following = -1
+        for answer in answers:
+            if answer.request == following:
+                groups[-1][1].append(answer)
+            elif (batch := self._batches.get(answer.request)) is not None:
+                groups.append((batch, [answer]))
+            else:
+                continue
+            following = answer.request + 1
+        for batch, group in groups:
+            if group[0].status in (APPLIED, FAILED):
+                batch.answered = len(group)
+            else:
+                # It is gone if the client has left because of an earlier answer.
+                self._batches.pop(group[0].request, None)
+            batch.client.on_answers(group)
+
+    def on_applied(
+        self,
+        name: str,
+        first: RequestId,
+        outcomes: Sequence[Outcome],
+        attempt: bytes,
+        proposed_at: int,
+    ) -> None:
+        """This member has applied a batch of a connected client."""
+        batch = self._batches.pop(first, None)
+        if batch is not None and batch.answered == len(outcomes):
+            outcomes = ()
+        self.connected[name].on_applied(first, outcomes, attempt, proposed_at)
+
+    def on_snapshot_installed(self) -> None:
+        """A snapshot replaced entries that this member did not apply."""
+        self._batches.clear()  # Some are in the snapshot. A client repeats the others.
+        for client in tuple(self.connected.values()):
+            client.on_snapshot_installed()

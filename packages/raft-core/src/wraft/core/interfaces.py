@@ -1,0 +1,370 @@
+"""The Protocols that a user implements: Transport, Storage and State.
+
+A class with the right methods is enough; it need not inherit. ``wraft.testing.conformance`` has
+a test suite for each. Protocols with fewer methods below them are optional additions.
+"""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, Protocol, TypeVar, runtime_checkable
+
+from msgspec import Struct
+
+from wraft.core.checks import check_flag, check_type
+from wraft.core.errors import InvalidConfig
+from wraft.core.types import NodeId
+
+Command_contra = TypeVar("Command_contra", contravariant=True)
+Command_co = TypeVar("Command_co", covariant=True)
+Result_co = TypeVar("Result_co", covariant=True)
+
+# --- transport ---------------------------------------------------------------------------------
+
+
+class Transport(Protocol):
+    """Carries messages between members. It may drop, delay, repeat or reorder them.
+
+    A message arrives whole or not at all.
+    """
+
+    max_payload: int
+    """The size in bytes of the largest payload that ``send`` accepts."""
+
+    async def start(
+        self,
+        node_id: NodeId,
+        deliver: Callable[[NodeId, bytes], None],
+        peers_changed: Callable[[frozenset[NodeId]], None],
+    ) -> None:
+        """Connect as the member ``node_id``. Called once.
+
+        Both callbacks must be called in the thread of the event loop, and never from inside
+        ``send``.
+
+        :param deliver: call it with each payload and its sender. The transport must know the true
+            sender: members trust what it says
+        :param peers_changed: call it with all connected peers whenever they change
+        """
+        ...
+
+    def send(self, peer: NodeId, payload: bytes) -> bool:
+        """Send without waiting. Return False if the payload was not sent.
+
+        :raises ValueError: the payload is larger than ``max_payload``
+        """
+        ...
+
+    async def stop(self) -> None:
+        """Disconnect. No callback may be called afterwards.
+
+        It may be called again, and without ``start``.
+        """
+        ...
+
+
+@runtime_checkable
+class FencingTransport(Protocol):
+    """A Transport that detects when a member runs twice, from clones of one journal.
+
+    Both incarnations have the same id. Peers must listen only to the one that was started last.
+    ``docs/explanation/incarnations.md`` describes how.
+    """
+
+    def set_incarnation(
+        self,
+        number: int,
+        nonces: tuple[str, ...],
+        superseded: Callable[[], None],
+        cloned: Callable[[], None],
+    ) -> None:
+        """Identify this start of the member. Called once, before ``start``.
+
+        Both callbacks must rely only on what a member of the cluster has proved. They must be
+        called in the thread of the event loop, and never from inside ``send``.
+
+        :param number: grows with each start from one journal. Clones can use the same number
+        :param nonces: random names, 16 hexadecimal digits each, of the latest starts in the
+            journal. The last one is of this start
+        :param superseded: call it if a newer incarnation of this member runs
+        :param cloned: call it if an older incarnation is not in this journal, or if one still ran
+            after this one had started. This journal may then lack what that one acknowledged. A
+            peer that knows of such an incarnation must report it before any other message
+        """
+        ...
+
+
+@runtime_checkable
+class SelectiveTransport(Protocol):
+    """A Transport that leaves out connections that its member does not need.
+
+    Without it, each member is connected to all others. That becomes expensive in a large cluster.
+    """
+
+    def choose_peers(self, needed: frozenset[NodeId] | None, *, accept_others: bool) -> None:
+        """Connect to some peers only. Two members are connected if one needs it and both accept it.
+
+        Called before ``start``, and again when the members or the leader change. A member that is
+        connected to none of these peers for a while must connect to all: it may know old ones.
+
+        :param needed: the peers that this member needs; None: all
+        :param accept_others: also accept connections of others
+        """
+        ...
+
+
+# --- storage -----------------------------------------------------------------------------------
+
+
+class LoadedJournal(Protocol):
+    """What ``Storage.load`` returns: a ``Journal``, or any object with these attributes."""
+
+    @property
+    def records(self) -> Sequence[bytes]:
+        """All records after the checkpoint, in the order in which they were appended."""
+        ...
+
+    @property
+    def checkpoint(self) -> bytes | None:
+        """The latest checkpoint, or None."""
+        ...
+
+    @property
+    def may_tear(self) -> bool:
+        """Whether a crash can leave the last record incomplete, as in a file (a torn write).
+
+        Such a storage must be a ``TearingStorage``.
+        """
+        ...
+
+
+@runtime_checkable
+class LossyJournal(Protocol):
+    """The additional attributes of a journal from a lossy storage.
+
+    In a crash such a storage can lose its newest records, but no synced ones. What remains must be
+    an earlier state of the same journal. ``docs/explanation/durability.md`` describes how a storage
+    detects the loss.
+    """
+
+    @property
+    def unclean_shutdown(self) -> bool:
+        """Whether acknowledged records may be missing.
+
+        It must stay True in later loads until a synced record, appended after such a load, is
+        durable. The member's own records say it from then on.
+        """
+        ...
+
+    @property
+    def last_synced(self) -> bytes | None:
+        """The newest record appended with ``sync=True``, even if ``records`` contains it."""
+        ...
+
+
+class Journal(Struct):
+    """A plain ``LoadedJournal`` and ``LossyJournal``.
+
+    :raises InvalidConfig: a value has the wrong type
+    """
+
+    records: Sequence[bytes]
+    checkpoint: bytes | None = None
+    may_tear: bool = False
+    unclean_shutdown: bool = False
+    last_synced: bytes | None = None
+
+    def __post_init__(self) -> None:
+        records: object = self.records
+        if (
+            not isinstance(records, Sequence)
+            or isinstance(records, str | bytes)
+            or not all(isinstance(record, bytes) for record in records)
+        ):
+            raise InvalidConfig(f"records is {records!r:.100}, but must be a list of bytes")
+        check_type("checkpoint", self.checkpoint, bytes | None, "bytes or None")
+        check_type("last_synced", self.last_synced, bytes | None, "bytes or None")
+        check_flag("may_tear", self.may_tear)
+        check_flag("unclean_shutdown", self.unclean_shutdown)
+
+
+class Storage(Protocol):
+    """Stores a member's journal: records in order, and one checkpoint. It does not read them.
+
+    The member calls ``load`` first and ``close`` last.
+    """
+
+    async def load(self) -> LoadedJournal:
+        """Return everything stored. Raise an exception with a clear message if it is damaged."""
+        ...
+
+    def append(
+        self, record: bytes, done: Callable[[Exception | None], None], *, sync: bool = False
+    ) -> None:
+        """Store a record after all earlier ones.
+
+        Call ``done(None)`` when the record is durable, in the order of the calls: either before
+        returning, or later in the thread of the event loop. If the record cannot be stored, call
+        ``done(error)``, store nothing of it, and refuse all later records and checkpoints as well:
+        a journal must have no gap. Earlier records must stay intact.
+
+        :param sync: the record contains a new term, vote or configuration. A lossy storage must
+            make it durable before it calls ``done``
+        """
+        ...
+
+    def checkpoint(self, record: bytes, done: Callable[[Exception | None], None]) -> None:
+        """Replace everything stored so far with ``record``, atomically.
+
+        After a crash the storage must have either all of the old journal or the new checkpoint.
+        Call ``done`` as for ``append``. Terms and votes in a checkpoint were in a synced record
+        before.
+        """
+        ...
+
+    async def close(self) -> None:
+        """Release all resources. ``done`` must not be called afterwards.
+
+        It may be called again, and without ``load``. A program may also call it before its member
+        ends, so refuse later records with ``done(error)``.
+        """
+        ...
+
+
+@runtime_checkable
+class TearingStorage(Protocol):
+    """A Storage in which a crash can leave the last record incomplete."""
+
+    def drop_last(self) -> None:
+        """Remove the last record that ``load`` returned. The member found it incomplete."""
+        ...
+
+
+@runtime_checkable
+class BoundedStorage(Protocol):
+    """A Storage with a limited size. The member compacts earlier if space gets short."""
+
+    def free_space(self) -> int | None:
+        """Return about how many more bytes of records fit, or None if that is unknown."""
+        ...
+
+    def can_store_checkpoint(self, size: int) -> bool:
+        """Whether a checkpoint of ``size`` bytes certainly fits now.
+
+        The member asks first, because it would have to stop if the storage refused one.
+        """
+        ...
+
+
+class QueueStorage(Protocol):
+    """Stores the commands of ``Node.enqueue`` by number, apart from the journal.
+
+    A change must be durable when the call returns. A lossy storage may lose the newest changes in a
+    crash: the latest commands are then gone. None is applied twice, unless 256 other clients have
+    written before the restart. A ``dict`` is a QueueStorage that keeps nothing after the program
+    ends.
+    """
+
+    def items(self) -> Iterable[tuple[int, bytes]]:
+        """Return all numbers with their records, in any order."""
+        ...
+
+    def __setitem__(self, number: int, record: bytes, /) -> None:
+        """Store a record, in place of an earlier one. If that fails, raise and change nothing."""
+        ...
+
+    def __delitem__(self, number: int, /) -> None:
+        """Delete a record."""
+        ...
+
+
+# --- state -------------------------------------------------------------------------------------
+
+
+class State(Protocol[Command_contra, Result_co]):
+    """The replicated state machine.
+
+    Its snapshots contain the fields of a ``msgspec.Struct`` or a dataclass. Any other State must
+    also be a ``SnapshotState``. To change its code while a cluster runs, make it a
+    ``VersionedState``.
+    """
+
+    def apply(self, command: Command_contra, /) -> Result_co:
+        """Change the state and return a result.
+
+        It must be deterministic: the same commands in the same order must give the same state and
+        results on every member, and again after a restart. So it must not use clocks, random
+        numbers or I/O; put such values into the command.
+
+        If it raises an exception, the caller of ``Node.propose`` gets ``CommandFailed``, and the
+        state stays as ``apply`` left it. So raise before you change anything.
+        ``MemoryError`` and ``RecursionError`` are no results: whether they occur, and how much was
+        changed before, depends on the machine and on Python's version. The member applies nothing
+        more (``StateFailed``), and tries again when it is restarted. If they occur on all voters,
+        these skip the command, and return to the state before it (``docs/how_to/updates.md``). Its
+        caller gets ``CommandFailed``, and so may those of commands that were proposed together with
+        it.
+
+        Annotate the command and the result with types that msgspec can encode. ``apply`` can have
+        a second parameter with a default, ``version: int = 0``: see ``VersionedState``.
+        """
+        ...
+
+
+@runtime_checkable
+class VersionedState(Protocol):
+    """A State whose code changes while its cluster runs (``docs/how_to/updates.md``).
+
+    Increase ``state_version`` with each change of the commands, of what ``apply`` does, or of the
+    snapshots. The cluster uses the highest version that all of its members can apply. Until then a
+    newer member must behave like the older ones: ``apply(self, command, version)`` gets the version
+    in force at this command, which is the same on every member.
+
+    A new type of command says from which version on it exists, also with ``state_version: ClassVar
+    [int] = 2``. If only some commands of a type need a version, make that a property. Until the
+    cluster has this version, ``Node.propose`` refuses such a command with ``ClusterVersionTooLow``.
+    """
+
+    @property
+    def state_version(self) -> int:
+        """The latest version that this code can apply. Define it as a ``ClassVar[int]``."""
+        ...
+
+
+@runtime_checkable
+class TimedState(Protocol[Command_co]):
+    """A State with timers, for leases that expire, for example.
+
+    ``apply`` cannot know the time. So the leader measures it and proposes a command when a timer
+    has ended. The command is applied like any other, a little later: by then the timer may be gone,
+    and ``apply`` must check that.
+    """
+
+    def timers(self) -> Mapping[Any, float]:
+        """Return the running timers with their durations in seconds.
+
+        A timer starts when the leader sees a new key, up to 0.1 seconds after the command. To
+        restart a timer, give it another key. One that stays after its command starts again. A new
+        leader starts all timers again, so each lasts at least as long as it says, and perhaps much
+        longer. Called after changes, at most 20 times a second.
+        """
+        ...
+
+    def on_timer(self, key: Any, /) -> Command_co:
+        """Return the command for a timer that has ended. This must not change the state."""
+        ...
+
+
+@runtime_checkable
+class SnapshotState(Protocol):
+    """A State that defines what its snapshots contain."""
+
+    def snapshot(self) -> bytes:
+        """Return everything that ``apply`` depends on. Equal states should give equal bytes."""
+        ...
+
+    def restore(self, data: bytes) -> None:
+        """Replace the whole state with one that ``snapshot`` returned.
+
+        Raise an exception with a clear message if the format of ``data`` is unknown: the member
+        then stops.
+        """
+        ...

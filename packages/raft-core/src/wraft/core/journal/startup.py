@@ -1,0 +1,128 @@
+"""Opens a member's journal: writes its first records if it is new, and counts the starts.
+
+A journal can be copied, and both copies can run as the same member. Transports with fencing
+(``interfaces.FencingTransport``) detect this by the number of each start. Of two incarnations the
+one with the higher number is the newer, and the older stops for ever. The newer may lack what the
+older has acknowledged since the copy was made. It finds out by the nonces: random names of the
+latest starts, which the journal contains (``consensus.clone_recovery``).
+"""
+
+import asyncio
+from collections.abc import Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from wraft.core.errors import StorageFailed, Superseded
+from wraft.core.interfaces import Journal, Storage, TearingStorage
+from wraft.core.journal.records import bootstrap_record, first_record, restore
+from wraft.core.log.restored import Restored
+from wraft.core.types import NodeId
+from wraft.core.wire.record_codec import encode_record
+from wraft.core.wire.records import Step
+
+MAX_NONCES: Final = 8
+"""How many starts a journal names. An older incarnation is taken for one of a clone."""
+
+
+async def open_journal(
+    storage: Storage,
+    node_id: NodeId,
+    *,
+    bootstrap: bool,
+    cluster: str = "",
+    state_version: int = 0,
+) -> Restored:
+    """Load a member's journal. A new one gets its first records; they are durable on return.
+
+    :param bootstrap: start a new cluster, if the journal is new
+    :param cluster: a random id for that cluster
+    :param state_version: the version of the replicated state with which it starts
+    :raises JournalDamaged: a record is damaged or missing
+    :raises WrongJournal: the journal belongs to another member
+    :raises UnsupportedVersion: a later version wrote it
+    :raises Superseded: a newer incarnation of this member runs from a clone of this journal
+    :raises StorageFailed: the storage refused a record
+    """
+    restored = restore(await storage.load(), node_id)
+    if restored.torn and isinstance(storage, TearingStorage):
+        storage.drop_last()
+    if restored.incarnation.superseded:
+        raise Superseded
+    if restored.sequence and not restored.bootstraps:
+        return restored
+    records = [first_record(node_id, bootstraps=bootstrap or restored.bootstraps)]
+    if bootstrap or restored.bootstraps:
+        records.append(bootstrap_record(node_id, cluster, state_version))
+    return await _write_first_records(storage, restored, records)
+
+
+async def prepare_bootstrap(storage: Storage, node_id: NodeId) -> None:
+    """Let a new member start a cluster when it starts next.
+
+    :param storage: empty, and not loaded yet. It is closed on return
+    :raises StorageFailed: the storage refused the record
+    """
+    try:
+        await storage.load()
+        await append_and_wait(storage, first_record(node_id, bootstraps=True))
+    finally:
+        await storage.close()
+
+
+async def _write_first_records(
+    storage: Storage, before: Restored, records: Sequence[bytes]
+) -> Restored:
+    """Write those that are missing: a crash may have prevented the second one."""
+    recovering = before.incarnation.recovering
+    for record in records[before.sequence :]:
+        # After a loss, the newest synced record may be the only one with the term and the vote.
+        await append_and_wait(storage, record, sync=not recovering)
+    restored = restore(Journal(records), before.node_id)
+    if recovering:
+        restored.incarnation = before.incarnation
+        if before.term:
+            restored.term, restored.voted_for = before.term, before.voted_for
+    return restored
+
+
+async def record_start(storage: Storage, restored: Restored, nonce: str) -> StorageFailed | None:
+    """Write the number and the nonce of this start into the journal, and into ``restored``.
+
+    Returns the error if the storage refuses. Then no other member may hear of this start, because
+    the next one would have the same number. The member can only be read.
+    """
+    before = restored.incarnation
+    nonces = (*before.nonces, nonce)[-MAX_NONCES:]
+    incarnation = replace(before, start=before.start + 1, nonces=nonces)
+    sequence = restored.sequence + 1
+    record = encode_record(
+        Step(sequence, restored.term, restored.voted_for, 0, (), incarnation=incarnation)
+    )
+    try:
+        await append_and_wait(storage, record)
+    except StorageFailed as error:
+        restored.incarnation = replace(before, recovering=False)
+        return error
+    restored.incarnation, restored.sequence = incarnation, sequence
+    restored.record_bytes += len(record)
+    return None
+
+
+async def append_and_wait(storage: Storage, record: bytes, *, sync: bool = True) -> None:
+    """Append a record to a loaded storage. It is durable when this returns.
+
+    :raises StorageFailed: the storage refused it
+    """
+    written = asyncio.Event()
+    errors: list[Exception] = []
+
+    def done(error: Exception | None) -> None:
+        if error is not None:
+            errors.append(error)
+        written.set()
+
+    storage.append(record, done, sync=sync)
+    await written.wait()
+    if errors:
+        raise StorageFailed(f"the storage refused a record: {errors[0]}") from errors[0]

@@ -1,0 +1,64 @@
+"""The part of ``Node`` for clients that are not members, such as a short script."""
+
+from abc import ABC, abstractmethod
+from typing import Any
+
+from wraft.core.consensus.effects import Proposed
+from wraft.core.driver.driver import Driver
+from wraft.core.driver.remote_clients import RemoteClient
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import RequestId
+
+
+class ClientPort:
+    """Takes the batches of one client, until ``close``. Make it with ``Node.serve_client``."""
+
+    def __init__(
+        self, driver: Driver, machine: StateMachine[Any, Any], name: str, client: RemoteClient
+    ) -> None:
+        self._driver = driver
+        self._machine = machine
+        self._name = name
+        self._client = client
+        driver.clients.add(name, client)
+
+    @property
+    def proposed_at(self) -> int:
+        """What the client passes to ``Proposals.take``. An old value is safe."""
+        return self._machine.sessions.command_count
+
+    @property
+    def state_version(self) -> int:
+        """The version of the state that the cluster uses."""
+        return self._machine.version
+
+    def propose(self, request: RequestId, data: bytes, state_version: int = 0) -> None:
+        """Propose a batch that the client's ``Proposals`` returned. See ``Proposed``.
+
+        :raises Stopped: this member has stopped
+        """
+        self._driver.propose_for(self._client, Proposed(request, data, state_version))
+
+    def close(self) -> None:
+        """The client is gone. What it has proposed may still be applied."""
+        self._driver.clients.remove(self._name, self._client)
+
+
+class ClientCalls(ABC):
+    """Methods that ``Node`` inherits."""
+
+    _machine: StateMachine[Any, Any]
+
+    @abstractmethod
+    def _started(self) -> Driver:
+        """See ``RequestCalls``."""
+
+    def serve_client(self, name: str, client: RemoteClient) -> ClientPort:
+        """Serve a client that has its own ``driver.proposals.Proposals`` in another process.
+
+        wraft-node does this for its ``Client``.
+
+        :param name: the ``Proposals.client``
+        :param client: is told the outcomes
+        """
+        return ClientPort(self._started(), self._machine, name, client)

@@ -1,0 +1,245 @@
+"""The part of ``Node`` for operators: the members of the cluster, and its leader."""
+
+import asyncio
+import logging
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Collection, Mapping
+
+from wraft.core.checks import check_names, check_node_id, check_number, check_type
+from wraft.core.config import Config
+from wraft.core.driver import admin
+from wraft.core.driver.driver import Driver
+from wraft.core.driver.operations import Done
+from wraft.core.errors import RaftError
+from wraft.core.types import Index, NodeId, Role
+from wraft.core.wire.operations import MembersChange
+
+_log = logging.getLogger("wraft.core")
+
+
+class MemberCalls(ABC):
+    """Methods that ``Node`` inherits."""
+
+    config: Config
+    node_id: NodeId
+    _driver: Driver | None
+
+    @abstractmethod
+    def _started(self) -> Driver:
+        """See ``RequestCalls``."""
+
+    @abstractmethod
+    def _running_loop(self) -> asyncio.AbstractEventLoop:
+        """See ``RequestCalls``."""
+
+    async def change_members(
+        self,
+        *,
+        add: Collection[NodeId] = (),
+        remove: Collection[NodeId] = (),
+        replace: Mapping[NodeId, NodeId] | None = None,
+        promote: Collection[NodeId] = (),
+        demote: Collection[NodeId] = (),
+        learn: Collection[NodeId] = (),
+        target_size: int | None = None,
+        expected_index: Index | None = None,
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> Index:
+        """Change the members of the cluster in one step, and return the new configuration's index.
+
+        Any member can request this. The voters change by joint consensus (paper, 6). A new voter
+        first becomes a learner and receives the log, for at most ``Config.catch_up_timeout``. What
+        is so already stays so: a repeated request has no effect.
+
+        The cluster does not undo a change by itself: a removed member stays out for ever, and a
+        smaller cluster stays smaller. The members named here keep their roles until a change sets
+        ``target_size``; but a voter that is gone for long is replaced. A leader that is removed or
+        demoted first transfers its role. A removed member stops with ``Removed``.
+
+        :param add: become voters; they need not be members yet
+        :param remove: are removed, and can never return with the same id
+        :param replace: maps old voters to new ones. The old ones are removed
+        :param promote: learners that become voters
+        :param demote: voters that become learners
+        :param learn: become learners: they receive everything and do not vote
+        :param target_size: up to how many voters the cluster grows by itself; 0: see ``Config``
+        :param expected_index: refuse the change if ``Status.configuration_index`` is another by
+            then. Without it, a change is still refused after one that this member does not know
+        :param timeout: in seconds; the default is ``Config.change_timeout``
+        :raises ConfigurationRefused: not allowed, or a new voter was too slow; no voter was changed
+        :raises NoLeader: no leader was found in time; nothing was changed
+        :raises OutcomeUnknown: no answer in time. Look at ``status`` before you try again
+        :raises StoppedMeanwhile: this member stopped before the answer; likewise
+        :raises Stopped: this member does not run; nothing was changed
+        :raises InvalidConfig: an argument has the wrong type, like a single id in place of a list
+        """
+        check_type("replace", replace, Mapping | None, "a dict from old ids to new ones")
+        replaced = replace or {}
+        # A wrong type in the configuration would stop the leader.
+        for name, members in (
+            ("add", add),
+            ("remove", remove),
+            ("replace", [*replaced, *replaced.values()]),
+            ("promote", promote),
+            ("demote", demote),
+            ("learn", learn),
+        ):
+            check_names(name, members)
+        for name, number in (("target_size", target_size), ("expected_index", expected_index)):
+            if number is not None:
+                check_number(name, number, whole=True, may_be_zero=True)
+        change = MembersChange(
+            (*add, *replaced.values()),
+            tuple(promote),
+            tuple(demote),
+            tuple(learn),
+            (*remove, *replaced),
+            target_size,
+        )
+        seconds = self.config.change_timeout if timeout is None else timeout
+        driver = self._started()
+        index = await self._operate(
+            lambda done: admin.change_members(driver, change, expected_index or 0, seconds, done)
+        )
+        return int(index)
+
+    async def replace_cluster(
+        self,
+        cluster: str,
+        *,
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> Index:
+        """Let this member's cluster go on in place of another one in the same network.
+
+        Two clusters can have started in one network, or two survivors of a lost majority were both
+        chosen. They ignore each other: see ``Status.other_clusters``. After this call the members
+        of the other cluster stop with ``ClusterReplaced``, also those that connect later. Start
+        them with empty storages and new ids: they join this cluster. It gets none of their data.
+
+        Any member of the cluster that goes on can request this. If both clusters are chosen at the
+        same time, one of them goes on.
+
+        :param cluster: the id of the other cluster, from ``Status.other_clusters``
+        :param timeout: in seconds; the default is ``Config.change_timeout``
+        :raises ConfigurationRefused: no member of such a cluster is connected to this one
+        :raises NoLeader: no leader was found in time; nothing was changed
+        :raises OutcomeUnknown: no answer in time. You can repeat the request
+        :raises Stopped: this member does not run. If it stopped meanwhile, the outcome is unknown
+        :raises InvalidConfig: ``cluster`` is not a string
+        """
+        check_type("cluster", cluster, str, "the id of a cluster")
+        seconds = self.config.change_timeout if timeout is None else timeout
+        driver = self._started()
+        index = await self._operate(
+            lambda done: admin.replace_cluster(driver, cluster, seconds, done)
+        )
+        return int(index)
+
+    async def upgrade_state(
+        self,
+        *,
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> Index:
+        """Let the cluster use the latest version of the state that all members can apply.
+
+        Only needed with ``Config.manual_upgrade``. Any member can request this. It cannot be
+        undone. Returns the index of the configuration with the version.
+
+        :param timeout: in seconds; the default is ``Config.change_timeout``
+        :raises ConfigurationRefused: a member must be updated first; the message names it
+        :raises NoLeader, OutcomeUnknown, Stopped: see ``change_members``
+        """
+        seconds = self.config.change_timeout if timeout is None else timeout
+        driver = self._started()
+        change = MembersChange(upgrade_state=True)
+        return int(
+            await self._operate(lambda done: admin.change_members(driver, change, 0, seconds, done))
+        )
+
+    async def transfer_leadership(
+        self,
+        to: NodeId | None = None,
+        *,
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> NodeId:
+        """Make another voter the leader, and return the new leader (thesis, 3.10).
+
+        Any member can request this. Meanwhile, for at most an election timeout, new commands wait.
+        If the transfer fails, the old leader continues.
+
+        :param to: a voter; None: the one that is most up to date
+        :param timeout: in seconds; the default is ``Config.propose_timeout``
+        :raises TransferRefused: ``to`` is not a voter, not connected or too slow
+        :raises NoLeader: no leader was found in time
+        :raises Stopped: this member does not run
+        :raises InvalidConfig: ``to`` is not an id
+        """
+        if to is not None:
+            check_node_id(to, "to")
+        seconds = self.config.propose_timeout if timeout is None else timeout
+        driver = self._started()
+        return str(
+            await self._operate(lambda done: admin.transfer_leadership(driver, to, seconds, done))
+        )
+
+    def step_down(self) -> bool:
+        """If this member is the leader, ask another voter to start an election at once.
+
+        For a page or process that ends at once: this sends one message and does not wait. In every
+        role it also writes the commit index (``Config.commit_save_delay``). Otherwise just leave
+        the ``async with`` block. Returns False if this member is not the leader, or no other voter
+        is connected.
+        """
+        return self._driver is not None and admin.step_down(self._started())
+
+    def halt(self, error: RaftError) -> None:
+        """Stop this member at once, for example because its storage is gone. It stays readable.
+
+        Pending requests fail with ``error``, and its text becomes ``Status.problem``. A member that
+        has stopped already keeps its first problem.
+
+        :raises Stopped: this node was never started
+        :raises InvalidConfig: ``error`` is not a ``RaftError``
+        """
+        check_type("error", error, RaftError, "a RaftError")
+        self._started().halt(error)
+
+    def survey_logs(self) -> None:
+        """Ask all connected peers how far their logs go, if there is no leader.
+
+        The answers appear in ``Status.log_summaries``, until there is a leader. They help a person
+        to choose a survivor (``journal.recovery``). Answers can be lost, so ask again.
+
+        :raises Stopped: this node was never started
+        """
+        admin.survey_logs(self._started())
+
+    async def _operate(self, start: Callable[[Done], str]) -> Index | NodeId:
+        """Start an operation and wait for its result."""
+        answered: asyncio.Future[Index | NodeId | RaftError] = self._running_loop().create_future()
+
+        def done(answer: Index | NodeId | RaftError) -> None:
+            if not answered.done():  # It may be cancelled.
+                answered.set_result(answer)
+
+        name = start(done)
+        try:
+            answer = await answered
+        finally:
+            self._started().operations.forget(name)
+        if isinstance(answer, RaftError):
+            raise answer
+        return answer
+
+    async def _transfer_before_stop(self) -> None:
+        driver = self._started()
+        seconds = self.config.election_timeout
+        try:
+            if driver.problem is None and driver.raft.role is Role.LEADER:
+                await self._operate(
+                    lambda done: admin.transfer_leadership(driver, None, seconds, done)
+                )
+        except RaftError as error:
+            _log.info("member %s does not transfer its leadership: %s", self.node_id, error)
+        finally:
+            admin.step_down(driver)

@@ -1,0 +1,267 @@
+"""Events of a member, for logs, pages and tests.
+
+They are found by comparing what the member knows with what it knew before. Without an observer this
+costs nothing.
+"""
+
+from typing import TypeAlias
+
+from msgspec import Struct
+
+from wraft.core.consensus.cluster.bootstrap import missing_members
+from wraft.core.consensus.cluster.state_versions import outdated_members
+from wraft.core.consensus.raft import Raft
+from wraft.core.driver.driver import Driver
+from wraft.core.driver.peer_headers import OtherCluster
+from wraft.core.types import Index, NodeId, Role, Term, name_of
+
+
+class RoleChanged(Struct, frozen=True):
+    """This member has another role."""
+
+    role: Role
+    term: Term
+
+
+class LeaderChanged(Struct, frozen=True):
+    """This member follows another leader; None: it knows no leader."""
+
+    leader: NodeId | None
+    term: Term
+
+
+class MembersChanged(Struct, frozen=True):
+    """Another configuration is in force. While voters change, ``outgoing`` are the old ones."""
+
+    voters: tuple[NodeId, ...]
+    learners: tuple[NodeId, ...]
+    outgoing: tuple[NodeId, ...]
+
+
+class ConnectionsChanged(Struct, frozen=True):
+    """These peers are connected now."""
+
+    peers: tuple[NodeId, ...]
+
+
+class SnapshotStored(Struct, frozen=True):
+    """This member has a new snapshot, its own or the leader's, of all entries up to ``index``."""
+
+    index: Index
+
+
+class MessagesDropped(Struct, frozen=True):
+    """``count`` more messages were dropped: they were unreadable, or too many."""
+
+    count: int
+
+
+class PeerIncompatible(Struct, frozen=True):
+    """``peer`` has another version. ``sentence`` says what it sent, and which member to update."""
+
+    peer: NodeId
+    sentence: str
+
+
+class NameShared(Struct, frozen=True):
+    """``peer`` runs and has the same name as this member (``types.name_of``).
+
+    If one of the two is gone for a while, the other can take its place in the cluster for ever.
+    """
+
+    peer: NodeId
+    name: str
+
+
+class OtherClusterFound(Struct, frozen=True):
+    """``peer`` is a member of another cluster, which has these voters and committed entries.
+
+    The two clusters ignore each other: see ``Status.other_clusters``.
+    """
+
+    peer: NodeId
+    cluster: str
+    voters: int
+    commit_index: Index
+
+
+class MembersMissing(Struct, frozen=True):
+    """This member waits for ``count`` more, to start a cluster of ``expected`` together."""
+
+    count: int
+    expected: int
+
+
+class StorageSlow(Struct, frozen=True):
+    """A write has taken ``seconds`` already, which is ``Config.election_timeout``."""
+
+    seconds: float
+
+
+class MemberRecovering(Struct, frozen=True):
+    """``member`` may have lost what it acknowledged. It does not vote until it has recovered."""
+
+    member: NodeId
+
+
+class MemberRecovered(Struct, frozen=True):
+    """``member`` votes again: it has received what it lacked, or it is the only member."""
+
+    member: NodeId
+
+
+class StateVersionRaised(Struct, frozen=True):
+    """The cluster uses a newer version of the state (``interfaces.VersionedState``)."""
+
+    version: int
+
+
+class MemberOutdated(Struct, frozen=True):
+    """``member`` applies no more entries, until it is restarted with a newer program.
+
+    It still stores entries and votes. ``problem`` is the reason; "" if it is another member.
+    """
+
+    member: NodeId
+    problem: str
+
+
+class Halted(Struct, frozen=True):
+    """This member has stopped. ``problem`` is the reason."""
+
+    problem: str
+
+
+Event: TypeAlias = (
+    RoleChanged
+    | LeaderChanged
+    | MembersChanged
+    | ConnectionsChanged
+    | SnapshotStored
+    | MessagesDropped
+    | PeerIncompatible
+    | NameShared
+    | OtherClusterFound
+    | MembersMissing
+    | StorageSlow
+    | MemberRecovering
+    | MemberRecovered
+    | StateVersionRaised
+    | MemberOutdated
+    | Halted
+)
+
+
+class Changes:
+    """Finds the events of one member: what has changed since the latest ``look``.
+
+    A member that is recovering from the beginning is an event of the first ``look``, and so is one
+    that waits to start a cluster.
+    """
+
+    def __init__(self, driver: Driver) -> None:
+        self.driver = driver
+        self._was_slow = False
+        self._missing_members: int | None = None
+        self._other_clusters: dict[NodeId, OtherCluster] = {}
+        self._outdated: frozenset[NodeId] = frozenset()
+        self._version = driver.raft.configuration.state_version
+        alone = driver.raft.recovered_alone
+        self._recovering = frozenset((driver.raft.node_id,)) if alone else frozenset()
+        self._remember()
+
+    def look(self) -> list[Event]:
+        """Return the new events in a fixed order. A change that was undone meanwhile is none."""
+        events: list[Event] = []
+        raft, dropped = self.driver.raft, self.driver.dropped
+        role, leader, configuration, connected, snapshot, count, incompatible, problem = self._known
+        if raft.role is not role:
+            events.append(RoleChanged(raft.role, raft.term))
+        if raft.leader != leader:
+            events.append(LeaderChanged(raft.leader, raft.term))
+        if raft.configuration != configuration:
+            new = raft.configuration
+            events.append(MembersChanged(new.voters, new.learners, new.outgoing))
+        if raft.connected != connected:
+            events.append(ConnectionsChanged(tuple(sorted(raft.connected))))
+            name = name_of(raft.node_id)
+            new_peers = sorted(raft.connected - connected) if name else ()
+            events += [NameShared(peer, name) for peer in new_peers if name_of(peer) == name]
+        if raft.snapshot is not None and raft.snapshot.index != snapshot:
+            events.append(SnapshotStored(raft.snapshot.index))
+        if dropped.count != count:
+            events.append(MessagesDropped(dropped.count - count))
+        if dropped.incompatible:
+            events += [
+                PeerIncompatible(peer, sentence)
+                for peer, sentence in sorted(dropped.incompatible.items())
+                if incompatible.get(peer) != sentence
+            ]
+        other_clusters = self.driver.peer_headers.other_clusters
+        if other_clusters != self._other_clusters:
+            events += [
+                OtherClusterFound(peer, other.cluster, other.voters, other.commit_index)
+                for peer, other in sorted(other_clusters.items())
+                if peer not in self._other_clusters
+            ]
+            self._other_clusters = dict(other_clusters)
+        events += self._find_missing_members(raft)
+        events += self._find_slow_storage(raft)
+        if raft.recovering or raft.recovering_members or self._recovering:
+            events += self._find_recovering(raft)
+        events += self._find_versions(raft)
+        if self.driver.problem is not None and problem is None:
+            events.append(Halted(self.driver.problem))
+        if events:
+            self._remember()
+        return events
+
+    def _find_missing_members(self, raft: Raft) -> list[Event]:
+        expected = raft.expected_bootstrap
+        if expected is None or raft.commit_index:
+            return []
+        before, missing = self._missing_members, missing_members(raft)
+        self._missing_members = missing
+        return [MembersMissing(missing, expected.count)] if missing and missing != before else []
+
+    def _find_slow_storage(self, raft: Raft) -> list[Event]:
+        timeout = raft.config.election_timeout
+        was_slow, self._was_slow = self._was_slow, raft.pending_writes.is_stalled(raft.now, timeout)
+        return [StorageSlow(timeout)] if self._was_slow and not was_slow else []
+
+    def _find_recovering(self, raft: Raft) -> list[Event]:
+        before, self._recovering = self._recovering, raft.known_recovering
+        recovered = before - self._recovering
+        if raft.role is not Role.LEADER:
+            # Only a leader knows about its peers. One that steps down forgets them.
+            recovered &= {raft.node_id}
+        return [
+            *(MemberRecovering(member) for member in sorted(self._recovering - before)),
+            *(MemberRecovered(member) for member in sorted(recovered)),
+        ]
+
+    def _find_versions(self, raft: Raft) -> list[Event]:
+        outdated, before = outdated_members(raft), self._outdated
+        version, version_before = raft.configuration.state_version, self._version
+        self._outdated, self._version = outdated, version
+        problem = self.driver.state_problem or ""
+        return [
+            *([StateVersionRaised(version)] if version > version_before else []),
+            *(
+                MemberOutdated(member, problem if member == raft.node_id else "")
+                for member in sorted(outdated - before)
+            ),
+        ]
+
+    def _remember(self) -> None:
+        raft, dropped = self.driver.raft, self.driver.dropped
+        self._known = (
+            raft.role,
+            raft.leader,
+            raft.configuration,
+            raft.connected,
+            0 if raft.snapshot is None else raft.snapshot.index,
+            dropped.count,
+            dict(dropped.incompatible),
+            self.driver.problem,
+        )

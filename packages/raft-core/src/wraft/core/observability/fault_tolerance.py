@@ -1,0 +1,109 @@
+"""Says in one sentence how many members may fail now, for the users of a cluster."""
+
+from __future__ import annotations
+
+from enum import StrEnum
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+if TYPE_CHECKING:
+    from wraft.core.observability.status import Status
+
+
+class Level(StrEnum):
+    """How serious the situation is."""
+
+    SAFE = "safe"
+    FRAGILE = "fragile"
+    """One more failure stops writes."""
+    HALTED = "halted"
+    """Writes wait."""
+
+
+class FaultTolerance(NamedTuple):
+    """A sentence for users, and how serious it is."""
+
+    level: Level
+    sentence: str
+
+
+_WORDS: Final = ("no", "one", "two", "three", "four", "five", "six", "seven")
+
+_LOSS: Final = "may have lost its latest data:"
+_CHOOSE: Final = "If no others return, a person must choose the member to continue with."
+
+
+def describe_fault_tolerance(status: Status) -> FaultTolerance:
+    """Return the sentence for this status."""
+    voters = len(status.voters)
+    if status.problem is not None:
+        return FaultTolerance(
+            Level.HALTED, "This member has stopped: the others continue without it."
+        )
+    if status.recovering:
+        return _of_a_recovering_member(status)
+    if status.bootstrap_expect:
+        return FaultTolerance(Level.FRAGILE, _waiting_to_bootstrap(status))
+    if voters == 0:
+        return FaultTolerance(Level.FRAGILE, "Not in a cluster yet: waiting for a leader.")
+    if voters < status.target_size:
+        return FaultTolerance(Level.FRAGILE, _of_a_growing_cluster(status))
+    if status.node_id not in status.voters:
+        if status.leader is None:
+            return FaultTolerance(Level.HALTED, "No leader: writes wait.")
+        decide = "one member decides" if voters == 1 else f"{_count(voters)} members decide"
+        return FaultTolerance(Level.SAFE, f"{decide.capitalize()}; this one follows.")
+    return _of_a_voter(status)
+
+
+def _of_a_growing_cluster(status: Status) -> str:
+    """A new member counts as soon as it is connected. Then it gets the data, and a vote."""
+    strangers = status.other_clusters.keys() | status.incompatible.keys() | set(status.tombstones)
+    present = len({status.node_id, *status.connected} - strangers)
+    here = f"{min(present, status.target_size)} of {status.target_size} members here"
+    if present < status.target_size:
+        return f"{here}: waiting for {_count(status.target_size - present)} more."
+    return f"{here}: {_count(status.target_size - len(status.voters))} of them join now."
+
+
+def _waiting_to_bootstrap(status: Status) -> str:
+    cluster, missing = f"a cluster of {status.bootstrap_expect}", status.missing_members
+    if missing == 0:
+        return f"Starting {cluster}."
+    noun = "member" if missing == 1 else "members"
+    return f"Waiting for {_count(missing)} more {noun} to start {cluster}."
+
+
+def _of_a_recovering_member(status: Status) -> FaultTolerance:
+    if status.leader is not None:
+        sentence = f"This member {_LOSS} the leader brings it up to date."
+        return FaultTolerance(Level.FRAGILE, sentence)
+    return FaultTolerance(Level.HALTED, f"This member {_LOSS} it waits for a leader. {_CHOOSE}")
+
+
+def _of_a_voter(status: Status) -> FaultTolerance:
+    voters = len(status.voters)
+    present = len(set(status.voters) & {status.node_id, *status.connected})
+    here = f"{present} of {voters}"
+    majority = voters // 2 + 1
+    recovering_members = set(status.voters) & set(status.recovering_members)
+    if present < majority:
+        return FaultTolerance(
+            Level.HALTED, f"{here} members here: writes wait until {majority} are."
+        )
+    if status.leader is None and present - len(recovering_members) < majority:
+        lost = f"{_count(len(recovering_members)).capitalize()} of {voters}"
+        sentence = f"{lost} may have lost their latest data: nobody can be elected. {_CHOOSE}"
+        return FaultTolerance(Level.HALTED, sentence)
+    if status.leader is None:
+        return FaultTolerance(Level.HALTED, f"{here} members here: electing a leader, writes wait.")
+    if status.fault_tolerance > 0:
+        return FaultTolerance(
+            Level.SAFE, f"{here} members here: any {_count(status.fault_tolerance)} may fail."
+        )
+    if voters == 1:
+        return FaultTolerance(Level.FRAGILE, "A cluster of one: if this member fails, writes stop.")
+    return FaultTolerance(Level.FRAGILE, f"{here} members here: if one more fails, writes wait.")
+
+
+def _count(number: int) -> str:
+    return _WORDS[number] if number < len(_WORDS) else str(number)

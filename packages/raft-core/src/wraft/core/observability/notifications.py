@@ -1,0 +1,136 @@
+"""Calls a program's observers after a step, if something has changed that they want to know."""
+
+from collections.abc import Callable
+from typing import Generic, TypeVar
+
+from wraft.core.consensus.cluster.bootstrap import missing_members
+from wraft.core.consensus.cluster.state_versions import outdated_members
+from wraft.core.driver.driver import Driver
+from wraft.core.observability.callbacks import Observers
+from wraft.core.observability.events import Changes, Event
+from wraft.core.observability.status import Status, status_of_member
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import Index, NodeId
+
+Command = TypeVar("Command")
+Result = TypeVar("Result")
+
+
+class Notifications(Generic[Command, Result]):
+    """The observers of one member. They can be added before it starts.
+
+    Each ``observe_`` method returns a function that removes the observer. What an observer raises
+    is logged.
+    """
+
+    def __init__(self, machine: StateMachine[Command, Result]) -> None:
+        self.is_active = False
+        """Whether to call ``notify`` after each run of the pump."""
+        self._machine = machine
+        self._applied: Observers[[Command, Result]] = Observers()
+        self._state: Observers[[]] = Observers()
+        self._status: Observers[[Status]] = Observers()
+        self._events: Observers[[Event]] = Observers()
+        self._messages: Observers[[NodeId, bytes]] = Observers()
+        self._changes: Changes | None = None
+        self._applied_index: Index = 0
+        self._last_status: object = None
+        self._causes: object = None
+        """What events and the status depended on when they were looked at last; None: look."""
+
+    def start(self, driver: Driver) -> None:
+        """The member starts. Events are changes from now on."""
+        self._changes = Changes(driver)
+        driver.datagrams.on_datagram = self._messages.call
+
+    def observe_applied(self, callback: Callable[[Command, Result], None]) -> Callable[[], None]:
+        """Call back after each applied command."""
+        self._machine.on_applied = self._applied.call
+        return self._applied.add(callback)
+
+    def observe_state(self, callback: Callable[[], None]) -> Callable[[], None]:
+        """Call back when the state has changed."""
+        self.is_active = True
+        return self._state.add(callback)
+
+    def observe_status(self, callback: Callable[[Status], None]) -> Callable[[], None]:
+        """Call back when an important part of the status has changed."""
+        self.is_active = True
+        self._causes = None
+        return self._status.add(callback)
+
+    def observe_events(self, callback: Callable[[Event], None]) -> Callable[[], None]:
+        """Call back with each event."""
+        self.is_active = True
+        self._causes = None
+        if not self._events and self._changes is not None:
+            self._changes = Changes(self._changes.driver)
+        return self._events.add(callback)
+
+    def observe_messages(self, callback: Callable[[NodeId, bytes], None]) -> Callable[[], None]:
+        """Call back with the sender and the data of each message of a program."""
+        return self._messages.add(callback)
+
+    def notify(self, driver: Driver) -> None:
+        """Call the observers.
+
+        Most steps only replicate entries, so this first compares what else can have changed.
+        """
+        raft, dropped = driver.raft, driver.dropped
+        if self._applied_index != raft.applied_index:
+            self._applied_index = raft.applied_index
+            self._state.call()
+        # These change in place, or depend on more.
+        look_always = bool(
+            raft.recovering_members
+            or dropped.incompatible
+            or driver.peer_headers.other_clusters
+            or not raft.commit_index
+        )
+        causes = (
+            look_always,
+            raft.role,
+            raft.leader,
+            raft.term,
+            raft.configuration,
+            raft.configuration_index,
+            raft.connected,
+            raft.headers,
+            raft.snapshot,
+            raft.recovering,
+            raft.can_apply,
+            self._machine.problem,
+            driver.problem,
+            dropped.count,
+            raft.pending_writes.is_stalled(raft.now, raft.config.election_timeout),
+        )
+        if look_always or causes != self._causes:
+            self._causes = causes
+            self._notify_changes(driver)
+
+    def _notify_changes(self, driver: Driver) -> None:
+        if self._events and self._changes is not None:
+            for event in self._changes.look():
+                self._events.call(event)
+        if self._status:
+            self._notify_status(driver)
+
+    def _notify_status(self, driver: Driver) -> None:
+        raft = driver.raft
+        status = (
+            raft.role,
+            raft.leader,
+            raft.term,
+            raft.configuration_index,
+            raft.connected,
+            driver.problem,
+            tuple(driver.dropped.incompatible),
+            tuple(driver.peer_headers.other_clusters),
+            driver.state_problem,
+            outdated_members(raft),
+            (raft.recovering, len(raft.recovering_members)),
+            None if raft.commit_index else missing_members(raft),
+        )
+        if status != self._last_status:
+            self._last_status = status
+            self._status.call(status_of_member(driver))

@@ -1,0 +1,243 @@
+"""What a member knows now, in plain values: for people, pages and tests."""
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from wraft.core.configuration.quorum import fault_tolerance
+from wraft.core.consensus.cluster.bootstrap import missing_members
+from wraft.core.consensus.cluster.peer_headers import own_header
+from wraft.core.consensus.cluster.state_versions import members_versions, outdated_members
+from wraft.core.consensus.raft import Raft
+from wraft.core.driver.driver import Driver
+from wraft.core.driver.peer_headers import OtherCluster
+from wraft.core.types import Index, NodeId, Role, Term, generation_of
+
+
+class PeerStatus(Struct, frozen=True):
+    """How far a follower's log is, as the leader knows it."""
+
+    match_index: Index
+    """The follower has all entries up to here."""
+    next_index: Index
+    """The leader sends entries from here on."""
+    in_flight: int
+    """How many messages with entries have no reply yet."""
+    state: str
+    """One of "probe", "replicate" and "snapshot"."""
+
+
+class PeerLogSummary(Struct, frozen=True):
+    """How far a peer's log goes, as it says itself. The fields are those of ``Status``."""
+
+    last_log_index: Index
+    last_log_term: Term
+    commit_index: Index
+    recovering: bool
+
+
+class Status(Struct, frozen=True, kw_only=True):
+    """What one member knows now. Another member may know something newer."""
+
+    node_id: NodeId
+    role: Role
+    term: Term
+    leader: NodeId | None
+    voted_for: NodeId | None
+    commit_index: Index
+    applied_index: Index
+    """``Node.state`` contains all commands up to here."""
+    last_log_index: Index
+    last_log_term: Term
+    durable_index: Index
+    """All entries up to here are durable on this member."""
+    snapshot_index: Index
+    """The last entry in the latest snapshot; 0: there is none."""
+    first_log_index: Index
+    """Earlier entries are only in the snapshot."""
+    voters: tuple[NodeId, ...]
+    outgoing: tuple[NodeId, ...]
+    """The old voters, while the voters change (joint consensus)."""
+    learners: tuple[NodeId, ...]
+    target_size: int
+    """Up to how many voters the cluster grows by itself."""
+    connected: tuple[NodeId, ...]
+    """The peers that this member is connected to."""
+    fault_tolerance: int
+    """How many of the connected voters may fail without stopping the cluster."""
+    problem: str | None
+    """Why this member has stopped; None while it runs."""
+    progress: dict[NodeId, PeerStatus]
+    """For each follower. Only the leader has it."""
+    demoted: tuple[NodeId, ...] = ()
+    """The outgoing voters that become learners."""
+    tombstones: tuple[NodeId, ...] = ()
+    """Removed members. They can never return with the same id."""
+    configuration_index: Index = 0
+    """The entry of the configuration in force."""
+    settled: bool = True
+    """Whether the configuration is committed and no change is under way."""
+    removed: bool = False
+    """Whether this member was removed from the cluster."""
+    transfer: NodeId | None = None
+    """The member to which this leader transfers its leadership."""
+    generation: int = 0
+    """How often the cluster was recovered from one survivor (``journal.recovery``)."""
+    incompatible: dict[NodeId, str] = {}
+    """Connected peers of another version. The text says which member to update."""
+    recovering: bool = False
+    """This member may have lost records that it had acknowledged, after an unclean shutdown or
+    because its journal is a clone. It does not vote until a leader has sent it what is missing."""
+    recovering_members: tuple[NodeId, ...] = ()
+    """All recovering members that this one knows of. If the others have no majority and there is no
+    leader, no leader can be elected: either more members return, or an operator recovers the
+    cluster from a survivor (``journal.recovery``)."""
+    recovered_alone: bool = False
+    """This member was recovering at its start, but continues because it is the only one."""
+    log_terms: tuple[tuple[Index, Term], ...] = ()
+    """The first entry of each term in the log."""
+    log_summaries: dict[NodeId, PeerLogSummary] = {}
+    """The answers to ``Node.survey_logs``, while there is no leader."""
+    cluster: str = ""
+    """The id of the cluster; "" if this member has none yet, "unnamed" if it is older than ids."""
+    peers_in_cluster: tuple[NodeId, ...] = ()
+    """Connected members of a cluster, while this member has none: it waits for their leader."""
+    bootstrap_expect: int = 0
+    """How many members start a cluster together, this one included. 0: it waits for no others."""
+    missing_members: int = 0
+    """How many of them are not here yet."""
+    other_clusters: dict[NodeId, OtherCluster] = {}
+    """Connected peers that are members of another cluster, and what it has. The two clusters ignore
+    each other. ``Node.replace_cluster`` lets one go on in place of the other."""
+    replaced_by: str = ""
+    """The cluster that goes on in place of this member's, which was removed therefore."""
+    state_version: int = 0
+    """The version of the state that the cluster uses (``interfaces.VersionedState``)."""
+    state_versions: dict[NodeId, int] = {}
+    """The latest version that each member can apply, as far as this one knows; otherwise 0."""
+    state_problem: str | None = None
+    """Why this member applies no more entries; None while it does. It answers no reads then, but
+    still stores entries and votes."""
+    outdated_members: tuple[NodeId, ...] = ()
+    """All members in this situation, as far as this one knows."""
+    voter_priorities: dict[NodeId, int] = {}
+    """The ``Config.voter_priority`` of this member, and of each peer that has said it: 2 for a
+    process, 1 for a browser window, 0 for a phone on battery."""
+    storage_failed: bool = False
+    """This member has stopped because its storage refused a write. It can be started again as soon
+    as the storage takes writes."""
+
+
+def status_of_member(driver: Driver) -> Status:
+    """Return the status of a member."""
+    status = status_of(driver.raft, driver.problem)
+    return replace(
+        status,
+        incompatible=dict(driver.dropped.incompatible),
+        other_clusters=dict(driver.peer_headers.other_clusters),
+        state_problem=driver.state_problem,
+        storage_failed=driver.storage_failed,
+    )
+
+
+def status_of(raft: Raft, problem: str | None) -> Status:
+    """Return what a member's algorithm knows.
+
+    :param problem: ``Driver.problem``
+    """
+    configuration = raft.configuration
+    alive = raft.connected | {raft.node_id} if problem is None else raft.connected
+    recovering_members = raft.known_recovering
+    expected, missing = raft.expected_bootstrap, missing_members(raft)
+    return Status(
+        node_id=raft.node_id,
+        role=_role(raft),
+        term=raft.term,
+        leader=raft.leader,
+        voted_for=raft.voted_for,
+        commit_index=raft.commit_index,
+        applied_index=raft.applied_index,
+        last_log_index=raft.log.last_index,
+        last_log_term=raft.log.last_term,
+        durable_index=raft.durable_index,
+        snapshot_index=0 if raft.snapshot is None else raft.snapshot.index,
+        first_log_index=raft.log.first_index,
+        voters=configuration.voters,
+        outgoing=configuration.outgoing,
+        demoted=configuration.demoted,
+        learners=configuration.learners,
+        tombstones=configuration.tombstones,
+        configuration_index=raft.configuration_index,
+        settled=not configuration.is_joint and raft.commit_index >= raft.configuration_index,
+        target_size=configuration.target_size or raft.config.target_size,
+        removed=raft.removed,
+        replaced_by=raft.replaced_by,
+        generation=generation_of(raft.term),
+        cluster=own_header(raft).cluster_id,
+        peers_in_cluster=_peers_in_cluster(raft),
+        bootstrap_expect=0 if expected is None or missing is None else expected.count,
+        missing_members=missing or 0,
+        log_terms=tuple(raft.log.terms()),
+        state_version=configuration.state_version,
+        state_versions=members_versions(raft),
+        outdated_members=tuple(sorted(outdated_members(raft))),
+        voter_priorities=_voter_priorities(raft),
+        transfer=None if raft.transfer is None else raft.transfer.target,
+        connected=tuple(sorted(raft.connected)),
+        fault_tolerance=_fault_tolerance(raft, alive - recovering_members),
+        recovering=raft.recovering,
+        recovering_members=tuple(sorted(recovering_members)),
+        recovered_alone=raft.recovered_alone,
+        problem=problem,
+        log_summaries=_log_summaries(raft),
+        progress=_progress(raft),
+    )
+
+
+def _role(raft: Raft) -> Role:
+    votes = raft.node_id in raft.configuration.all_voters
+    return Role.LEARNER if raft.role is Role.FOLLOWER and not votes else raft.role
+
+
+def _peers_in_cluster(raft: Raft) -> tuple[NodeId, ...]:
+    if raft.configuration.voters:
+        return ()
+    headers = raft.headers
+    return tuple(peer for peer in sorted(raft.connected & headers.keys()) if headers[peer].cluster)
+
+
+def _voter_priorities(raft: Raft) -> dict[NodeId, int]:
+    known = {peer: header.voter_priority for peer, header in raft.headers.items()}
+    known[raft.node_id] = raft.config.voter_priority
+    return dict(sorted(known.items()))
+
+
+def _fault_tolerance(raft: Raft, alive: frozenset[NodeId]) -> int:
+    """One of the remaining voters must be able to apply the log, or there is no leader."""
+    configuration = raft.configuration
+    able = alive.intersection(configuration.all_voters) - outdated_members(raft)
+    return min(fault_tolerance(configuration, alive), max(len(able) - 1, 0))
+
+
+def _log_summaries(raft: Raft) -> dict[NodeId, PeerLogSummary]:
+    return {
+        peer: PeerLogSummary(
+            summary.last_log_index,
+            summary.last_log_term,
+            summary.commit_index,
+            summary.recovering,
+        )
+        for peer, summary in sorted(raft.log_summaries.items())
+        if peer in raft.connected
+    }
+
+
+def _progress(raft: Raft) -> dict[NodeId, PeerStatus]:
+    return {
+        peer: PeerStatus(
+            progress.match_index,
+            progress.next_index,
+            progress.inflight_messages,
+            progress.state.value,
+        )
+        for peer, progress in sorted(raft.progress.items())
+    }

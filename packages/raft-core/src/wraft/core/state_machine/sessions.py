@@ -1,0 +1,217 @@
+"""Applies each command once: client sessions, a part of the replicated state (thesis, 6.3).
+
+A client that gets no answer must propose its command again, so the log may contain it twice. Each
+command therefore has a client and a sequence number. All members keep the same table of outcomes,
+and a repeated command gets the outcome of the first one.
+
+The table is limited: above ``MAX_CLIENTS`` the session of the client that was inactive for longest
+expires. Commands of that client may still be in the log or on their way, and must not be applied a
+second time. So each command says how many commands were applied when it was first proposed
+(``proposed_at``), a number that all members agree on. When a session expires, the ``horizon`` moves
+up to its last command. A command that was proposed before the horizon, by a client without a
+session, may be a repetition: it gets EXPIRED and is never applied. Its proposer applies the log too
+and knows whether the command was applied before. If not, it proposes it again with a new
+``proposed_at`` (``driver.proposals``).
+
+Clients do not register: their first command starts a session.
+"""
+
+from collections.abc import Iterable
+from typing import Final
+
+import msgspec
+from msgspec import Struct, field
+
+from wraft.core.errors import UnsupportedVersion
+from wraft.core.wire.depth_limit import MAX_NESTING, require_shallow
+from wraft.core.wire.newer_versions import UNREADABLE
+from wraft.core.wire.proposals import EXPIRED, FAILED, AnswerStatus
+
+# All members must apply the log alike, so an existing cluster cannot change these limits.
+
+MAX_RESULT_BYTES: Final = 256 * 1024
+"""The size of a result. The client gets an error for a larger one."""
+
+MAX_CLIENTS: Final = 256
+"""How many clients have a session. Each start of a member is a new client."""
+
+MAX_STORED_BYTES: Final = 256 * 1024
+"""The size of all stored results together. The latest is stored whatever its size."""
+
+SESSION_OVERHEAD: Final = 72
+"""How many bytes a command needs in an entry beside its own, if its client's id has up to 32
+characters."""
+
+COMMAND_OVERHEAD: Final = 5
+"""How many bytes each further command needs beside its own."""
+
+
+class SessionCommands(Struct, frozen=True, array_like=True, gc=False):
+    """The data of a COMMAND entry: commands that one client proposed together.
+
+    ``first`` is the sequence number of the first command. The client has the outcomes of all
+    commands below ``first_pending``. ``proposed_at`` is the number of commands that were applied
+    when these were first proposed; a repetition has the same.
+    """
+
+    client: str
+    first: int
+    first_pending: int
+    commands: tuple[bytes, ...]
+    proposed_at: int = 0
+
+    @property
+    def sequences(self) -> range:
+        """The sequence numbers of the commands."""
+        return range(self.first, self.first + len(self.commands))
+
+
+class Outcome(Struct, frozen=True, array_like=True, gc=False):
+    """APPLIED with the encoded result, FAILED with a message in UTF-8, or EXPIRED."""
+
+    status: AnswerStatus
+    data: bytes
+
+
+class ClientSession(Struct):
+    """The outcomes that a client may still ask for, by sequence number. Stored in snapshots."""
+
+    first_pending: int = field(default=0, name="settled")
+    outcomes: dict[int, Outcome] = {}
+    last_command: int = field(default=0, name="heard")
+    """The value of ``Sessions.command_count`` after the client's latest command."""
+    horizon: int = field(default=0, name="since")
+    """The horizon when the session started. Older commands belong to an expired session."""
+
+
+_ALREADY_ANSWERED: Final = Outcome(
+    FAILED, b"a repeated command whose result its client had received already"
+)
+
+_DROPPED: Final = Outcome(FAILED, b"")
+"""Stored in place of an outcome whose result was dropped. A real failure has a message."""
+_RESULT_DROPPED: Final = Outcome(
+    FAILED, b"applied, but its result was too large to be stored for so long"
+)
+
+RESULTS_UNKNOWN: Final = (_ALREADY_ANSWERED, _RESULT_DROPPED)
+"""The outcomes of commands that were applied, but whose results are gone."""
+
+_EXPIRED: Final = Outcome(EXPIRED, b"the client's session has expired")
+
+_encode = msgspec.msgpack.Encoder().encode
+_decoder = msgspec.msgpack.Decoder(SessionCommands)
+
+
+def encode_session_commands(commands: SessionCommands) -> bytes:
+    """Encode the data of a COMMAND entry."""
+    return _encode(commands)
+
+
+def decode_session_commands(data: bytes) -> SessionCommands:
+    """Decode the data of a COMMAND entry.
+
+    :raises UnsupportedVersion: this version cannot read it. The member must stop: without this
+        entry its state would differ from the others'
+    """
+    try:
+        if len(data) > MAX_NESTING:
+            require_shallow(data)
+        return _decoder.decode(data)
+    except UNREADABLE as error:
+        raise UnsupportedVersion(f"a log entry cannot be read by this version: {error}") from error
+
+
+class Sessions(Struct):
+    """The sessions of all clients. Only applied entries change them. Stored in snapshots."""
+
+    clients: dict[str, ClientSession] = {}
+    command_count: int = field(default=0, name="commands")
+    """How many commands were applied."""
+    horizon: int = 0
+    """The ``last_command`` of the latest expired session."""
+    max_clients: int = MAX_CLIENTS
+    result_bytes: int = 0
+    """The size of all stored results."""
+
+    def find_outcomes(self, batch: SessionCommands) -> dict[int, Outcome]:
+        """Return the outcomes of those commands that were applied before, by sequence number.
+
+        The outcome EXPIRED means that nobody can know. All other commands must be applied now.
+        """
+        session = self.clients.get(batch.client)
+        if session is None:
+            expired = batch.proposed_at < self.horizon
+            return dict.fromkeys(batch.sequences, _EXPIRED) if expired else {}
+        outcomes = session.outcomes
+        first_pending = session.first_pending
+        expired = batch.proposed_at < session.horizon
+        sequences = batch.sequences
+        if batch.first >= first_pending and not expired and outcomes.keys().isdisjoint(sequences):
+            return {}  # The usual case.
+        found = {}
+        for sequence in sequences:
+            if sequence < first_pending:
+                found[sequence] = _ALREADY_ANSWERED
+            elif (outcome := outcomes.get(sequence)) is not None:
+                found[sequence] = _RESULT_DROPPED if outcome == _DROPPED else outcome
+            elif expired:
+                found[sequence] = _EXPIRED
+        return found
+
+    def record(self, batch: SessionCommands, outcomes: Iterable[tuple[int, Outcome]]) -> None:
+        """Store new outcomes by sequence number, and remove those that the client has received."""
+        session = self.clients.get(batch.client)
+        if session is None:
+            session = ClientSession(horizon=self.horizon, last_command=self.command_count + 1)
+            self.clients[batch.client] = session
+            if len(self.clients) > self.max_clients:
+                self._expire_oldest()
+        if batch.first_pending > session.first_pending:
+            self._remove_answered(session, batch.first_pending)
+        stored = session.outcomes
+        count = size = 0
+        for sequence, outcome in outcomes:
+            stored[sequence] = outcome
+            size += len(outcome.data)
+            count += 1
+        self.command_count += count
+        session.last_command = self.command_count
+        self.result_bytes += size
+        if self.result_bytes > MAX_STORED_BYTES:
+            self._drop_results(session)
+
+    def _remove_answered(self, session: ClientSession, first_pending: int) -> None:
+        """Remove the outcomes below ``first_pending``.
+
+        They are nearly in order. One behind a higher number is removed a little later.
+        """
+        session.first_pending = first_pending
+        outcomes = session.outcomes
+        size = 0
+        for sequence in tuple(outcomes):
+            if sequence >= first_pending:
+                break
+            size += len(outcomes.pop(sequence).data)
+        self.result_bytes -= size
+
+    def _drop_results(self, newest: ClientSession) -> None:
+        """Drop the oldest results, but remember that their commands were applied.
+
+        Otherwise the last result of a client that is gone would stay in every snapshot.
+        """
+        sessions = sorted(self.clients.values(), key=lambda session: session.last_command)
+        for session in sessions:  # pragma: no branch - it returns at the newest session
+            for sequence, outcome in session.outcomes.items():
+                if self.result_bytes <= MAX_STORED_BYTES or (
+                    session is newest and sequence == next(reversed(session.outcomes))
+                ):
+                    return
+                session.outcomes[sequence] = _DROPPED
+                self.result_bytes -= len(outcome.data)
+
+    def _expire_oldest(self) -> None:
+        name, session = min(self.clients.items(), key=lambda item: item[1].last_command)
+        del self.clients[name]
+        self.result_bytes -= sum(len(outcome.data) for outcome in session.outcomes.values())
+        self.horizon = max(self.horizon, session.last_command)

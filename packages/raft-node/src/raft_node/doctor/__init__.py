@@ -1,4 +1,0 @@
-"""Looks for faults, and says what to do: the checks of `raft-node doctor`.
-
-Each check is a function that returns a `Finding`. Imports what a member and its commands import.
-"""

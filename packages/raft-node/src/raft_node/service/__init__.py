@@ -1,4 +1,0 @@
-"""Serves clients: programs that are not members. Also the messages between the two.
-
-Imports coordination and raft_core.
-"""

@@ -1,0 +1,166 @@
+"""`wraft lock NAME -- COMMAND...` runs a command while a lock is held."""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import ctypes
+import os
+import signal
+import sys
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from functools import partial
+from typing import Any, Final
+
+from wraft.coordination import Cluster, LockLost
+from wraft.node.cli.options import add_request_options, make_client, seconds
+from wraft.node.errors import NodeError
+from wraft.node.exit_codes import ExitCode
+
+TOKEN_VARIABLE: Final = "WRAFT_LOCK_TOKEN"  # noqa: S105 - a fencing token is no secret
+_GRACE: Final = 10.0
+"""Seconds that the command has to end after SIGTERM."""
+_PASSED_ON: Final = (signal.SIGTERM, signal.SIGHUP)
+"""A terminal sends Ctrl-C to the command as well."""
+_PR_SET_PDEATHSIG: Final = 1
+
+
+class NotAcquired(NodeError):
+    """Another program had the lock all the time."""
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `lock`."""
+    parser.add_argument("name", help="the name of the lock")
+    parser.add_argument(
+        "command_line",
+        nargs="+",
+        metavar="COMMAND",
+        help=f"the command with its arguments, after --. {TOKEN_VARIABLE} contains the fencing "
+        "token: each holder of the lock has a higher one",
+    )
+    parser.add_argument(
+        "--wait",
+        type=lambda text: 0.0 if text == "0" else seconds(text),
+        metavar="SECONDS",
+        help="how long to wait for the lock; 0: only run the command if the lock is free "
+        "(default: for ever)",
+    )
+    parser.add_argument(
+        "--ttl",
+        type=seconds,
+        default=10.0,
+        metavar="SECONDS",
+        help="others get the lock after this time if this machine is cut off. The command gets "
+        "SIGTERM before (default: %(default)g)",
+    )
+    add_request_options(parser)
+    parser.epilog = (
+        "For a cron job that only one of several machines shall run: `wraft lock backup --data "
+        "DIR --wait 0 -- sh -c './backup.sh; sleep 60'`. The others end with exit code 1. Without "
+        "the `sleep`, a machine whose clock is behind could run a short job again."
+    )
+
+
+def run(options: argparse.Namespace) -> int:
+    """Run the command, and return its exit code."""
+    return asyncio.run(_run(options))
+
+
+async def _run(options: argparse.Namespace) -> int:
+    task = asyncio.current_task()
+    is_terminated = False
+
+    def terminate() -> None:
+        nonlocal is_terminated
+        is_terminated = True
+        if task is not None:
+            task.cancel()
+
+    # A program that waits for the lock gives its place in the line back.
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, terminate)
+    try:
+        return await _run_with_lock(options)
+    except asyncio.CancelledError:
+        if not is_terminated:
+            raise
+        return 128 + signal.SIGTERM
+
+
+async def _run_with_lock(options: argparse.Namespace) -> int:
+    async with make_client(options) as client:
+        cluster = Cluster(client, ttl=options.ttl)
+        lock = cluster.lock(options.name, wait=options.wait != 0)
+        try:
+            async with asyncio.timeout(options.wait or None) as limit, lock:
+                limit.reschedule(None)
+                return await _run_command(options.name, options.command_line, lock.token)
+        except TimeoutError:
+            owners = ", ".join(holder.owner for holder in await cluster.holders(options.name))
+            raise NotAcquired(f"the lock {options.name} is held by {owners or 'others'}") from None
+        except LockLost as error:
+            _say(str(error))
+            return ExitCode.LOCK_LOST
+
+
+async def _run_command(name: str, command: Sequence[str], token: int) -> int:
+    """Run a command until it ends. If this is cancelled, terminate it."""
+    try:
+        process = await asyncio.create_subprocess_exec(
+            *command,
+            env={**os.environ, TOKEN_VARIABLE: str(token)},
+            preexec_fn=_make_end_with_parent(),
+        )
+    except OSError as error:
+        _say(f"{command[0]}: {error.strerror}")
+        return 127 if isinstance(error, FileNotFoundError) else 126
+    with _signals_passed_to(process):
+        try:
+            code = await process.wait()
+        except asyncio.CancelledError:
+            _say(f"the lock {name} is lost: {command[0]} is terminated")
+            await _terminate(process)
+            raise
+    return 128 - code if code < 0 else code
+
+
+async def _terminate(process: asyncio.subprocess.Process) -> None:
+    with suppress(ProcessLookupError):
+        process.terminate()
+    try:
+        async with asyncio.timeout(_GRACE):
+            await process.wait()
+    except TimeoutError:
+        process.kill()
+        await process.wait()
+
+
+@contextmanager
+def _signals_passed_to(process: asyncio.subprocess.Process) -> Iterator[None]:
+    loop = asyncio.get_running_loop()
+
+    def pass_on(number: signal.Signals) -> None:
+        with suppress(ProcessLookupError):
+            process.send_signal(number)
+
+    for number in _PASSED_ON:
+        loop.add_signal_handler(number, pass_on, number)
+    loop.add_signal_handler(signal.SIGINT, lambda: None)
+    try:
+        yield
+    finally:
+        for number in (*_PASSED_ON, signal.SIGINT):
+            loop.remove_signal_handler(number)
+
+
+def _make_end_with_parent() -> Callable[[], Any] | None:
+    """Return what lets the command end if this program is killed, and cannot renew the lock."""
+    if sys.platform != "linux":
+        return None
+    return partial(ctypes.CDLL(None).prctl, _PR_SET_PDEATHSIG, signal.SIGTERM)
+
+
+def _say(message: str) -> None:
+    sys.stderr.write(f"wraft: {message}\n")
+    sys.stderr.flush()

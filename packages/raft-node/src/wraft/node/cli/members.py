@@ -1,0 +1,166 @@
+"""`wraft members`, `transfer` and `snapshot`: administration of a running cluster."""
+
+from __future__ import annotations
+
+import argparse
+from typing import Final
+
+from wraft.core import NodeId, Status
+from wraft.node.cli.arguments import InvalidArgument
+from wraft.node.cli.options import add_request_options, connect, write_json, write_line
+from wraft.node.control.requests import (
+    ChangeMembers,
+    ReplaceCluster,
+    TakeSnapshot,
+    Transfer,
+    UpgradeState,
+)
+from wraft.node.exit_codes import ExitCode
+
+CHANGE_TIMEOUT: Final = 60.0
+
+
+def add_members_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the subcommands of `members`."""
+    subparsers = parser.add_subparsers(dest="change", required=True, metavar="COMMAND")
+
+    def add(name: str, text: str) -> argparse.ArgumentParser:
+        subparser = subparsers.add_parser(name, help=text, description=text)
+        add_request_options(subparser, timeout=CHANGE_TIMEOUT)
+        return subparser
+
+    add("list", "show all members")
+    change = add("add", "make running members of the session voters")
+    change.add_argument("ids", nargs="+", metavar="ID")
+    change = add("remove", "remove members for ever: their ids cannot be used again")
+    change.add_argument("ids", nargs="+", metavar="ID")
+    change = add("replace", "remove a voter, and make another member a voter")
+    change.add_argument("old", metavar="OLD")
+    change.add_argument("new", metavar="NEW")
+    change = add("demote", "make voters learners: they receive all entries and do not vote")
+    change.add_argument("ids", nargs="+", metavar="ID")
+    change = add("target", "set how many voters the cluster grows to by itself")
+    change.add_argument("size", type=int, metavar="N", help="an odd number; 0: use --target-size")
+
+
+def members(options: argparse.Namespace) -> ExitCode:
+    """List the members, or change them."""
+    with connect(options) as client:
+        if options.change == "list":
+            return _list(client.report().status, as_json=options.json)
+        index = client.call(_request(options), int)
+    if options.json:
+        write_json({"configuration_index": index})
+    else:
+        write_line(f"Done. Entry {index} has the new members.")
+    return ExitCode.DONE
+
+
+def _request(options: argparse.Namespace) -> ChangeMembers:
+    timeout = options.timeout
+    match options.change:
+        case "add":
+            return ChangeMembers(timeout, add=tuple(options.ids))
+        case "remove":
+            return ChangeMembers(timeout, remove=tuple(options.ids))
+        case "replace":
+            return ChangeMembers(timeout, replace={options.old: options.new})
+        case "demote":
+            return ChangeMembers(timeout, demote=tuple(options.ids))
+        case _:
+            if options.size < 0 or (options.size and options.size % 2 == 0):
+                raise InvalidArgument(
+                    f"the target size must be an odd number or 0, not {options.size}"
+                )
+            return ChangeMembers(timeout, target_size=options.size)
+
+
+def roles(status: Status) -> dict[NodeId, str]:
+    """Return the role of each member in the configuration, voters first."""
+    found = dict.fromkeys(status.voters, "voter")
+    found |= {node_id: "leaving" for node_id in status.outgoing if node_id not in found}
+    found |= {node_id: "learner" for node_id in status.learners if node_id not in found}
+    if status.leader in found:
+        found[status.leader] = "leader"
+    return found
+
+
+def _list(status: Status, *, as_json: bool) -> ExitCode:
+    if as_json:
+        names = ("voters", "outgoing", "learners", "tombstones", "target_size", "settled", "leader")
+        write_json({name: getattr(status, name) for name in names})
+    else:
+        for node_id, role in roles(status).items():
+            write_line(f"{node_id}  {role}")
+    return ExitCode.DONE
+
+
+def add_transfer_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `transfer`."""
+    parser.add_argument(
+        "to", nargs="?", metavar="ID", help="a voter (default: the one with the longest log)"
+    )
+    add_request_options(parser)
+
+
+def transfer(options: argparse.Namespace) -> ExitCode:
+    """Make another voter the leader."""
+    with connect(options) as client:
+        leader = client.call(Transfer(options.timeout, options.to), str)
+    if options.json:
+        write_json({"leader": leader})
+    else:
+        write_line(f"{leader} is the leader now.")
+    return ExitCode.DONE
+
+
+def add_replace_cluster_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `replace-cluster`."""
+    parser.add_argument("cluster", metavar="ID", help="the other cluster: see `status`")
+    add_request_options(parser)
+
+
+def replace_cluster(options: argparse.Namespace) -> ExitCode:
+    """Let this member's cluster go on in place of another one in the session."""
+    with connect(options) as client:
+        index = client.call(ReplaceCluster(options.timeout, options.cluster), int)
+    if options.json:
+        write_json({"configuration_index": index})
+    else:
+        write_line(
+            "Done. The members of the other cluster join this one as new members. They keep their "
+            "old data in a subdirectory, but do not use it."
+        )
+    return ExitCode.DONE
+
+
+def add_upgrade_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `upgrade`."""
+    add_request_options(parser, timeout=CHANGE_TIMEOUT)
+
+
+def upgrade(options: argparse.Namespace) -> ExitCode:
+    """Let the cluster use the latest version of the state."""
+    with connect(options) as client:
+        index = client.call(UpgradeState(options.timeout), int)
+    if options.json:
+        write_json({"configuration_index": index})
+    else:
+        write_line("The cluster uses the latest version of the state that all members support.")
+    return ExitCode.DONE
+
+
+def add_snapshot_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `snapshot`."""
+    add_request_options(parser, timeout=CHANGE_TIMEOUT)
+
+
+def snapshot(options: argparse.Namespace) -> ExitCode:
+    """Replace the member's journal by a snapshot."""
+    with connect(options) as client:
+        index = client.call(TakeSnapshot(options.timeout), int)
+    if options.json:
+        write_json({"snapshot_index": index})
+    else:
+        write_line(f"Stored a snapshot of all entries up to {index}.")
+    return ExitCode.DONE

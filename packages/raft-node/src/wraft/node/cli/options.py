@@ -1,0 +1,185 @@
+"""Options and output that several subcommands share."""
+
+from __future__ import annotations
+
+import argparse
+import os
+import sys
+from pathlib import Path
+from typing import Any, Final
+
+import msgspec
+
+from wraft.node.cli.arguments import (
+    DATA_VARIABLE,
+    KEY_VARIABLE,
+    InvalidArgument,
+    cluster_key,
+)
+from wraft.node.cli.certificates import add_certificate_options, certificate_files
+from wraft.node.client.client import Client
+from wraft.node.client.remote_control import RemoteControl
+from wraft.node.control.client import ControlCalls, ControlClient
+
+SERVER_VARIABLE: Final = "WRAFT_SERVER"
+REQUEST_TIMEOUT: Final = 10.0
+"""Seconds that a command waits for the cluster, without `--timeout`."""
+
+
+def add_data_option(parser: argparse.ArgumentParser) -> None:
+    """Add `--data DIR`."""
+    parser.add_argument(
+        "--data",
+        type=_directory,
+        metavar="DIR",
+        help=f"the member's data directory (default: ${DATA_VARIABLE})",
+    )
+
+
+def _directory(text: str) -> Path:
+    if not text:  # from an unset variable, for example. `Path` would take the current directory
+        raise argparse.ArgumentTypeError("the name of the directory is empty")
+    return Path(text)
+
+
+def add_member_options(parser: argparse.ArgumentParser) -> None:
+    """Add the options that say where the member is, and `--json`."""
+    add_data_option(parser)
+    parser.add_argument(
+        "--server",
+        metavar="HOST:PORT,...",
+        help="a member on another machine, in place of --data. It tells the addresses of the "
+        f"others (default: ${SERVER_VARIABLE})",
+    )
+    parser.add_argument(
+        "--key-file",
+        type=Path,
+        metavar="FILE",
+        help=f"a file with the cluster key, for --server (default: ${KEY_VARIABLE})",
+    )
+    add_certificate_options(
+        parser.add_argument_group("For --server, if the members have certificates of their own")
+    )
+    add_json_option(parser)
+
+
+def add_json_option(parser: argparse.ArgumentParser) -> None:
+    """Add `--json`."""
+    parser.add_argument(
+        "--json", action="store_true", help="print JSON, and errors as JSON on standard error"
+    )
+
+
+def add_request_options(
+    parser: argparse.ArgumentParser, *, timeout: float = REQUEST_TIMEOUT
+) -> None:
+    """Add the options of every command that sends a request to a running member."""
+    add_member_options(parser)
+    parser.add_argument(
+        "--timeout",
+        type=seconds,
+        default=timeout,
+        metavar="SECONDS",
+        help="how long to wait for the cluster (default: %(default)g)",
+    )
+
+
+def add_local_option(parser: argparse.ArgumentParser) -> None:
+    """Add `--local` and its opposite, the default."""
+    consistency = parser.add_mutually_exclusive_group()
+    consistency.add_argument(
+        "--linearizable",
+        dest="local",
+        action="store_false",
+        default=False,
+        help="read the newest committed state (default). Needs a leader",
+    )
+    consistency.add_argument(
+        "--local",
+        action="store_true",
+        help="read this member's replica, which may be behind. Works without a leader",
+    )
+
+
+def seconds(text: str) -> float:
+    """Convert an argument to a time above 0.
+
+    :raises ArgumentTypeError, ValueError: it is not one
+    """
+    value = float(text)
+    if not 0 < value < float("inf"):
+        raise argparse.ArgumentTypeError(f"{text} is invalid: the time must be above 0 seconds")
+    return value
+
+
+def data_directory(options: argparse.Namespace) -> Path:
+    """Return the data directory from `--data` or the environment.
+
+    :raises InvalidArgument: neither is set
+    """
+    if options.data is not None:
+        path: Path = options.data
+        return path
+    if from_environment := os.environ.get(DATA_VARIABLE):
+        return Path(from_environment)
+    other = ", or give --server HOST:PORT and --key-file FILE" if "server" in options else ""
+    raise InvalidArgument(f"no data directory: give --data DIR, or set {DATA_VARIABLE}{other}")
+
+
+def connect(options: argparse.Namespace) -> ControlCalls:
+    """Connect to the running member, to control it.
+
+    :raises InvalidArgument: the options are incomplete or exclude each other
+    :raises RequestFailed: the member is not running
+    """
+    server = _server(options)
+    if server is None:
+        return ControlClient(data_directory(options))
+    key, files = cluster_key(None, options.key_file), certificate_files(options)
+    try:
+        return RemoteControl(server, key, files)
+    except ValueError as error:
+        raise InvalidArgument(f"--server: {error}") from error
+    except OSError as error:
+        raise InvalidArgument(f"the certificates cannot be used: {error}") from error
+
+
+def make_client(options: argparse.Namespace) -> Client:
+    """Return the client of `coordination` that the options describe. It is not connected.
+
+    :raises InvalidArgument: they are incomplete or exclude each other
+    """
+    server = _server(options)
+    if server is None:
+        return Client(data_directory=data_directory(options), timeout=options.timeout)
+    key, files = cluster_key(None, options.key_file), certificate_files(options)
+    try:
+        return Client(server, key, certificates=files, timeout=options.timeout)
+    except ValueError as error:
+        raise InvalidArgument(f"--server: {error}") from error
+    except OSError as error:
+        raise InvalidArgument(f"the certificates cannot be used: {error}") from error
+
+
+def _server(options: argparse.Namespace) -> str | None:
+    """Return the addresses of `--server`; None: the member is on this machine."""
+    server: str | None = options.server
+    if server is not None and options.data is not None:
+        raise InvalidArgument("give --data or --server, not both")
+    if server is None and options.data is None:
+        return os.environ.get(SERVER_VARIABLE)
+    return server
+
+
+def write_line(text: str) -> None:
+    """Print a line, and flush it for a reader of a pipe."""
+    sys.stdout.write(f"{text}\n")
+    sys.stdout.flush()
+
+
+def write_json(value: Any, *, indent: int = 0) -> None:
+    """Print a value, or bytes that are JSON already. With `indent` 0 it is one line."""
+    data = value if isinstance(value, bytes) else msgspec.json.encode(value)
+    if indent:
+        data = msgspec.json.format(data, indent=indent)
+    write_line(data.decode())

@@ -1,0 +1,95 @@
+"""`wraft recover` starts a new cluster from one survivor, when a majority is lost for ever."""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import logging
+import sys
+from pathlib import Path
+from typing import Final
+
+from wraft.core.journal.recovery import Recovery, Survivor, recover_from_survivor, survey
+from wraft.node.cli.arguments import InvalidArgument
+from wraft.node.cli.options import add_data_option, add_json_option, data_directory, write_json
+from wraft.node.errors import DataDirectoryRefused
+from wraft.node.exit_codes import ExitCode
+from wraft.node.member.adapters import sqlite_storage
+from wraft.node.member.data_directory import DataDirectory, Identity
+
+_CONFIRMATION: Final = "recover"
+
+
+def add_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `recover`."""
+    add_data_option(parser)
+    add_json_option(parser)
+    parser.add_argument(
+        "--yes",
+        action="store_true",
+        help="do not ask: the other members are lost, and will never start again",
+    )
+
+
+def run(options: argparse.Namespace) -> ExitCode:
+    """Describe the survivor, ask for confirmation, and make it the only voter."""
+    directory = DataDirectory.open(data_directory(options), create=False)
+    # This command prints the warnings itself, with what to do next.
+    logging.getLogger("wraft.core").addHandler(logging.NullHandler())
+    try:
+        identity = directory.identity
+        if identity is None or not directory.journal.exists():
+            raise DataDirectoryRefused(f"{directory.path} has no member to recover")
+        _describe(asyncio.run(_survey(directory.journal, identity)))
+        if not options.yes:
+            _confirm()
+        recovery = asyncio.run(_recover(directory.journal, identity))
+    finally:
+        directory.close()
+    if options.json:
+        write_json(recovery)
+    _write(
+        f"RECOVERED: member {recovery.node_id} is the only voter of generation "
+        f"{recovery.generation}. It has {recovery.last_index} entries. "
+        f"{recovery.not_known_committed} of them were not known to be committed, and are now.\n"
+        f"Start it with: wraft run --data {directory.path} ... Start new members in new "
+        "directories."
+    )
+    return ExitCode.DONE
+
+
+async def _survey(journal: Path, identity: Identity) -> Survivor:
+    storage = sqlite_storage(journal, session=identity.session, node_id=identity.node_id)
+    return await survey(storage, identity.node_id)
+
+
+async def _recover(journal: Path, identity: Identity) -> Recovery:
+    storage = sqlite_storage(journal, session=identity.session, node_id=identity.node_id)
+    return await recover_from_survivor(storage, identity.node_id, others_are_gone_for_ever=True)
+
+
+def _describe(survivor: Survivor) -> None:
+    _write(
+        f"Member {survivor.node_id} has {survivor.last_index} entries, the last one from term "
+        f"{survivor.last_term}. {survivor.known_committed} of them are known to be committed.\n"
+        f"The voters of its cluster were {', '.join(survivor.voters)}.\n"
+        f"These members will be removed, and must NEVER start again with their data: "
+        f"{', '.join(survivor.gone)}.\n"
+        "Entries that this member has not received are LOST, also if they were acknowledged. If a "
+        "majority of the voters can still be started, start it instead: nothing is lost then.\n"
+        "If there are several survivors, recover the one whose last entry has the highest term, "
+        "and among those the one with most entries. Start all others with empty directories."
+    )
+
+
+def _confirm() -> None:
+    if not sys.stdin.isatty():
+        raise InvalidArgument("nothing was changed: give --yes, or run this command in a terminal")
+    _write(f'Type "{_CONFIRMATION}" to continue:')
+    if sys.stdin.readline().strip() != _CONFIRMATION:
+        raise InvalidArgument("nothing was changed")
+
+
+def _write(text: str) -> None:
+    sys.stderr.write(f"{text}\n")
+    sys.stderr.flush()

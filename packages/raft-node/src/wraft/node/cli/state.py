@@ -1,0 +1,51 @@
+"""`wraft propose`, `state`: any State, with commands and results as JSON."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+
+import msgspec
+
+from wraft.node.cli.arguments import InvalidArgument
+from wraft.node.cli.options import add_local_option, add_request_options, connect, write_json
+from wraft.node.control.requests import GetState, Propose
+from wraft.node.exit_codes import ExitCode
+
+
+def add_propose_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `propose`."""
+    parser.add_argument(
+        "command_json",
+        metavar="JSON",
+        help='a command of the state, like {"type": "add", "id": "...", "title": "..."}; - reads '
+        "it from standard input",
+    )
+    add_request_options(parser)
+
+
+def add_state_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `state`."""
+    add_local_option(parser)
+    add_request_options(parser)
+
+
+def propose(options: argparse.Namespace) -> ExitCode:
+    """Replicate a command, and print what the state's `apply` returned."""
+    text = sys.stdin.read() if options.command_json == "-" else options.command_json
+    try:
+        command = msgspec.json.decode(text.encode(), type=msgspec.Raw)
+    except (msgspec.MsgspecError, UnicodeError) as error:
+        raise InvalidArgument(f"the command is not valid JSON: {error}") from error
+    with connect(options) as client:
+        result = client.call_json(Propose(command, options.timeout))
+    write_json(result)
+    return ExitCode.DONE
+
+
+def state(options: argparse.Namespace) -> ExitCode:
+    """Print the replicated state."""
+    with connect(options) as client:
+        replicated = client.call_json(GetState(options.timeout, options.local))
+    write_json(replicated, indent=0 if options.json else 2)
+    return ExitCode.DONE

@@ -1,0 +1,127 @@
+"""`wraft status` shows a member; `wraft wait` waits until its cluster is complete."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+import time
+from typing import Final
+
+from wraft.core import Status
+from wraft.node.cli.options import (
+    add_member_options,
+    add_request_options,
+    connect,
+    write_json,
+    write_line,
+)
+from wraft.node.control.client import ControlCalls, RequestFailed
+from wraft.node.control.requests import Report
+from wraft.node.exit_codes import ExitCode
+
+REFRESH_INTERVAL: Final = 0.5
+"""Seconds between two updates of a live status."""
+_POLL_INTERVAL: Final = 0.1
+
+
+def add_status_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `status`."""
+    add_member_options(parser)
+    parser.add_argument(
+        "--once", action="store_true", help="print once instead of updating until Ctrl-C"
+    )
+
+
+def status(options: argparse.Namespace) -> ExitCode:
+    """Show the member."""
+    with connect(options) as client:
+        if options.json:
+            write_json(client.report())
+        else:
+            _show(client, once=options.once or not sys.stdout.isatty())
+    return ExitCode.DONE
+
+
+def _show(client: ControlCalls, *, once: bool) -> None:
+    from rich.console import Console, Group  # noqa: PLC0415  rich loads slowly
+    from rich.live import Live  # noqa: PLC0415  likewise
+
+    from wraft.node.cli.status_table import report_table  # noqa: PLC0415  it imports rich
+
+    console = Console()
+    if once:
+        console.print(report_table(client.report()), soft_wrap=True)
+        return
+
+    def screen() -> Group:
+        return Group(report_table(client.report()), "[dim]Updates until you press Ctrl-C.[/dim]")
+
+    with Live(screen(), console=console, auto_refresh=False) as live:
+        try:
+            while True:
+                time.sleep(REFRESH_INTERVAL)
+                live.update(screen(), refresh=True)
+        except KeyboardInterrupt:
+            return
+
+
+def add_wait_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `wait`."""
+    add_request_options(parser, timeout=60.0)
+
+
+def wait(options: argparse.Namespace) -> ExitCode:
+    """Wait until the member belongs to a complete cluster.
+
+    :raises RequestFailed: the cluster was not complete in time
+    """
+    end = time.monotonic() + options.timeout
+    while (failure := _check(options)) is not None:
+        if time.monotonic() >= end:
+            raise failure
+        # Polls, because a member that is starting has no socket yet.
+        time.sleep(min(_POLL_INTERVAL, options.timeout))
+    if not options.json:
+        write_line("The cluster is complete.")
+    return ExitCode.DONE
+
+
+def _check(options: argparse.Namespace) -> RequestFailed | None:
+    """Return why the cluster is not complete yet, or None if it is.
+
+    :raises RequestFailed: it cannot become complete, because the member has stopped
+    """
+    try:
+        with connect(options) as client:
+            report = client.report()
+    except RequestFailed as error:
+        return error
+    if report.status.problem is not None and not report.status.replaced_by:
+        code = ExitCode.REMOVED if report.status.removed else ExitCode.FAILED
+        raise RequestFailed(code, "Stopped", report.status.problem)
+    if is_complete(report.status):
+        if options.json:
+            write_json(report)
+        return None
+    return RequestFailed(ExitCode.NO_LEADER, "NotComplete", _why_incomplete(report))
+
+
+def _why_incomplete(report: Report) -> str:
+    status = report.status
+    if not status.settled:
+        return "The members are changing."
+    problems = (f"{peer}: {problem}" for peer, problem in status.incompatible.items())
+    return "\n".join((report.safety, *problems))
+
+
+def is_complete(status: Status) -> bool:
+    """Whether the cluster has a leader and its full size, and this member can reach all voters."""
+    members = {*status.voters, *status.learners}
+    reachable = {status.node_id, *status.connected}
+    return (
+        len(status.voters) >= status.target_size
+        and status.leader is not None
+        and status.settled
+        and status.node_id in members
+        and set(status.voters) <= reachable
+    )

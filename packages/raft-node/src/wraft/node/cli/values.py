@@ -1,0 +1,137 @@
+"""`wraft put`, `get`, `delete`, `watch`: the key/value store of the State `coordination`."""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+
+import msgspec
+
+from wraft.coordination import Cluster
+from wraft.coordination.state.queries import GetEntry
+from wraft.coordination.state.store import Entry
+from wraft.node.cli.options import (
+    REQUEST_TIMEOUT,
+    add_local_option,
+    add_member_options,
+    add_request_options,
+    make_client,
+    seconds,
+    write_json,
+    write_line,
+)
+from wraft.node.exit_codes import ExitCode
+
+
+def add_put_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `put`."""
+    parser.add_argument("key")
+    parser.add_argument("value")
+    parser.add_argument(
+        "--ttl",
+        type=seconds,
+        metavar="SECONDS",
+        help="delete the key after this time, unless it is set again before",
+    )
+    add_request_options(parser)
+
+
+def add_get_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `get`."""
+    parser.add_argument("key")
+    add_local_option(parser)
+    add_request_options(parser)
+
+
+def add_delete_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `delete`."""
+    parser.add_argument("key")
+    add_request_options(parser)
+
+
+def add_watch_arguments(parser: argparse.ArgumentParser) -> None:
+    """Add the arguments of `watch`."""
+    parser.add_argument("prefix", nargs="?", default="", help="what the keys begin with")
+    parser.add_argument(
+        "--after",
+        type=int,
+        metavar="REVISION",
+        help="begin with the first change after this revision (default: now)",
+    )
+    add_member_options(parser)
+    parser.add_argument(
+        "--timeout",
+        dest="duration",
+        type=seconds,
+        metavar="SECONDS",
+        help="end after this time (default: with Ctrl-C)",
+    )
+    parser.set_defaults(timeout=REQUEST_TIMEOUT)
+
+
+def put(options: argparse.Namespace) -> ExitCode:
+    """Set a key."""
+
+    async def work() -> int:
+        async with make_client(options) as client:
+            return await Cluster(client).put(options.key, options.value, ttl=options.ttl)
+
+    revision = asyncio.run(work())
+    if options.json:
+        write_json({"revision": revision})
+    return ExitCode.DONE
+
+
+def get(options: argparse.Namespace) -> ExitCode:
+    """Print the value of a key."""
+
+    async def work() -> Entry:
+        query = GetEntry(options.key)
+        async with make_client(options) as client:
+            return await (client.wait(query) if options.local else client.query(query))
+
+    entry = asyncio.run(work())
+    if options.json:
+        write_json(msgspec.structs.asdict(entry))
+    elif entry.value is not None:
+        write_line(entry.value)
+    return ExitCode.NO_SUCH_KEY if entry.value is None else ExitCode.DONE
+
+
+def delete(options: argparse.Namespace) -> ExitCode:
+    """Delete a key. Succeeds if there is none."""
+
+    async def work() -> bool:
+        async with make_client(options) as client:
+            return await Cluster(client).delete(options.key)
+
+    deleted = asyncio.run(work())
+    if options.json:
+        write_json({"deleted": deleted})
+    return ExitCode.DONE
+
+
+def watch(options: argparse.Namespace) -> ExitCode:
+    """Print each change, until Ctrl-C or `--timeout`."""
+
+    async def work() -> None:
+        async with make_client(options) as client:
+            async for entry in Cluster(client).watch(options.prefix, after=options.after):
+                if options.json:
+                    write_json(msgspec.structs.asdict(entry))
+                elif entry.value is None:
+                    write_line(f"delete {entry.key}")
+                else:
+                    write_line(f"put {entry.key} {entry.value}")
+
+    async def work_until_timeout() -> None:
+        limit = asyncio.timeout(options.duration)
+        try:
+            async with limit:
+                await work()
+        except TimeoutError:
+            if not limit.expired():
+                raise
+
+    asyncio.run(work_until_timeout())
+    return ExitCode.DONE

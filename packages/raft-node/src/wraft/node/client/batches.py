@@ -1,0 +1,165 @@
+"""The commands of a client on their way to the member that it is connected to."""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+from collections.abc import Callable
+from math import inf
+from typing import Final
+
+from wraft.core import Config, ProposalTooLarge, RaftError
+from wraft.core.consensus.effects import Proposed
+from wraft.core.driver.proposals import Proposals
+from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome
+from wraft.core.wire.proposals import NOT_LEADER, Answer
+from wraft.node.service.messages import (
+    Answers,
+    Applied,
+    LeaderChanged,
+    Propose,
+    Welcome,
+    encode,
+)
+
+_CONFIG: Final = Config()
+"""The limits of members, as long as nobody has changed theirs."""
+
+
+class Batches:
+    """The `Proposals` of a client, with the clock and the timers of the event loop.
+
+    A member does the same for its own commands: batches, repetitions, and each command once.
+
+    :param send: sends a message to the member, if one is connected
+    """
+
+    def __init__(self, send: Callable[[bytes], None]) -> None:
+        self.client = secrets.token_hex(8)
+        """The client's name in the sessions of the cluster."""
+        self._send = send
+        self._loop = asyncio.get_running_loop()
+        self._proposals = Proposals.for_member(_CONFIG, self.client, first=secrets.randbits(47))
+        self._proposed_at = 0
+        self._state_version = 0
+        self._has_leader = False
+        """Whether a member is connected that knows the leader."""
+        self._flush_handle: asyncio.Handle | None = None
+        self._timer: asyncio.TimerHandle | None = None
+        self._timer_at = inf
+
+    async def propose(
+        self,
+        command: bytes,
+        state_version: int,
+        timeout: float,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> Outcome:
+        """Propose an encoded command, and return its outcome. Raises what `Node.propose` raises."""
+        size = len(command) + SESSION_OVERHEAD
+        if size > _CONFIG.max_proposal_bytes:
+            raise ProposalTooLarge(size, _CONFIG.max_proposal_bytes)
+        answered: asyncio.Future[Outcome | RaftError] = self._loop.create_future()
+
+        def done(answer: Outcome | RaftError) -> None:
+            if not answered.done():  # It may be cancelled.
+                answered.set_result(answer)
+
+        version = state_version if state_version > self._state_version else 0
+        request = self._proposals.add(command, self._loop.time(), timeout, done, version)
+        self._flush_soon()
+        self._set_timer()
+        try:
+            answer = await answered
+        except asyncio.CancelledError:
+            self._proposals.forget(request)
+            raise
+        if isinstance(answer, RaftError):
+            raise answer
+        return answer
+
+    # --- what the member says ---------------------------------------------------------------------
+
+    def on_welcome(self, welcome: Welcome) -> None:
+        """A member is connected."""
+        # It does not know what another member has applied meanwhile.
+        self._proposals.on_snapshot_installed()
+        self._proposed_at = max(self._proposed_at, welcome.proposed_at)
+        self._state_version = welcome.state_version
+
+    def on_leader(self, change: LeaderChanged) -> None:
+        """The leader may not have got the batches under way."""
+        self._has_leader = change.leader is not None
+        if self._has_leader:
+            self._proposals.leader = change.leader
+            self._propose(self._proposals.retry_all(self._loop.time()))
+            self._flush()
+
+    def on_lost(self) -> None:
+        """No member is connected."""
+        self._has_leader = False
+
+    def on_applied(self, applied: Applied) -> None:
+        """Results have come."""
+        self._proposed_at = max(self._proposed_at, applied.proposed_at)
+        again = self._proposals.on_applied(
+            applied.request, applied.outcomes, applied.attempt, self._proposed_at
+        )
+        if again is not None:
+            self._propose([again])
+        self._flush_soon()
+
+    def on_answers(self, message: Answers) -> None:
+        """The leader has answered."""
+        self._proposals.on_answers(message.answers)
+        self._flush_soon()
+
+    def on_snapshot_installed(self) -> None:
+        """The member may have missed results."""
+        self._proposals.on_snapshot_installed()
+
+    # --- sending ----------------------------------------------------------------------------------
+
+    def _flush_soon(self) -> None:
+        """Send what is proposed in this turn of the event loop, together."""
+        if self._flush_handle is None:
+            self._flush_handle = self._loop.call_soon(self._flush)
+
+    def _flush(self) -> None:
+        self._flush_handle = None
+        while self._has_leader and self._proposals.is_ready():
+            self._propose([self._proposals.take(self._loop.time(), self._proposed_at)])
+            self._set_timer()
+
+    def _propose(self, batches: list[Proposed]) -> None:
+        for batch in batches:
+            if self._has_leader:
+                self._send(encode(Propose(batch.request, batch.data, batch.state_version)))
+            else:
+                self._proposals.on_answers([Answer(batch.request, NOT_LEADER)])
+
+    def _set_timer(self) -> None:
+        deadline = self._proposals.deadline
+        if deadline < self._timer_at:
+            self._cancel_timer()
+            self._timer_at = deadline
+            self._timer = self._loop.call_at(deadline, self._on_timer)
+
+    def _on_timer(self) -> None:
+        self._timer_at = inf
+        self._propose(self._proposals.due(self._loop.time()))
+        self._set_timer()
+
+    async def wait_until_idle(self) -> None:
+        """Wait until everything that was proposed has an outcome, or no member is connected."""
+        await asyncio.sleep(0)  # Tasks that were just made may propose something.
+        while self._has_leader and len(self._proposals):  # noqa: ASYNC110 - rare and short
+            await asyncio.sleep(0.005)
+
+    def fail_all(self, error: Callable[[], RaftError]) -> None:
+        """End all proposals."""
+        self._proposals.fail_all(error)
+        self._cancel_timer()
+
+    def _cancel_timer(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()

@@ -1,0 +1,203 @@
+"""Carries out the requests of commands on a running member."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from wraft.core import ConfigurationRefused, OutcomeUnknown, RaftError, Removed, Stopped
+from wraft.core.observability.events import Event, Halted, SnapshotStored
+from wraft.core.observability.fault_tolerance import describe_fault_tolerance
+from wraft.node.control.connection_codes import make_code, take_code
+from wraft.node.control.requests import (
+    ChangeMembers,
+    Failed,
+    GetState,
+    GetStatus,
+    MakeCode,
+    ProbeAddresses,
+    Propose,
+    ReplaceCluster,
+    Report,
+    Request,
+    Response,
+    Succeeded,
+    TakeCode,
+    TakeSnapshot,
+    Transfer,
+    UpgradeState,
+)
+from wraft.node.errors import NodeError
+from wraft.node.exit_codes import ExitCode, exit_code_of
+from wraft.node.member.data_directory import JOURNAL
+from wraft.node.member.introducer_problems import for_operator
+from wraft.node.member.member import Member
+from wraft.node.member.network import probe_addresses
+
+_log = logging.getLogger("wraft.node")
+_encode = msgspec.json.Encoder().encode
+
+
+class OperationFailed(NodeError):
+    """This member cannot carry out the request."""
+
+
+class RequestHandler:
+    """Handles requests with the node of a running member.
+
+    :param directory: the member's data directory
+    """
+
+    def __init__(self, member: Member[Any, Any], directory: Path) -> None:
+        self._member = member
+        self._directory = directory
+        self._started = time.monotonic()
+
+    async def handle(self, request: Request) -> Response:
+        """Carry out a request. An error becomes a `Failed` response."""
+        name = type(request).__name__
+        fields = {"event": "RequestReceived", "request": name}
+        _log.debug("request: %s", name, extra={"fields": fields})
+        try:
+            return Succeeded(msgspec.Raw(_encode(await self._call(request))))
+        except (RaftError, NodeError) as error:
+            return Failed(exit_code_of(error), type(error).__name__, str(error))
+        except (TypeError, ValueError) as error:
+            return Failed(ExitCode.FAILED, type(error).__name__, str(error))
+
+    async def _call(self, request: Request) -> Any:  # noqa: C901, PLR0911  one case a request
+        match request:
+            case GetStatus():
+                return self._report()
+            case ProbeAddresses():
+                status = self._member.node.status()
+                members = {*status.voters, *status.learners}
+                if members:
+                    members |= {status.node_id, *status.connected}
+                return await probe_addresses(self._member.transport, members)
+            case Propose(command, timeout):
+                return await self._propose(self._decode_command(command), timeout)
+            case GetState(timeout, local):
+                return await self._read(_state_json, timeout, local=local)
+            case ChangeMembers():
+                return await self._change_members(request)
+            case ReplaceCluster(timeout, cluster):
+                return await self._member.node.replace_cluster(cluster, timeout=timeout)
+            case Transfer(timeout, to):
+                return await self._member.node.transfer_leadership(to, timeout=timeout)
+            case UpgradeState(timeout):
+                return await self._member.node.upgrade_state(timeout=timeout)
+            case TakeSnapshot(timeout):
+                return await self._take_snapshot(timeout)
+            case MakeCode():
+                return await make_code(self._member.transport)
+            case TakeCode(code):
+                return await take_code(self._member.transport, code)
+
+    def _report(self) -> Report:
+        member = self._member
+        status = member.node.status()
+        transport = member.introducer_transport
+        introducers = () if transport is None else tuple(map(for_operator, transport.introducers))
+        best = None if transport is None else str(transport.introducer_state)
+        problem = next((one.problem for one in introducers if one.state == best), None)
+        journal_files = self._directory.glob(f"{JOURNAL}*")
+        return Report(
+            status=status,
+            safety=describe_fault_tolerance(status).sentence,
+            session=member.session,
+            state=member.state_reference,
+            bootstrap=member.bootstrapped,
+            pid=os.getpid(),
+            uptime=time.monotonic() - self._started,
+            introducer=best,
+            introducer_problem=problem,
+            introducers=introducers,
+            links=member.peer_stats(),
+            storage_bytes=sum(file.stat().st_size for file in journal_files if file.is_file()),
+        )
+
+    async def _propose(self, command: Any, seconds: float) -> Any:
+        node = self._member.node
+        was_running = node.status().problem is None
+        try:
+            result = await node.propose(command, timeout=seconds)
+        except Removed:
+            raise
+        except Stopped as error:
+            if was_running:
+                raise OutcomeUnknown(
+                    f"{error}: the command may have been applied, or not"
+                ) from error
+            raise
+        try:
+            return msgspec.Raw(_encode(result))
+        except (TypeError, ValueError) as error:
+            raise OutcomeUnknown(
+                f"the command was applied, but its result cannot be converted to JSON: {error}"
+            ) from error
+
+    def _decode_command(self, data: msgspec.Raw) -> Any:
+        try:
+            return msgspec.json.decode(data, type=self._member.command_type)
+        except msgspec.MsgspecError as error:
+            raise OperationFailed(
+                f"not a command of {self._member.state_reference}: {error}"
+            ) from error
+
+    async def _read(self, query: Callable[[Any], Any], seconds: float, *, local: bool) -> Any:
+        node = self._member.node
+        if local:
+            return query(node.state)
+        return await node.read(query, timeout=seconds)
+
+    async def _change_members(self, request: ChangeMembers) -> int:
+        status = self._member.node.status()
+        if unknown := set(request.remove) - {*status.voters, *status.learners, *status.tombstones}:
+            raise ConfigurationRefused(
+                f"there is no member {', '.join(sorted(unknown))}: `wraft members list` shows all"
+            )
+        return await self._member.node.change_members(**msgspec.structs.asdict(request))
+
+    async def _take_snapshot(self, seconds: float) -> int:
+        node = self._member.node
+        wanted = node.status().applied_index
+        changed = asyncio.Event()
+
+        def on_event(event: Event) -> None:
+            if isinstance(event, SnapshotStored | Halted):
+                changed.set()
+
+        stop_observing = node.observe_events(on_event)
+        try:
+            node.take_snapshot()
+            async with asyncio.timeout(seconds):
+                while (status := node.status()).snapshot_index < wanted:
+                    if status.problem is not None:
+                        raise Stopped(status.problem)
+                    changed.clear()
+                    await changed.wait()
+        except TimeoutError:
+            raise OperationFailed(
+                f"no snapshot was stored within {seconds:g} s: see the member's log"
+            ) from None
+        finally:
+            stop_observing()
+        return status.snapshot_index
+
+
+def _state_json(state: Any) -> msgspec.Raw:
+    """Convert the state to JSON during the read, before the next command changes it."""
+    try:
+        return msgspec.Raw(_encode(state))
+    except (TypeError, ValueError) as error:
+        raise OperationFailed(
+            f"a state of {type(state).__name__} cannot be converted to JSON: {error}"
+        ) from error

@@ -1,0 +1,165 @@
+"""The requests that a running member takes, and its responses."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from wraft.core import NodeId, Status
+from wraft.transport.common.events import PeerStats
+from wraft.transport.webrtc.events import IntroducerStatus
+
+# Every `timeout` is in seconds.
+
+
+class GetStatus(msgspec.Struct, frozen=True, tag="status"):
+    """Returns a `Report`."""
+
+
+class ProbeAddresses(msgspec.Struct, frozen=True, tag="probe"):
+    """Connects to all known addresses. Returns an `AddressReport` for each."""
+
+    timeout: float = 10.0
+
+
+class Serve(msgspec.Struct, frozen=True, tag="serve"):
+    """Makes the connection that of a client: see `local_link`. There is no response."""
+
+
+class Propose(msgspec.Struct, frozen=True, tag="propose"):
+    """Replicates a command. Returns what the state's `apply` returned."""
+
+    command: msgspec.Raw
+    """JSON that msgspec can convert to the command type of the state."""
+    timeout: float
+
+
+class GetState(msgspec.Struct, frozen=True, tag="state"):
+    """Returns the replicated state as JSON."""
+
+    timeout: float
+    local: bool = False
+    """Read this member's replica, which may be behind. Otherwise the read is linearizable."""
+
+
+class ChangeMembers(msgspec.Struct, frozen=True, tag="members"):
+    """Calls `Node.change_members`. Returns the log index of the new configuration."""
+
+    timeout: float
+    add: tuple[NodeId, ...] = ()
+    remove: tuple[NodeId, ...] = ()
+    replace: dict[NodeId, NodeId] = {}
+    promote: tuple[NodeId, ...] = ()
+    demote: tuple[NodeId, ...] = ()
+    learn: tuple[NodeId, ...] = ()
+    target_size: int | None = None
+
+
+class ReplaceCluster(msgspec.Struct, frozen=True, tag="replace-cluster"):
+    """Calls `Node.replace_cluster`. Returns the log index of the new configuration."""
+
+    timeout: float
+    cluster: str
+
+
+class Transfer(msgspec.Struct, frozen=True, tag="transfer"):
+    """Makes a voter the leader. Returns the id of the new leader."""
+
+    timeout: float
+    to: NodeId | None = None
+    """None: the voter with the most complete log."""
+
+
+class UpgradeState(msgspec.Struct, frozen=True, tag="upgrade"):
+    """Calls `Node.upgrade_state`. Returns the log index of the new configuration."""
+
+    timeout: float
+
+
+class TakeSnapshot(msgspec.Struct, frozen=True, tag="snapshot"):
+    """Stores a snapshot now. Returns the index of the last entry in it."""
+
+    timeout: float
+
+
+class MakeCode(msgspec.Struct, frozen=True, tag="make-code"):
+    """Returns a connection code for a device that no introducer reaches."""
+
+
+class TakeCode(msgspec.Struct, frozen=True, tag="take-code"):
+    """Takes the connection code of another device. Returns a `TakenCode`."""
+
+    code: str
+    """Text that contains it."""
+
+
+class TakenCode(msgspec.Struct, frozen=True):
+    """What became of a connection code."""
+
+    peer: NodeId
+    """The member that made it. The connection to it is reported as any other."""
+    answer: str | None
+    """The code for that member; None if its code was an answer itself."""
+
+
+Request = (
+    GetStatus
+    | ProbeAddresses
+    | Propose
+    | GetState
+    | ChangeMembers
+    | ReplaceCluster
+    | Transfer
+    | UpgradeState
+    | TakeSnapshot
+    | MakeCode
+    | TakeCode
+)
+
+
+class Succeeded(msgspec.Struct, frozen=True, tag="done"):
+    """The request was carried out."""
+
+    result: msgspec.Raw
+
+
+WAITS_FOR_DISK: Final = "WaitsForDisk"
+"""The `Failed.error` of a process whose member stopped because the disk refused a write."""
+
+
+class Failed(msgspec.Struct, frozen=True, tag="refused"):
+    """The request failed, or its outcome is unknown: `code` says which."""
+
+    code: int
+    """An `ExitCode`."""
+    error: str
+    """The name of the exception's class."""
+    message: str
+
+
+Response = Succeeded | Failed
+
+
+class Report(msgspec.Struct, frozen=True, kw_only=True):
+    """The status of a member and its process, for `wraft status`."""
+
+    status: Status
+    safety: str
+    """The fault tolerance of the cluster, as a sentence."""
+    session: str
+    """The session's public name."""
+    state: str
+    """The class of the state, "module:Class"."""
+    bootstrap: bool
+    """Whether this member bootstrapped the cluster."""
+    pid: int
+    uptime: float
+    """Seconds since the process started the member."""
+    introducer: str | None
+    """An `IntroducerState`. None: the transport uses no introducer."""
+    introducer_problem: str | None
+    links: dict[NodeId, PeerStats]
+    storage_bytes: int
+    introducers: tuple[IntroducerStatus, ...] = ()
+    """The state of each introducer."""

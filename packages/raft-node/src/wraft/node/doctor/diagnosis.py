@@ -1,0 +1,119 @@
+"""Makes all checks of a running member, a stopped one, or before there is one."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from wraft.node.control.client import ControlClient, RequestFailed
+from wraft.node.control.requests import WAITS_FOR_DISK, ProbeAddresses, Report
+from wraft.node.doctor.addresses import (
+    check_addresses,
+    check_certificates,
+    check_clocks,
+    check_listening,
+)
+from wraft.node.doctor.cluster import check_cluster, check_versions
+from wraft.node.doctor.finding import Finding
+from wraft.node.doctor.introducer import check_introducers, examine_introducers
+from wraft.node.doctor.machine import check_disk_speed, check_free_space, check_open_files
+from wraft.node.exit_codes import ExitCode
+from wraft.node.member.data_directory import ADDRESSES, read_identity
+from wraft.node.member.network import DEFAULT_LISTEN, Network, probe_addresses
+from wraft.transport.common.events import AddressReport
+
+
+def examine_running(directory: Path) -> Iterator[Finding]:
+    """Check a running member. It connects to all addresses itself.
+
+    :raises RequestFailed: it is not running (`ExitCode.NOT_RUNNING`)
+    """
+    with ControlClient(directory) as client:
+        try:
+            report = client.report()
+        except RequestFailed as error:
+            if error.error != WAITS_FOR_DISK:
+                raise
+            yield Finding("member", f"{error}.".capitalize(), "Make sure that the disk has space.")
+            yield from examine_machine(directory, None)
+            return
+        yield Finding("member", f"{report.status.node_id} runs as process {report.pid}.")
+        yield from _examine_cluster(report)
+        yield from examine_machine(directory, report.pid)
+        reports = client.call(ProbeAddresses(), list[AddressReport])
+    yield from _examine_addresses(reports, own=report.status.node_id)
+
+
+def examine_stopped(directory: Path, session: str | None, network: Network) -> Iterator[Finding]:
+    """Check what a member would find if it was started now.
+
+    :param session: the cluster key; None: the addresses cannot be checked
+    """
+    identity = read_identity(directory)
+    own = "" if identity is None else identity.node_id
+    if identity is not None:
+        yield Finding("member", f"{own} is not running.", "Start it with `wraft run`.")
+    yield from examine_machine(directory, None)
+    if session is not None and network.introducers:
+        yield from examine_introducers(network)
+        if not network.uses_tcp:
+            return
+    if session is None or not (network.uses_tcp or (directory / ADDRESSES).exists()):
+        yield Finding(
+            "address",
+            "The addresses of the others were not checked.",
+            "Give the same options as to `wraft run`.",
+        )
+        return
+    listen = network.listen or DEFAULT_LISTEN
+    yield asyncio.run(check_listening(listen))
+    tcp = Network(
+        listen, network.join, certificates=network.certificates, discover=network.discover
+    )
+    transport = tcp.make_transport(session, addresses=directory / ADDRESSES)
+    reports = asyncio.run(probe_addresses(transport))
+    if network.discover and not reports:
+        yield Finding(
+            "address",
+            "No member was found in the local network.",
+            "Start another one. If one runs, this network blocks multicast DNS: use --join.",
+        )
+    yield from _examine_addresses(reports, own=own, own_port=int(listen.rpartition(":")[2]))
+
+
+def examine_machine(directory: Path, pid: int | None) -> Iterator[Finding]:
+    """Check the machine of the member."""
+    yield check_disk_speed(directory)
+    yield check_free_space(directory)
+    yield check_open_files(pid)
+
+
+def is_running(directory: Path) -> bool:
+    """Whether a member runs in this directory.
+
+    :raises RequestFailed: it does not answer
+    """
+    try:
+        with ControlClient(directory):
+            return True
+    except RequestFailed as error:
+        if error.code != ExitCode.NOT_RUNNING:
+            raise
+        return False
+
+
+def _examine_cluster(report: Report) -> Iterator[Finding]:
+    yield check_cluster(report)
+    yield check_versions(report)
+    yield from check_introducers(report.introducers)
+
+
+def _examine_addresses(
+    reports: Sequence[AddressReport], *, own: str, own_port: int | None = None
+) -> Iterator[Finding]:
+    yield from check_addresses(reports, own, own_port)
+    answers = [report for report in reports if report.member]
+    if answers:
+        yield check_clocks(answers)
+        yield check_certificates(answers)

@@ -1,0 +1,79 @@
+"""Checks of this machine: its disk, and what a process may open."""
+
+from __future__ import annotations
+
+import os
+import resource
+import shutil
+import tempfile
+import time
+from pathlib import Path
+from statistics import median
+from typing import Final
+
+from wraft.node.doctor.finding import Finding
+from wraft.node.member.data_directory import JOURNAL
+
+SLOW_WRITE: Final = 0.05
+"""Seconds for one durable write. Above this, every change of the cluster is noticeably slow."""
+MIN_FREE: Final = 100 * 2**20
+"""Free bytes. A snapshot needs as much again as the journal, besides."""
+MIN_FILES: Final = 1024
+"""Open files of a process. Each connection is one, also those of strangers and clients."""
+
+_WRITES: Final = 15
+
+
+def check_disk_speed(directory: Path) -> Finding:
+    """Measure how long a small write takes until it is on the disk."""
+    times = []
+    try:
+        with tempfile.TemporaryFile(dir=_existing(directory), buffering=0) as file:
+            for _ in range(_WRITES):
+                start = time.perf_counter()
+                file.write(bytes(4096))
+                os.fsync(file.fileno())
+                times.append(time.perf_counter() - start)
+    except OSError as error:
+        return Finding(
+            "disk",
+            f"{directory} cannot be written: {error.strerror}.",
+            "Free some space, or allow this user to write there.",
+        )
+    text = f"A write to {directory} takes {median(times) * 1000:.1f} ms until it is on the disk."
+    if median(times) < SLOW_WRITE:
+        return Finding("disk", text)
+    return Finding("disk", text, "Use a local SSD, or see what else writes to this disk.")
+
+
+def check_free_space(directory: Path) -> Finding:
+    """Compare the free space with the size of the journal."""
+    free = shutil.disk_usage(_existing(directory)).free
+    needed = MIN_FREE + 2 * sum(file.stat().st_size for file in directory.glob(f"{JOURNAL}*"))
+    text = f"{free / 1e9:.1f} GB are free."
+    if free >= needed:
+        return Finding("disk", text)
+    return Finding("disk", text, f"Free some space: the member needs {needed / 1e9:.1f} GB.")
+
+
+def check_open_files(pid: int | None) -> Finding:
+    """Compare the limit of open files with what many connections need.
+
+    :param pid: the process of the member; None: one that is started from here
+    """
+    if pid is not None and hasattr(resource, "prlimit"):
+        limit, _ = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+    else:
+        _, limit = resource.getrlimit(resource.RLIMIT_NOFILE)  # `wraft run` raises the other.
+    if limit == resource.RLIM_INFINITY or limit >= MIN_FILES:
+        return Finding("files", "The process may open enough files.")
+    return Finding(
+        "files",
+        f"The process may open only {limit} files, and each connection is one.",
+        f"Run `ulimit -n {MIN_FILES}` before `wraft run`, or set LimitNOFILE= in its service file.",
+    )
+
+
+def _existing(directory: Path) -> Path:
+    """Return the directory, or where it will be created."""
+    return next(path for path in (directory, *directory.absolute().parents) if path.is_dir())

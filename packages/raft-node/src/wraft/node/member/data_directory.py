@@ -1,0 +1,208 @@
+"""A member's data directory. It belongs to one member, and one process at a time can open it.
+
+It contains `member.json` (the identity), the journal, the control socket, `lock` and, with TCP,
+`addresses.json`. The process
+that runs the member has an exclusive lock on `lock`. The system releases it when the process ends,
+also after SIGKILL, and although processes that it has forked go on.
+
+If another cluster has replaced that of the member, its identity and journal are in `replaced-1`,
+and the directory is free for a new member.
+"""
+
+from __future__ import annotations
+
+import os
+from contextlib import suppress
+from pathlib import Path
+from typing import Final, Self
+
+import msgspec
+
+from wraft.core import NodeId
+from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
+from wraft.storage.sqlite.process_lock import ProcessLock
+
+FORMAT: Final = 1
+JOURNAL: Final = "journal.sqlite"
+SOCKET: Final = "control.sock"
+ADDRESSES: Final = "addresses.json"
+
+_IDENTITY: Final = "member.json"
+
+
+class Identity(msgspec.Struct, frozen=True, kw_only=True):
+    """The member that a data directory belongs to."""
+
+    format: int = FORMAT
+    node_id: NodeId
+    session: str
+    """The session's public name. The cluster key is not stored."""
+    state: str
+    """The class of the state, "module:Class"."""
+    bootstrap: bool = msgspec.field(name="found")
+    """Whether this member bootstrapped the cluster."""
+    replaced: bool = False
+    """Another cluster goes on in place of the member's, so its data is being set aside."""
+
+
+class DataDirectory:
+    """A data directory that this process has locked. Make it with `open`."""
+
+    def __init__(self, path: Path, lock: ProcessLock) -> None:
+        self.path = path
+        self.identity = read_identity(path)
+        self._lock = lock
+
+    @classmethod
+    def open(cls, path: Path, *, create: bool) -> Self:
+        """Lock the directory for this process until `close`.
+
+        :param create: create the directory if it does not exist
+        :raises DataDirectoryInUse: another process has locked it
+        :raises DataDirectoryRefused: it cannot be used
+        """
+        try:
+            if create:
+                path.mkdir(mode=0o700, parents=True, exist_ok=True)
+            lock = ProcessLock(path / "lock", create=True)
+        except BlockingIOError as error:
+            pid = (path / "lock").read_text(errors="replace")
+            process = f"process {pid}" if pid.isdigit() else "another process"
+            raise DataDirectoryInUse(
+                f"{process} runs the member in {path}: stop it first, or use another directory"
+            ) from error
+        except OSError as error:
+            raise DataDirectoryRefused(f"{path} cannot be used: {error.strerror}") from error
+        try:
+            os.ftruncate(lock.file, 0)
+            os.pwrite(lock.file, str(os.getpid()).encode(), 0)
+            directory = cls(path, lock)
+            if directory.identity is not None and directory.identity.replaced:
+                directory.set_aside(directory.identity)  # An earlier process has not finished it.
+        except BaseException:
+            lock.release()
+            raise
+        return directory
+
+    @property
+    def journal(self) -> Path:
+        """The path of the journal. The file may not exist yet."""
+        return self.path / JOURNAL
+
+    def match_identity(self, new: Identity) -> Identity:
+        """Return the stored identity, or `new` if the directory is empty.
+
+        While there is no journal, `new` can still make the member bootstrap the cluster.
+
+        :raises DataDirectoryRefused: the member has another session or state than `new`
+        """
+        stored = self.identity
+        if stored is None:
+            return new
+        if stored.session != new.session:
+            raise DataDirectoryRefused(
+                f"{self.path} belongs to a member of another session: use that cluster key, or "
+                "another directory"
+            )
+        if _class_name(stored.state) != _class_name(new.state):
+            raise DataDirectoryRefused(
+                f"{self.path} belongs to a member with the state {stored.state}, not {new.state}: "
+                "use another directory or, if you renamed the class, change the name in "
+                f"{self.path / _IDENTITY}"
+            )
+        if not self.journal.exists():
+            return msgspec.structs.replace(stored, bootstrap=stored.bootstrap or new.bootstrap)
+        return stored
+
+    def save_identity(self, identity: Identity) -> None:
+        """Store the identity, if it changed. Call this before you create the journal.
+
+        :raises DataDirectoryRefused: the file cannot be written
+        """
+        if self.identity != identity:
+            _write(self.path / _IDENTITY, msgspec.json.encode(identity) + b"\n")
+            self.identity = identity
+
+    def set_aside(self, identity: Identity) -> Path:
+        """Move the member's identity and journal into a new subdirectory, and return that.
+
+        Then this directory is empty again. The journal must be closed. If this is interrupted, the
+        next `open` finishes it.
+
+        :raises DataDirectoryRefused: a file cannot be written or moved
+        """
+        number = 1
+        while (self.path / f"replaced-{number}" / JOURNAL).exists():
+            number += 1
+        target = self.path / f"replaced-{number}"
+        identity = msgspec.structs.replace(identity, replaced=False)
+        self.save_identity(msgspec.structs.replace(identity, replaced=True))
+        try:
+            if self.journal.exists():
+                target.mkdir(mode=0o700, exist_ok=True)
+                _write(target / _IDENTITY, msgspec.json.encode(identity) + b"\n")
+                # The journal itself comes last: until then, this directory is the one to finish.
+                for file in sorted(self.path.glob(f"{JOURNAL}*"), reverse=True):
+                    file.rename(target / file.name)
+            (self.path / _IDENTITY).unlink()
+        except OSError as error:
+            raise DataDirectoryRefused(
+                f"the data in {self.path} cannot be moved to {target}: {error.strerror}"
+            ) from error
+        self.identity = None
+        return target
+
+    def close(self) -> None:
+        """Release the lock. You can call this more than once."""
+        self._lock.release()
+
+
+def _class_name(state: str) -> str:
+    """Return the name without its module: the class may have moved to another one."""
+    return state.rpartition(":")[2]
+
+
+def read_identity(path: Path) -> Identity | None:
+    """Return the identity of the member in this directory, or None if there is no member.
+
+    :raises DataDirectoryRefused: the identity is missing beside a journal, damaged, or of a newer
+        format
+    """
+    file = path / _IDENTITY
+    try:
+        identity = msgspec.json.decode(file.read_bytes(), type=Identity)
+    except FileNotFoundError:
+        if (path / JOURNAL).exists():
+            raise DataDirectoryRefused(
+                f"{path} has a journal but no {_IDENTITY}: the data directory is incomplete"
+            ) from None
+        return None
+    except OSError as error:
+        raise DataDirectoryRefused(f"{file} cannot be read: {error.strerror}") from error
+    except msgspec.MsgspecError as error:
+        raise DataDirectoryRefused(f"{file} is damaged: {error}") from error
+    if identity.format != FORMAT:
+        raise DataDirectoryRefused(
+            f"{file} has format {identity.format}, and this program reads {FORMAT}: update it"
+        )
+    return identity
+
+
+def _write(path: Path, data: bytes) -> None:
+    """Replace a file in one step: after a crash it has the old content or the new one."""
+    new = path.with_suffix(".new")
+    try:
+        with new.open("wb") as file:
+            file.write(data)
+            file.flush()
+            os.fsync(file.fileno())
+        new.replace(path)
+        directory = os.open(path.parent, os.O_RDONLY)
+        try:
+            os.fsync(directory)
+        finally:
+            os.close(directory)
+    except OSError as error:
+        with suppress(OSError):
+            new.unlink(missing_ok=True)
+        raise DataDirectoryRefused(f"{path} cannot be written: {error.strerror}") from error

@@ -1,0 +1,233 @@
+"""A member of a cluster, for programs and tests: `async with Member(...) as member`.
+
+A `Member` makes what a `wraft.core.Node` needs (an identity, a storage and a transport), runs the
+node, and closes everything at the end.
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Callable, Sequence
+from contextlib import AsyncExitStack
+from pathlib import Path
+from types import TracebackType
+from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar
+
+from wraft.core import Config, InvalidConfig, Node, NodeId, State, Storage, Transport
+from wraft.core.checks import check_bootstrap, check_methods, check_node_id, check_type
+from wraft.core.memory import MemoryStorage
+from wraft.core.observability.metrics import Metrics
+from wraft.core.state_machine.apply_types import types_of_apply
+from wraft.node.member.adapters import IntroducerTransport, TransportWithStats, sqlite_storage
+from wraft.node.member.data_directory import ADDRESSES, DataDirectory, Identity
+from wraft.node.member.member_name import default_name
+from wraft.node.member.network import Network, parts_of
+from wraft.node.member.state_loader import reference_of
+from wraft.node.service.client_server import ClientServer
+from wraft.transport.common.cluster_key import cluster_name, parse_invitation
+from wraft.transport.common.member_id import NAME_DESCRIPTION, is_member_name, new_member_id
+
+if TYPE_CHECKING:
+    from wraft.node.member.network import Event
+    from wraft.transport.common.events import PeerStats
+    from wraft.transport.webrtc import IceServer
+
+Command = TypeVar("Command")
+Result = TypeVar("Result")
+
+
+class Member(Generic[Command, Result]):
+    """A member of a session's cluster. While the block runs, `member.node` is its `Node`.
+
+    A `Member` runs once, in one event loop. To run the member again, make a new object with the
+    same `data_directory`, or with the same `storage` and `node_id`.
+
+    :param state: a new, empty state. The member replicates it
+    :param session: the cluster key, or any member's link
+    :param listen: where to accept TCP connections, "0.0.0.0:7400"; with `join` alone, port 7400 of
+        all interfaces
+    :param join: the TCP addresses of members, "db1.example:7400". One that can be reached is enough
+    :param discover: find members in the local network, and let them find this one. Needs the extra
+        wraft-node[mdns]
+    :param advertise: where others reach this member, if not at the addresses of this machine
+    :param certificates: files of your own for TCP: certificate, private key, authority (PEM)
+    :param introducer: the introducer's address, "ws://host:port/v1", for WebRTC, or several: one
+        that works is enough. With `listen` or `join`, members without a TCP connection use WebRTC
+    :param transport: a transport that is not started, in place of all these
+    :param data_directory: stores the member's data, and is locked while the member runs. Or give a
+        `storage`. With neither, the member stores nothing and cannot be started again
+    :param storage: a storage that is not loaded
+    :param node_id: the member that `storage` belongs to. None: a new member
+    :param name: the name of a new member. If a member loses its storage, a new one with its name
+        takes its place. None: it is made from the names of the host and the data directory
+    :param bootstrap: start a new cluster, if this is a new member. Do this with exactly one member:
+        the others wait until its leader adds them
+    :param bootstrap_expect: start a new cluster together with others, as soon as this number of
+        members are here. Give all of them the same number. A member of a cluster ignores it
+    :param ice_servers: STUN and TURN servers besides those of the introducer
+    :param introducer_token_file: a file with the token that the introducer needs, read before each
+        connection
+    :param on_event: called for each event of the transport. Must not raise
+    :param metrics: counts what the node does. Give each member its own
+    :raises InvalidInvitationError: `session` contains no key
+    :raises InvalidConfig: an argument is invalid, or two exclude each other
+    :raises ValueError: an introducer's address is malformed
+    :raises InvalidState: `state` is not a valid State
+    """
+
+    node: Node[Command, Result]
+    node_id: NodeId
+
+    def __init__(
+        self,
+        state: State[Command, Result],
+        session: str,
+        *,
+        listen: str | None = None,
+        join: Sequence[str] = (),
+        discover: bool = False,
+        advertise: Sequence[str] = (),
+        certificates: Sequence[str | os.PathLike[str]] | None = None,
+        introducer: str | Sequence[str] | None = None,
+        transport: Transport | None = None,
+        data_directory: str | os.PathLike[str] | None = None,
+        storage: Storage | None = None,
+        node_id: NodeId | None = None,
+        name: str | None = None,
+        bootstrap: bool = False,
+        bootstrap_expect: int | None = None,
+        config: Config | None = None,
+        ice_servers: Sequence[IceServer] = (),
+        introducer_token_file: str | os.PathLike[str] | None = None,
+        on_event: Callable[[Event], None] | None = None,
+        metrics: Metrics | None = None,
+    ) -> None:
+        check_type("session", session, str, "a cluster key or a member's link")
+        check_bootstrap(bootstrap, bootstrap_expect)
+        check_type("config", config, Config | None, "a Config")
+        check_type("metrics", metrics, Metrics | None, "a Metrics")
+        _check_storage(data_directory, storage, node_id)
+        key = parse_invitation(session)
+        webrtc = (introducer, ice_servers, introducer_token_file)
+        network = Network(listen, join, advertise, certificates, *webrtc, discover=discover)
+        self.session = cluster_name(key)
+        """The session's public name, for logs. It does not let anyone join."""
+        self.bootstrapped = bootstrap
+        """Whether this member has ever started the cluster. Final once the block is entered."""
+        self.command_type: Any = types_of_apply(state)[0]
+        """The type of the commands that the state's `apply` takes."""
+        self.state_reference = reference_of(state)
+        """The class of the state, "module:Class"."""
+        self.transport = _transport(network, transport, key, data_directory, on_event)
+        self.client_server = ClientServer()
+        """Serves programs that are not members."""
+        self._state, self._storage = state, storage
+        self._data_directory = None if data_directory is None else Path(data_directory)
+        self._new_id = _new_id(node_id, name, self._data_directory)
+        self._bootstrap_expect = bootstrap_expect
+        self._config, self._metrics = config, metrics
+        self._exit = AsyncExitStack()
+
+    async def __aenter__(self) -> Self:
+        """Lock the data directory, load the journal, and start the node.
+
+        :raises DataDirectoryInUse: another process runs the member of this data directory
+        :raises DataDirectoryRefused: the directory is another session's or state's, or unusable
+        :raises RaftError: as `Node` and `Node.__aenter__`
+        """
+        async with AsyncExitStack() as stack:
+            storage = self._storage
+            identity = Identity(
+                node_id=self._new_id,
+                session=self.session,
+                state=self.state_reference,
+                bootstrap=self.bootstrapped,
+            )
+            if self._data_directory is not None:
+                directory = DataDirectory.open(self._data_directory, create=True)
+                stack.callback(directory.close)
+                identity = directory.match_identity(identity)
+                directory.save_identity(identity)
+                storage = sqlite_storage(
+                    directory.journal, session=identity.session, node_id=identity.node_id
+                )
+                stack.push_async_callback(storage.close)
+            self.node_id = identity.node_id
+            self.bootstrapped = identity.bootstrap
+            self.node = Node(
+                self._state,
+                node_id=identity.node_id,
+                storage=MemoryStorage() if storage is None else storage,
+                transport=self.transport,
+                config=self._config,
+                bootstrap=identity.bootstrap,
+                bootstrap_expect=None if identity.bootstrap else self._bootstrap_expect,
+                metrics=self._metrics,
+            )
+            await stack.enter_async_context(self.node)
+            self.client_server.start(self.node, parts_of(self.transport))
+            self._exit = stack.pop_all()
+        return self
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        """Stop. A leader first transfers its leadership, for at most one election timeout."""
+        await self._exit.__aexit__(kind, error, trace)
+
+    @property
+    def introducer_transport(self) -> IntroducerTransport | None:
+        """The transport that uses an introducer, or None."""
+        for part in parts_of(self.transport):
+            if isinstance(part, IntroducerTransport):
+                return part
+        return None
+
+    def peer_stats(self) -> dict[NodeId, PeerStats]:
+        """Return statistics about each known peer, if the transport has them."""
+        return self.transport.stats() if isinstance(self.transport, TransportWithStats) else {}
+
+
+def _transport(
+    network: Network,
+    given: Transport | None,
+    key: str,
+    data_directory: str | os.PathLike[str] | None,
+    on_event: Callable[[Event], None] | None,
+) -> Transport:
+    """Return the given transport, or make one."""
+    if given is None:
+        addresses = None if data_directory is None else Path(data_directory) / ADDRESSES
+        return network.make_transport(key, addresses=addresses, on_event=on_event)
+    if not network.is_empty or on_event is not None:
+        raise InvalidConfig("transport excludes all other options of the network, and on_event")
+    check_methods("transport", given, ("start", "send", "stop"))
+    return given
+
+
+def _check_storage(
+    data_directory: str | os.PathLike[str] | None, storage: Storage | None, node_id: NodeId | None
+) -> None:
+    if node_id is not None:
+        check_node_id(node_id)
+    if storage is not None:
+        check_methods("storage", storage, ("load", "append", "checkpoint", "close"))
+    if data_directory == "":  # `Path` would take the current directory
+        raise InvalidConfig("data_directory is '', but must name a directory")
+    if data_directory is not None and (storage is not None or node_id is not None):
+        raise InvalidConfig("data_directory excludes storage and node_id: it contains both")
+
+
+def _new_id(node_id: NodeId | None, name: str | None, data_directory: Path | None) -> NodeId:
+    if node_id is not None:
+        if name is not None:
+            raise InvalidConfig("node_id excludes name: it contains it")
+        return node_id
+    if name is None:
+        return new_member_id("" if data_directory is None else default_name(data_directory))
+    if not is_member_name(name):
+        raise InvalidConfig(f"name is {name!r}, but must be {NAME_DESCRIPTION}")
+    return new_member_id(name)

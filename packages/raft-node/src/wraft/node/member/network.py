@@ -1,0 +1,184 @@
+"""How a member reaches the others: over TCP, over WebRTC with an introducer, or both."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import os
+from collections.abc import Callable, Collection, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from wraft.core import InvalidConfig, NodeId, Transport
+from wraft.node.member.adapters import AddressTransport
+from wraft.transport.common.combined import CombinedTransport, PartTransport
+from wraft.transport.common.events import AddressReport
+from wraft.transport.webrtc import IceServer, TransportEvent
+
+if TYPE_CHECKING:
+    from wraft.transport.tcp import TcpEvent, TcpTransport
+    from wraft.transport.webrtc.native.transport import NativeTransport
+
+    Event = TransportEvent | TcpEvent
+
+DEFAULT_LISTEN: Final = ":7400"
+
+_log = logging.getLogger("wraft.node")
+
+
+class AddressFile:
+    """Keeps the addresses of all members in a file. An `AddressStore` of wraft.transport.tcp."""
+
+    def __init__(self, path: Path) -> None:
+        self._path = path
+
+    def load(self) -> bytes | None:
+        """Return the contents; None if the file cannot be read."""
+        try:
+            return self._path.read_bytes()
+        except OSError:
+            return None
+
+    def save(self, data: bytes) -> None:
+        """Replace the contents. A failure is only logged: the peers know the addresses, too."""
+        new = self._path.with_suffix(".new")
+        try:
+            new.write_bytes(data)
+            new.replace(self._path)
+        except OSError as error:
+            _log.warning("%s cannot be written: %s", self._path, error.strerror)
+
+
+class Network(msgspec.Struct, frozen=True):
+    """The options of a member's connections. `Member` describes them."""
+
+    listen: str | None = None
+    join: str | Sequence[str] = ()
+    advertise: str | Sequence[str] = ()
+    certificates: Sequence[str | os.PathLike[str]] | None = None
+    introducer: str | Sequence[str] | None = None
+    ice_servers: Sequence[IceServer] = ()
+    introducer_token_file: str | os.PathLike[str] | None = None
+    discover: bool = False
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether no option is given."""
+        return not any(msgspec.structs.astuple(self))
+
+    @property
+    def uses_tcp(self) -> bool:
+        """Whether the member connects to addresses."""
+        return self.listen is not None or bool(self.join) or self.discover
+
+    @property
+    def introducers(self) -> tuple[str, ...]:
+        """The addresses of all introducers."""
+        given = self.introducer or ()
+        return (given,) if isinstance(given, str) else tuple(given)
+
+    def make_transport(
+        self,
+        key: str,
+        *,
+        addresses: Path | None = None,
+        on_event: Callable[[Event], None] | None = None,
+        accepts: bool = True,
+    ) -> Transport:
+        """Make the transport, which prefers TCP.
+
+        :param key: the cluster key
+        :param addresses: the file that keeps the members' addresses
+        :param accepts: whether others can connect to an address of this member
+        :raises InvalidConfig: options are missing, malformed, or exclude each other
+        :raises ValueError: an introducer's address is malformed
+        """
+        if (self.advertise or self.certificates) and not self.uses_tcp:
+            raise InvalidConfig("advertise and certificates are for listen, join and discover")
+        if (self.ice_servers or self.introducer_token_file) and not self.introducers:
+            raise InvalidConfig("ice_servers and introducer_token_file are for an introducer")
+        parts: list[PartTransport] = []
+        if self.uses_tcp:
+            parts.append(self._tcp(key, addresses, on_event, accepts=accepts))
+        if self.introducers:
+            parts.append(self._webrtc(key, on_event))
+        if not parts:
+            raise InvalidConfig("give listen and join, or introducer, or transport")
+        return parts[0] if len(parts) == 1 else CombinedTransport(*parts)
+
+    def _tcp(
+        self,
+        key: str,
+        addresses: Path | None,
+        on_event: Callable[[Event], None] | None,
+        *,
+        accepts: bool,
+    ) -> TcpTransport:
+        # The transports take long to load, and most commands do not need them.
+        from wraft.transport.tcp import CertificateFiles, TcpTransport  # noqa: PLC0415  see above
+
+        files = [Path(file) for file in self.certificates or ()]
+        if len(files) not in {0, 3}:
+            raise InvalidConfig("certificates must have three files: certificate, key, authority")
+        try:
+            return TcpTransport(
+                key,
+                listen=(self.listen or DEFAULT_LISTEN) if accepts else None,
+                advertise=self.advertise,
+                join=self.join,
+                discover=self.discover,
+                addresses=None if addresses is None else AddressFile(addresses),
+                certificates=CertificateFiles(*files) if files else None,
+                on_event=on_event,
+            )
+        except (ValueError, ModuleNotFoundError) as error:
+            raise InvalidConfig(str(error)) from error
+        except OSError as error:
+            raise InvalidConfig(f"certificates cannot be used: {error}") from error
+
+    def _webrtc(self, key: str, on_event: Callable[[Event], None] | None) -> NativeTransport:
+        try:
+            from wraft.transport.webrtc.native.transport import NativeTransport  # noqa: PLC0415  see above
+        except ModuleNotFoundError as error:
+            raise InvalidConfig(
+                f"an introducer needs WebRTC, and {error.name} is not installed: install "
+                "wraft-transport-webrtc[native]"
+            ) from error
+        return NativeTransport(
+            self.introducers,
+            key,
+            ice_servers=self.ice_servers,
+            access_token=self._access_token if self.introducer_token_file else None,
+            on_event=on_event,
+        )
+
+    async def _access_token(self) -> str:
+        return await asyncio.to_thread(self.read_token)
+
+    def read_token(self) -> str:
+        """Return the token for the introducers; "" if there is none."""
+        if self.introducer_token_file is None:
+            return ""
+        try:
+            return Path(self.introducer_token_file).read_text(encoding="utf-8").strip()
+        except OSError as error:
+            _log.warning("%s cannot be read: %s", self.introducer_token_file, error.strerror)
+            return ""
+
+
+def parts_of(transport: Transport) -> tuple[object, ...]:
+    """Return the transports that this one combines, or itself."""
+    return tuple(transport.parts) if isinstance(transport, CombinedTransport) else (transport,)
+
+
+async def probe_addresses(
+    transport: Transport, members: Collection[NodeId] = ()
+) -> list[AddressReport]:
+    """Say who answers at each address that the transport knows. None if it uses no addresses.
+
+    :param members: leave out the addresses of removed members. Empty: they are unknown
+    """
+    parts = [part for part in parts_of(transport) if isinstance(part, AddressTransport)]
+    return [report for part in parts for report in await part.probe(members)]

@@ -1,0 +1,90 @@
+"""Loads the State that a member replicates, by its name.
+
+A name is "module:Class", or that of an entry point, by which a package offers its State:
+
+    [project.entry-points."wraft.states"]
+    todo = "todo.state:TodoState"
+"""
+
+from __future__ import annotations
+
+import importlib
+import sys
+from importlib.metadata import entry_points
+from pathlib import Path
+from typing import Any, Final
+
+from wraft.core import State
+from wraft.node.errors import UnknownState
+
+GROUP: Final = "wraft.states"
+
+
+def installed_states() -> dict[str, str]:
+    """Return "module:Class" for the name of each installed State."""
+    return {point.name: point.value for point in entry_points(group=GROUP)}
+
+
+def load_state(name: str) -> State[Any, Any]:
+    """Make a new, empty state.
+
+    Modules in the current directory are found as well, as with `python -m`.
+
+    :param name: the name of an installed State, or "module:Class"
+    :raises UnknownState: there is no such State, or it cannot be made without arguments
+    """
+    installed = installed_states()
+    reference = installed.get(name, name)
+    module_name, colon, attributes = str(reference).partition(":")
+    if not colon or not module_name or not attributes:
+        known = ", ".join(sorted(installed)) or "none"
+        raise UnknownState(
+            f"no State has the name {name!r}: use module:Class, or an installed one ({known})"
+        )
+    factory: Any = _module(module_name, reference)
+    for attribute in attributes.split("."):
+        try:
+            factory = getattr(factory, attribute)
+        except AttributeError:
+            raise UnknownState(f"{reference}: module {module_name} has no {attributes}") from None
+    if not callable(factory):
+        raise UnknownState(f"{reference} is not a class or function that makes a State")
+    try:
+        state = factory()
+    except Exception as error:
+        raise UnknownState(
+            f"{reference} cannot be called without arguments: {_describe(error)}"
+        ) from error
+    if not callable(getattr(state, "apply", None)):
+        raise UnknownState(f"{reference} is not a State: it has no method apply(self, command)")
+    made: State[Any, Any] = state
+    return made
+
+
+def reference_of(state: object) -> str:
+    """Return "module:Class" for a state. The data directory stores it."""
+    return f"{type(state).__module__}:{type(state).__qualname__}"
+
+
+def _module(name: str, reference: str) -> Any:
+    here = str(Path.cwd())
+    if here not in sys.path:
+        sys.path.insert(0, here)
+    try:
+        return importlib.import_module(name)
+    except ModuleNotFoundError as error:
+        if error.name is not None and (name == error.name or name.startswith(f"{error.name}.")):
+            raise UnknownState(
+                f"{reference}: module {error.name} is neither here nor installed"
+            ) from error
+        raise UnknownState(
+            f"{reference}: module {name} needs {error.name}, which is not installed"
+        ) from error
+    except Exception as error:
+        raise UnknownState(
+            f"{reference}: module {name} fails to load: {_describe(error)}"
+        ) from error
+
+
+def _describe(error: Exception) -> str:
+    return f"{type(error).__name__}: {error}"

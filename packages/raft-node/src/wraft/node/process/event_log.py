@@ -1,0 +1,175 @@
+"""Logs the events of a node and of its transport, with their fields for JSON logs."""
+
+from __future__ import annotations
+
+import logging
+from typing import Any, Final
+
+import msgspec
+
+from wraft.core import NodeId
+from wraft.core.observability import events
+from wraft.node.member.introducer_problems import explain_refusal, for_operator
+from wraft.transport.common import events as common_events
+from wraft.transport.webrtc import events as transport_events
+from wraft.transport.webrtc.signalling.client import RETRY_SOON
+
+TransportEvent = transport_events.TransportEvent | common_events.AddressFailed
+
+_log = logging.getLogger("wraft.node")
+
+_LEVELS: Final[dict[type, int]] = {
+    events.Halted: logging.ERROR,
+    events.MessagesDropped: logging.WARNING,
+    events.PeerIncompatible: logging.WARNING,
+    events.NameShared: logging.WARNING,
+    events.OtherClusterFound: logging.WARNING,
+    events.StorageSlow: logging.WARNING,
+    events.MemberRecovering: logging.WARNING,
+    events.MemberOutdated: logging.ERROR,
+    events.ConnectionsChanged: logging.DEBUG,  # the transport's own event has the reason
+    transport_events.IntroducerRefused: logging.WARNING,
+    common_events.ConnectionFailed: logging.WARNING,
+    common_events.AddressFailed: logging.WARNING,
+    transport_events.NotAuthenticated: logging.WARNING,
+    common_events.OlderIncarnationSeen: logging.WARNING,
+    common_events.SupersededBy: logging.ERROR,
+    transport_events.SignalIgnored: logging.DEBUG,
+    transport_events.PeerJoined: logging.DEBUG,
+    transport_events.PeerLeft: logging.DEBUG,
+}
+"""The level of every event that is not logged as INFO."""
+_EXPECTED: Final = frozenset({common_events.LossReason.UNNEEDED})
+"""Reasons for which a connection is not made that are no failure."""
+
+
+def log_event(event: events.Event | TransportEvent) -> None:
+    """Log an event. Use this as an observer of a node and of a transport."""
+    level = _LEVELS.get(type(event), logging.INFO)
+    if isinstance(event, transport_events.IntroducerChanged) and event.problem is not None:
+        level = logging.WARNING
+    elif isinstance(event, transport_events.IntroducerRefused) and event.code not in RETRY_SOON:
+        level = logging.DEBUG  # `IntroducerChanged` says it once, not at each attempt
+    elif isinstance(event, common_events.ConnectionFailed) and event.reason in _EXPECTED:
+        level = logging.DEBUG
+    if _log.isEnabledFor(level):
+        fields = {"event": type(event).__name__, **_fields(event)}
+        _log.log(level, "%s", message_of(event), extra={"fields": fields})
+
+
+def message_of(event: events.Event | TransportEvent) -> str:  # noqa: C901, PLR0911, PLR0912  one case an event
+    """Return the event as a sentence."""
+    match event:
+        case events.RoleChanged(role, term):
+            return f"{str(role).replace('_', '-')} in term {term}"
+        case events.LeaderChanged(None, term):
+            return f"no leader in term {term}"
+        case events.LeaderChanged(leader, term):
+            return f"{leader} is the leader in term {term}"
+        case events.MembersChanged(voters, learners, outgoing):
+            return f"members: {_members(voters, learners, outgoing)}"
+        case events.ConnectionsChanged(peers):
+            return f"connected to {', '.join(peers) or 'no peer'}"
+        case events.SnapshotStored(index):
+            return f"stored a snapshot of all entries up to {index}"
+        case events.MessagesDropped(count):
+            return f"dropped {count} messages"
+        case events.PeerIncompatible(peer, problem):
+            return f"{peer} is incompatible: {problem}"
+        case events.NameShared(peer, name):
+            return (
+                f"{peer} also has the name {name}: give each member its own --name, or one of them "
+                "loses its place while it is gone"
+            )
+        case events.OtherClusterFound(peer, cluster, voters, commit_index):
+            return (
+                f"{peer} is in another cluster, {cluster}, with {voters} voters and "
+                f"{commit_index} committed entries. The two ignore each other: `wraft status` "
+                "says how to choose one"
+            )
+        case events.MembersMissing(count, expected):
+            return f"waiting for {count} more to start a cluster of {expected}"
+        case events.StorageSlow(seconds):
+            return f"a write to the storage takes longer than {seconds:g} s"
+        case events.MemberRecovering(member):
+            return f"{member} may have lost its newest records: it recovers and does not vote"
+        case events.MemberRecovered(member):
+            return f"{member} has recovered and votes again"
+        case events.StateVersionRaised(version):
+            return f"the cluster uses version {version} of the state"
+        case events.MemberOutdated(member, problem):
+            reason = f": {problem}" if problem else ""
+            return (
+                f"{member} applies no more entries until it is updated{reason}. It still stores "
+                "them and votes"
+            )
+        case events.Halted(problem):
+            return f"this member has stopped: {problem}"
+        case _:
+            return _transport_message(event)
+
+
+def _transport_message(event: TransportEvent) -> str:  # noqa: C901, PLR0911, PLR0912  likewise
+    match event:
+        case transport_events.IntroducerChanged():
+            return _introducer_message(event)
+        case transport_events.IntroducerRefused(address, code, message, _):
+            why = " ".join(explain_refusal(code, message)).strip()
+            return f"the introducer {address} refused a request ({code}): {why}"
+        case transport_events.PeerJoined(peer):
+            return f"{peer} joined the room"
+        case transport_events.PeerLeft(peer, reason):
+            return f"{peer} left the room: {reason}"
+        case common_events.PeerConnected(peer):
+            return f"connected to {peer}"
+        case common_events.PeerLost(peer, reason, detail):
+            return f"lost the connection to {peer}: {reason}{_in_brackets(detail)}"
+        case common_events.ConnectionFailed(peer, reason, detail, hint):
+            failed = f"could not connect to {peer}: {reason}{_in_brackets(detail)}"
+            return f"{failed}. {hint}" if hint else failed
+        case transport_events.SignalIgnored(sender, reason):
+            return f"ignored a signal from {sender}: {reason}"
+        case transport_events.NotAuthenticated(sender):
+            return (
+                f"ignored a signal from {sender} without a proof of the cluster key: {sender} runs "
+                "another version, or the introducer forged the signal"
+            )
+        case common_events.AddressFailed(address, reason):
+            return f"no member was reached at {address}: {reason}"
+        case common_events.SupersededBy(number):
+            return f"a clone of this member was started later and replaces it (start {number})"
+        case common_events.OlderIncarnationSeen(number, True):
+            return f"a clone of this member was running and has stopped (start {number})"
+        case common_events.OlderIncarnationSeen(number, _):
+            return (
+                "the introducer had another connection of this member: if a clone is running, it "
+                f"stops (start {number})"
+            )
+
+
+def _introducer_message(status: transport_events.IntroducerChanged) -> str:
+    text = f"introducer {status.address}: {status.state}"
+    if status.problem is None:
+        return text
+    return f"{text}: {for_operator(status).problem}"
+
+
+def _fields(event: Any) -> dict[str, Any]:
+    fields = msgspec.to_builtins(event)
+    return {name: value for name, value in fields.items() if name != "type"}
+
+
+def _members(
+    voters: tuple[NodeId, ...], learners: tuple[NodeId, ...], outgoing: tuple[NodeId, ...]
+) -> str:
+    parts = [f"voters {', '.join(voters) or 'none'}"]
+    leaving = [member for member in outgoing if member not in voters]
+    if leaving:
+        parts.append(f"in place of {', '.join(leaving)}")
+    if learners:
+        parts.append(f"learners {', '.join(learners)}")
+    return "; ".join(parts)
+
+
+def _in_brackets(detail: str) -> str:
+    return f" ({detail})" if detail else ""

@@ -1,0 +1,118 @@
+"""Finds out whether a session has a cluster, before a member bootstraps one.
+
+`--bootstrap` is often repeated after the data directory was lost. A second cluster in the session
+would go on without the data of the first. So a new member first connects to the others with a
+random id and listens. Members of a cluster greet each new peer at once, also without a leader.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Callable
+from random import SystemRandom
+from typing import Final
+
+from wraft.core import NodeId, RaftError, Transport
+from wraft.core.wire.header import decode_header
+from wraft.core.wire.message_codec import decode_message
+from wraft.core.wire.messages import Greeting, RequestVote
+from wraft.node.member.adapters import IntroducerTransport, TransportWithStats
+from wraft.node.member.introducer_problems import for_operator
+from wraft.node.member.network import Network, parts_of
+from wraft.transport.common.events import PeerState
+from wraft.transport.common.member_id import new_member_id
+from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
+
+CONNECT_TIMEOUT: Final = 10.0
+"""Seconds to connect to the peers in the room."""
+LISTEN_SECONDS: Final = (0.5, 2.0)
+"""How long to listen to connected peers. Random, so that of two members that bootstrap at the same
+time one hears the other."""
+
+_POLL_INTERVAL: Final = 0.02
+
+_log = logging.getLogger("wraft.node")
+
+
+async def find_cluster(session: str, network: Network, *, name: str = "") -> NodeId | None:
+    """Return a member of the session's cluster, or None if none was heard.
+
+    Waits for an introducer, if the network has any, however long it takes: without it, nobody knows
+    that there is no cluster. Servers that are reached over TCP may know that there is one. Returns
+    soon if nobody else is there.
+
+    :param session: the cluster key
+    :param name: the name of the new member. A leader that adds the listener as a learner forgets it
+        soon after that member has connected
+    """
+    transport = network.make_transport(session, accepts=False)
+    if not isinstance(transport, TransportWithStats):
+        return None
+    members: list[NodeId] = []
+
+    def deliver(peer: NodeId, payload: bytes) -> None:
+        if _is_from_cluster(payload):
+            members.append(peer)
+
+    await transport.start(new_member_id(name), deliver, lambda _: None)
+    try:
+        for part in parts_of(transport):
+            if isinstance(part, IntroducerTransport):
+                await _wait_for_introducer(part, members)
+        await _listen(transport, members)
+    finally:
+        await transport.stop()
+    return members[0] if members else None
+
+
+def _is_from_cluster(payload: bytes) -> bool:
+    """Whether a member of a cluster has sent this message. Older ones do not name their cluster."""
+    try:
+        if decode_header(payload).cluster:
+            return True
+        message = decode_message(payload)
+        # A new member may ask for votes as well, to start a cluster with others.
+        is_new = isinstance(message, RequestVote) and message.bootstrap_expect > 0
+        return not (is_new or (isinstance(message, Greeting) and not message.voters))
+    except RaftError:
+        return True  # of another version
+
+
+async def _wait_for_introducer(transport: IntroducerTransport, members: list[NodeId]) -> None:
+    logged: set[IntroducerStatus] = set()
+    while transport.introducer_state is not IntroducerState.JOINED and not members:
+        for one in map(for_operator, transport.introducers):
+            if one.problem is not None and one not in logged:
+                logged.add(one)
+                _log.warning(
+                    "this member waits for the introducer %s, to see whether the session already "
+                    "has a cluster: %s",
+                    one.address,
+                    one.problem,
+                )
+        await asyncio.sleep(_POLL_INTERVAL)
+
+
+async def _listen(transport: TransportWithStats, members: list[NodeId]) -> None:
+    """Wait until a member of a cluster was heard, or no peer is left that could be one."""
+    loop = asyncio.get_running_loop()
+
+    async def wait(seconds: float, is_over: Callable[[], bool]) -> None:
+        end = loop.time() + seconds
+        while not members and not is_over() and loop.time() < end:  # noqa: ASYNC110  likewise
+            await asyncio.sleep(_POLL_INTERVAL)
+
+    def all_connected() -> bool:
+        return not _is_searching(transport) and all(
+            peer.state is PeerState.CONNECTED for peer in transport.stats().values()
+        )
+
+    await wait(CONNECT_TIMEOUT, all_connected)
+    if transport.stats():
+        await wait(SystemRandom().uniform(*LISTEN_SECONDS), lambda: False)
+
+
+def _is_searching(transport: Transport) -> bool:
+    """Whether an address was not tried yet."""
+    return any(getattr(part, "is_searching", False) for part in parts_of(transport))

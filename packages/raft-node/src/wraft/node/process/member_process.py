@@ -1,0 +1,199 @@
+"""Runs a member in this process, from its start to a signal: the command `wraft run`."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from contextlib import AsyncExitStack
+from pathlib import Path
+from typing import Any, Final
+
+import msgspec
+
+from wraft.core import Config, State
+from wraft.core.observability.events import Halted
+from wraft.core.observability.metrics import Metrics
+from wraft.core.types import name_of
+from wraft.node.control.request_handler import RequestHandler
+from wraft.node.control.server import ControlServer
+from wraft.node.errors import DataDirectoryRefused
+from wraft.node.exit_codes import ExitCode
+from wraft.node.member.data_directory import ADDRESSES, JOURNAL, DataDirectory, read_identity
+from wraft.node.member.member import Member
+from wraft.node.member.member_name import default_name
+from wraft.node.member.network import Network
+from wraft.node.member.state_loader import load_state
+from wraft.node.process.existing_cluster import find_cluster
+from wraft.node.process.metrics_server import MetricsServer
+from wraft.node.process.shutdown import Restart, Shutdown
+from wraft.node.process.writable import wait_until_writable
+
+REQUEST_GRACE: Final = 2.0
+"""Seconds that requests have for their responses after the member has stopped."""
+
+_log = logging.getLogger("wraft.node")
+
+
+class Settings(msgspec.Struct, frozen=True, kw_only=True):
+    """The checked options of `wraft run`."""
+
+    state: State[Any, Any]
+    state_name: str
+    """For `load_state`, which makes another empty state if a new member starts."""
+    session: str
+    """The cluster key."""
+    network: Network
+    data_directory: Path
+    name: str | None = None
+    bootstrap: bool = False
+    bootstrap_expect: int | None = None
+    config: Config = Config()
+    metrics_host: str = "127.0.0.1"
+    metrics_port: int | None = None
+    """None: no metrics server."""
+
+
+async def run_member(settings: Settings) -> ExitCode:
+    """Run a member until a signal arrives, or until the member stops by itself.
+
+    If the disk is full, the process waits for space and starts the member again. If another cluster
+    replaces that of the member, its data is set aside, and a new member starts, which joins that
+    cluster.
+
+    :raises NodeError, RaftError, ValueError: the member cannot start. Nothing was changed
+    """
+    identity = read_identity(settings.data_directory)  # raises if the directory cannot be used
+    if identity is not None and identity.replaced:
+        DataDirectory.open(settings.data_directory, create=False).close()  # sets the rest aside
+    shutdown = Shutdown()
+    shutdown.handle_signals()
+    if settings.bootstrap and not (settings.data_directory / JOURNAL).exists():
+        check = asyncio.create_task(_may_bootstrap(settings))
+        if not await shutdown.wait_for(check):
+            return shutdown.exit_code
+        settings = msgspec.structs.replace(settings, bootstrap=check.result())
+    while True:
+        await _run_until_shutdown(settings, shutdown)
+        reason = shutdown.restart()
+        if reason is Restart.STORAGE_FAILED:
+            _log.warning("the member waits until the disk takes writes, and then starts again")
+            waiting = asyncio.create_task(wait_until_writable(settings.data_directory))
+            if not await shutdown.wait_for(waiting):
+                reason = None
+        elif reason is Restart.CLUSTER_REPLACED:
+            _set_data_aside(settings.data_directory)
+            settings = msgspec.structs.replace(settings, bootstrap=False, bootstrap_expect=None)
+        if reason is None:
+            _log.info("stopped", extra={"fields": {"event": "Stopped"}})
+            return shutdown.exit_code
+        settings = msgspec.structs.replace(settings, state=load_state(settings.state_name))
+
+
+def _set_data_aside(path: Path) -> None:
+    """Make room for a new member.
+
+    :raises NodeError: the data cannot be moved
+    """
+    directory = DataDirectory.open(path, create=False)
+    try:
+        identity = directory.identity
+        if identity is None:
+            raise DataDirectoryRefused(f"{path} has lost its member: start again")
+        target = directory.set_aside(identity)
+    finally:
+        directory.close()
+    _log.warning(
+        "another cluster goes on in place of this member's. The data of %s is kept in %s. A new "
+        "member joins the other cluster",
+        identity.node_id,
+        target,
+        extra={"fields": {"event": "ClusterReplaced", "data": str(target)}},
+    )
+
+
+async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
+    metrics = None if settings.metrics_port is None else Metrics()
+    member: Member[Any, Any] = Member(
+        settings.state,
+        settings.session,
+        transport=settings.network.make_transport(
+            settings.session,
+            addresses=settings.data_directory / ADDRESSES,
+            on_event=shutdown.on_transport_event,
+        ),
+        data_directory=settings.data_directory,
+        name=settings.name,
+        bootstrap=settings.bootstrap,
+        bootstrap_expect=settings.bootstrap_expect,
+        config=settings.config,
+        metrics=metrics,
+    )
+    handler = RequestHandler(member, settings.data_directory)
+    control = ControlServer(settings.data_directory, handler.handle, member.client_server.serve)
+    member.client_server.control = control.respond
+    try:
+        async with member, AsyncExitStack() as stack:
+            stack.callback(control.stop_listening)
+            member.node.observe_events(shutdown.on_event)
+            member.node.observe_status(shutdown.on_status)
+            if metrics is not None and settings.metrics_port is not None:
+                address = (settings.metrics_host, settings.metrics_port)
+                await stack.enter_async_context(MetricsServer(metrics, member.node, *address))
+            await control.start()
+            _log_start(member, settings)
+            status = member.node.status()
+            if status.problem is not None:  # It has stopped before anyone observed it.
+                shutdown.on_event(Halted(status.problem))
+            shutdown.on_status(status)
+            await shutdown.requested.wait()
+            if shutdown.exit_code is ExitCode.REMOVED and not member.node.status().replaced_by:
+                _log.error("delete %s to join again as a new member", settings.data_directory)
+    finally:
+        # When the node stops, it completes every open proposal. So the responses follow it.
+        await control.close(REQUEST_GRACE)
+
+
+async def _may_bootstrap(settings: Settings) -> bool:
+    """Whether the session has no cluster. A member that lost its data joins the present one."""
+    found = await find_cluster(
+        settings.session,
+        settings.network,
+        name=settings.name or default_name(settings.data_directory),
+    )
+    if found is not None:
+        _log.warning(
+            "--bootstrap has no effect: this session already has a cluster, with the member %s. "
+            "This member joins it",
+            found,
+        )
+    return found is None
+
+
+def _log_start(member: Member[Any, Any], settings: Settings) -> None:
+    fields = {
+        "event": "Started",
+        "member": member.node_id,
+        "session": member.session,
+        "state": member.state_reference,
+        "data": str(settings.data_directory),
+        "bootstrap": member.bootstrapped,
+    }
+    _log.info(
+        "started member %s of session %s with the state %s in %s",
+        member.node_id,
+        member.session,
+        member.state_reference,
+        settings.data_directory,
+        extra={"fields": fields},
+    )
+    if settings.name is not None and name_of(member.node_id) != settings.name:
+        _log.warning(
+            "--name has no effect: the member in %s already exists and keeps its id",
+            settings.data_directory,
+        )
+    if settings.bootstrap and not member.bootstrapped and not member.node.status().voters:
+        _log.warning(
+            "--bootstrap has no effect: the member in %s already exists and waits to join a "
+            "cluster. To bootstrap a new cluster, use an empty directory",
+            settings.data_directory,
+        )

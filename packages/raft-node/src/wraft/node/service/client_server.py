@@ -1,0 +1,232 @@
+"""The part of a member that serves clients: it passes on proposals, and answers queries."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+from typing import Any, Final, Protocol, runtime_checkable
+
+import msgspec
+
+from wraft.coordination.client.connection import NodeConnection
+from wraft.coordination.state.queries import AnyQuery
+from wraft.core import Node, Overloaded, RaftError, StateFailed, Status, Stopped
+from wraft.core.node_clients import ClientPort
+from wraft.core.state_machine.sessions import Outcome
+from wraft.core.types import RequestId
+from wraft.core.wire.proposals import EXPIRED, Answer
+from wraft.node.service.messages import (
+    MAX_MESSAGE,
+    Answered,
+    Answers,
+    Applied,
+    Ask,
+    Control,
+    ControlResponse,
+    Forget,
+    FromMember,
+    Hello,
+    LeaderChanged,
+    Link,
+    Propose,
+    Refused,
+    Rejected,
+    SnapshotInstalled,
+    Welcome,
+    decode_from_client,
+    encode,
+)
+
+_MAX_QUERIES: Final = 4096
+"""How many queries of one client can wait."""
+_SECONDS_UNTIL_SENT_AGAIN: Final = 0.05
+_decode_query = msgspec.msgpack.Decoder(AnyQuery).decode
+
+
+@runtime_checkable
+class ServingTransport(Protocol):
+    """A transport to which clients can connect."""
+
+    def serve_clients(self, serve: Callable[[Link], ServedClient], /) -> None:
+        """Call `serve` with each client that connects."""
+
+
+class ClientServer:
+    """Serves all clients of a member, in the event loop of its node."""
+
+    _node: Node[Any, Any]
+
+    def __init__(self) -> None:
+        self.control: Callable[[bytes], Awaitable[bytes]] = _refuse_control
+        """Carries out a request of the command line. A program does not take any."""
+        self._served: set[ServedClient] = set()
+        self._leader: str | None = None
+
+    def start(self, node: Node[Any, Any], transports: Iterable[object]) -> None:
+        """Serve the clients that connect to these transports, if they allow it."""
+        self._node = node
+        self._leader = node.status().leader
+        node.observe_status(self._on_status)
+        for transport in transports:
+            if isinstance(transport, ServingTransport):
+                transport.serve_clients(self.serve)
+
+    def serve(self, link: Link) -> ServedClient:
+        """Serve a client that has connected."""
+        served = ServedClient(self._node, link, self.control, self._served.discard)
+        self._served.add(served)
+        return served
+
+    def _on_status(self, status: Status) -> None:
+        if status.problem is not None or status.state_problem is not None:
+            # Other members can serve the clients.
+            for served in tuple(self._served):
+                served.close(f"this member has stopped: {status.problem or status.state_problem}")
+        elif status.leader != self._leader:
+            self._leader = status.leader
+            for served in tuple(self._served):
+                served.send(LeaderChanged(status.leader))
+
+
+class ServedClient:
+    """One client. It is a `RemoteClient` of wraft.core, and a `Served` of the transport.
+
+    What it sends must arrive: if that is impossible, it ends the link, and the client knows that it
+    may have missed something.
+    """
+
+    def __init__(
+        self,
+        node: Node[Any, Any],
+        link: Link,
+        control: Callable[[bytes], Awaitable[bytes]],
+        forget: Callable[[ServedClient], None],
+    ) -> None:
+        self._node = node
+        self._link = link
+        self._control = control
+        self._forget = forget
+        self._port: ClientPort | None = None
+        self._connection: NodeConnection | None = None
+        self._queries: dict[int, asyncio.Task[None]] = {}
+
+    def send(self, message: FromMember) -> None:
+        """Send a message, or end the link."""
+        if not self._link.send(encode(message)):
+            self.close("this client reads too slowly")
+
+    def close(self, reason: str) -> None:
+        """End the link."""
+        self._link.close(reason)
+        self.on_closed()
+
+    def on_closed(self) -> None:
+        """The link has ended."""
+        self._forget(self)
+        if self._port is not None:
+            self._port.close()
+        for task in self._queries.values():
+            task.cancel()
+
+    # --- what the client sends --------------------------------------------------------------------
+
+    def on_message(self, message: bytes) -> None:
+        """Take a message of the client."""
+        try:
+            self._handle(message)
+        except (msgspec.MsgspecError, UnicodeError, RecursionError) as error:
+            self.close(f"this member does not know a message of another version: {error}")
+        except RaftError as error:
+            self.close(str(error))
+
+    def _handle(self, data: bytes) -> None:
+        match decode_from_client(data):
+            case Hello(client, name) if self._port is None:
+                try:
+                    self._connection = NodeConnection(self._node, name)
+                except (TypeError, LookupError) as error:  # It has another state.
+                    self.send(Rejected(str(error)))
+                    return
+                self._port = port = self._node.serve_client(client, self)
+                self.send(Welcome(port.proposed_at, port.state_version))
+                self.send(LeaderChanged(self._node.status().leader))
+            case Propose(request, batch, state_version) if self._port is not None:
+                self._port.propose(request, batch, state_version)
+            case Ask() as ask if self._connection is not None:
+                self._start(ask.number, self._answer(self._connection, ask))
+            case Control(number, request):
+                self._start(number, self._respond(number, request))
+            case Forget(number):
+                task = self._queries.get(number)
+                if task is not None:
+                    task.cancel()
+            case other:
+                self.close(f"an unexpected {type(other).__name__}")
+
+    def _start(self, number: int, work: Coroutine[Any, Any, None]) -> None:
+        if len(self._queries) >= _MAX_QUERIES:
+            work.close()
+            self.send(_refuse(number, Overloaded("queries", _MAX_QUERIES)))
+            return
+        self._queries[number] = task = asyncio.create_task(work)
+        task.add_done_callback(lambda _: self._queries.pop(number, None))
+
+    async def _respond(self, number: int, request: bytes) -> None:
+        response = await self._control(request)
+        if len(response) > MAX_MESSAGE:
+            response = _refusal(
+                "TooLarge",
+                f"the response has {len(response)} bytes, and a connection over the network takes "
+                f"{MAX_MESSAGE}: use the member's data directory on its machine",
+            )
+        await self._send_answer(encode(ControlResponse(number, response)))
+
+    async def _answer(self, connection: NodeConnection, ask: Ask) -> None:
+        try:
+            query: Any = _decode_query(ask.query)
+            answer = await (connection.wait(query) if ask.wait else connection.query(query))
+            message = encode(Answered(ask.number, msgspec.Raw(encode(answer))))
+            if len(message) > MAX_MESSAGE:
+                raise ValueError(f"the answer has {len(message)} bytes: ask for fewer keys")
+        except (Stopped, StateFailed) as error:
+            self.close(str(error))  # Another member can answer.
+            return
+        except (RaftError, ValueError) as error:  # ValueError: also an unknown query
+            message = encode(_refuse(ask.number, error))
+        await self._send_answer(message)
+
+    async def _send_answer(self, message: bytes) -> None:
+        while not self._link.send(message):  # noqa: ASYNC110 - nothing reports it
+            await asyncio.sleep(_SECONDS_UNTIL_SENT_AGAIN)
+
+    # --- what becomes of its proposals ------------------------------------------------------------
+
+    def on_answers(self, answers: Sequence[Answer]) -> None:
+        """See `RemoteClient`."""
+        self.send(Answers(tuple(answers)))
+
+    def on_applied(
+        self, first: RequestId, outcomes: Sequence[Outcome], attempt: bytes, proposed_at: int
+    ) -> None:
+        """See `RemoteClient`."""
+        has_expired = any(outcome.status == EXPIRED for outcome in outcomes)
+        self.send(Applied(first, tuple(outcomes), proposed_at, attempt if has_expired else b""))
+
+    def on_snapshot_installed(self) -> None:
+        """See `RemoteClient`."""
+        self.send(SnapshotInstalled())
+
+
+async def _refuse_control(_request: bytes) -> bytes:
+    return _refusal(
+        "Refused", "this member runs in a program, which takes no requests of the command line"
+    )
+
+
+def _refusal(error: str, message: str) -> bytes:
+    """Encode the response `Failed` to a request of the command line."""
+    return msgspec.json.encode({"type": "refused", "code": 1, "error": error, "message": message})
+
+
+def _refuse(number: int, error: Exception) -> Refused:
+    return Refused(number, type(error).__name__, str(error))

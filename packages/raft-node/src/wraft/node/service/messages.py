@@ -1,0 +1,156 @@
+"""The messages between a client and the member that serves it, in MessagePack.
+
+Commands and queries are data. So a member needs to know only those of `Coordination`.
+"""
+
+from __future__ import annotations
+
+from typing import Final, Protocol, TypeAlias
+
+import msgspec
+
+from wraft.core.state_machine.sessions import Outcome
+from wraft.core.types import RequestId
+from wraft.core.wire.proposals import Answer
+
+# --- from the client ------------------------------------------------------------------------------
+
+
+class Hello(msgspec.Struct, frozen=True, array_like=True, tag=1):
+    """The first message. The answer is `Welcome` or `Rejected`."""
+
+    client: str
+    """The `Proposals.client`. It stays the same at another member."""
+    name: str | None = None
+    """Which of the `NamedStates` the client uses."""
+
+
+class Propose(msgspec.Struct, frozen=True, array_like=True, tag=2, gc=False):
+    """A batch of commands: see wraft.core's `Proposed`."""
+
+    request: RequestId
+    data: bytes
+    state_version: int = 0
+
+
+class Ask(msgspec.Struct, frozen=True, array_like=True, tag=3):
+    """A query of coordination. The answer is an `Answered` or a `Refused` with its number."""
+
+    number: int
+    query: msgspec.Raw
+    wait: bool
+    """Wait until there is an answer. Otherwise the state is up to date."""
+
+
+class Forget(msgspec.Struct, frozen=True, array_like=True, tag=4):
+    """The client does not wait for this answer any more."""
+
+    number: int
+
+
+class Control(msgspec.Struct, frozen=True, array_like=True, tag=5):
+    """A request of the command line, as on the control socket. It needs no `Hello`."""
+
+    number: int
+    request: bytes
+
+
+FromClient: TypeAlias = Hello | Propose | Ask | Forget | Control
+
+# --- from the member ------------------------------------------------------------------------------
+
+
+class Welcome(msgspec.Struct, frozen=True, array_like=True, tag=1):
+    """The answer to `Hello`."""
+
+    proposed_at: int
+    """See `Proposals.take`."""
+    state_version: int
+    """The version of the state that the cluster uses."""
+
+
+class LeaderChanged(msgspec.Struct, frozen=True, array_like=True, tag=2):
+    """The member has another leader, or none."""
+
+    leader: str | None
+
+
+class Applied(msgspec.Struct, frozen=True, array_like=True, tag=3):
+    """The member has applied a batch."""
+
+    request: RequestId
+    outcomes: tuple[Outcome, ...]
+    proposed_at: int
+    attempt: bytes = b""
+    """The data of the entry, if the session had expired. Otherwise nobody needs it."""
+
+
+class Answers(msgspec.Struct, frozen=True, array_like=True, tag=4):
+    """The leader has answered: commands are applied, or a batch was refused."""
+
+    answers: tuple[Answer, ...]
+
+
+class SnapshotInstalled(msgspec.Struct, frozen=True, array_like=True, tag=5):
+    """A snapshot replaced entries that the member did not apply."""
+
+
+class Answered(msgspec.Struct, frozen=True, array_like=True, tag=6):
+    """The answer to a query."""
+
+    number: int
+    answer: msgspec.Raw
+
+
+class Refused(msgspec.Struct, frozen=True, array_like=True, tag=7):
+    """A query has no answer."""
+
+    number: int
+    error: str
+    """The name of the exception's class."""
+    message: str
+
+
+class Rejected(msgspec.Struct, frozen=True, array_like=True, tag=8):
+    """The answer to `Hello` if no member can serve this client."""
+
+    reason: str
+
+
+class ControlResponse(msgspec.Struct, frozen=True, array_like=True, tag=9):
+    """The response to a `Control`."""
+
+    number: int
+    response: bytes
+
+
+FromMember: TypeAlias = (
+    Welcome
+    | LeaderChanged
+    | Applied
+    | Answers
+    | SnapshotInstalled
+    | Answered
+    | Refused
+    | Rejected
+    | ControlResponse
+)
+
+encode: Final = msgspec.msgpack.Encoder().encode
+decode_from_client: Final = msgspec.msgpack.Decoder(FromClient).decode
+decode_from_member: Final = msgspec.msgpack.Decoder(FromMember).decode
+
+MAX_MESSAGE: Final = 4 * 2**20 - 1024
+"""Bytes of the largest answer. `LinkSettings.max_payload` allows a little more."""
+
+
+class Link(Protocol):
+    """A reliable connection that carries messages in order, over TCP or a local socket."""
+
+    def send(self, message: bytes, /) -> bool:
+        """Send a message. False: too much waits, or the link has ended."""
+        ...
+
+    def close(self, reason: str, /) -> None:
+        """End the link. Idempotent."""
+        ...

@@ -1,0 +1,336 @@
+"""A cluster of real members in the process of a test.
+
+    async with Cluster(MyState, directory=tmp_path) as cluster:
+        await cluster.leader.propose(command)
+
+The members use real connections and SQLite journals, as in production. With pytest, use the fixture
+`raft_cluster`. To test many random schedules with a virtual clock, use `wraft.testing`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+import os
+from collections.abc import Callable, Iterable
+from contextlib import AsyncExitStack
+from pathlib import Path
+from types import TracebackType
+from typing import Final, Generic, Literal, Self, TypeVar
+
+import msgspec
+
+from wraft import introducer
+from wraft.core import Config, InvalidConfig, Node, NodeId, NoLeader, Role, State, Status
+from wraft.core.checks import check_number, check_type
+from wraft.node.member.member import Member
+from wraft.node.member.network import Network
+from wraft.node.testing.partitions import PartitionedTransport, Partitions
+from wraft.node.testing.running_member import RunningMember, finish
+from wraft.transport.common.cluster_key import Durability, new_key
+
+Command = TypeVar("Command")
+Result = TypeVar("Result")
+
+_POLL_INTERVAL: Final = 0.01
+
+
+class WaitTimedOut(AssertionError):
+    """A condition did not become true in time. The message describes the state of each member."""
+
+
+class Cluster(Generic[Command, Result]):
+    """A cluster whose members have numbers, from 0.
+
+    When the block is entered, all members vote and one is the leader. When it is left, all its
+    tasks, sockets and threads have ended. Use a cluster in one event loop only (asyncio or uvloop).
+
+    :param state: the class of the State, or a function that makes one
+    :param directory: where the members' data directories are created, like `tmp_path`
+    :param size: the number of members, which must be odd
+    :param config: the members' settings. `size` replaces its `target_size`
+    :param timeout: seconds after which waiting fails the test
+    :param transport: "tcp", or "webrtc" with an introducer, which needs `wraft-node[webrtc]`
+    :raises TypeError: `state` is a State and not a class or function
+    :raises InvalidConfig: `size` is even or below 1, or `timeout` is not above 0, or
+        `transport` is something else
+    """
+
+    def __init__(
+        self,
+        state: Callable[[], State[Command, Result]],
+        *,
+        directory: str | os.PathLike[str],
+        size: int = 3,
+        config: Config | None = None,
+        timeout: float = 60.0,
+        transport: Literal["tcp", "webrtc"] = "tcp",
+    ) -> None:
+        if not callable(state):
+            raise TypeError(
+                "state must be a class or a function, because each member needs its own: give "
+                f"{type(state).__name__}, not an object of it"
+            )
+        if directory == "":  # `Path` would take the current directory
+            raise InvalidConfig("directory is '', but must name a directory")
+        check_type("config", config, Config | None, "a Config")
+        check_number("timeout", timeout)
+        check_number("size", size, whole=True)
+        if size % 2 == 0:
+            raise InvalidConfig(f"size is {size}, but must be odd: use `add` for one more member")
+        if transport not in {"webrtc", "tcp"}:
+            raise InvalidConfig(f"transport is {transport!r}, but must be 'webrtc' or 'tcp'")
+        self.session = new_key(Durability.DISK)
+        """The cluster key, with which more members can join."""
+        self.timeout = timeout
+        self._state = state
+        self._directory = Path(directory)
+        self._size = size
+        self._config = msgspec.structs.replace(config or Config(), target_size=size)
+        self._server = introducer.serve() if transport == "webrtc" else None
+        self._addresses: dict[int, str] = {}
+        """Where each member that uses TCP has listened last."""
+        self._partitions = Partitions()
+        self._ids: list[NodeId] = []
+        self._members: dict[int, RunningMember[Command, Result]] = {}
+
+    async def __aenter__(self) -> Self:
+        """Start all members, and wait until the cluster is complete.
+
+        :raises WaitTimedOut: it was not complete in time
+        """
+        if self._server is not None:
+            await self._server.__aenter__()
+        try:
+            for _ in range(self._size):
+                await self.add()
+            await self.wait_for(self._is_complete, "a complete cluster")
+        except BaseException:
+            await self._stop()
+            raise
+        return self
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        await self._stop()
+
+    async def _stop(self) -> None:
+        async def stop_all() -> None:
+            async with AsyncExitStack() as stack:
+                if self._server is not None:
+                    stack.push_async_exit(self._server)
+                async with asyncio.TaskGroup() as tasks:
+                    for number in self.running:
+                        tasks.create_task(self.kill(number))
+
+        await finish(asyncio.create_task(stop_all()))
+
+    # ---------------------------------------------------------------------------------- members
+
+    @property
+    def introducer(self) -> str:
+        """The address of the introducer, "ws://127.0.0.1:port/v1"; "" with TCP."""
+        return "" if self._server is None else self._server.url
+
+    def __len__(self) -> int:
+        """Return how many members were ever added."""
+        return len(self._ids)
+
+    def __getitem__(self, number: int) -> Node[Command, Result]:
+        """Return a member's node.
+
+        :raises LookupError: the member is not running
+        """
+        return self._member(number).node
+
+    @property
+    def running(self) -> list[int]:
+        """The numbers of the running members."""
+        return sorted(self._members)
+
+    @property
+    def leader(self) -> Node[Command, Result]:
+        """The leader's node.
+
+        :raises NoLeader: there is none at this moment. Use `wait_for_leader`
+        """
+        return self[self.leader_number]
+
+    @property
+    def leader_number(self) -> int:
+        """The leader's number. Raises what `leader` raises."""
+        leaders = [
+            (status.term, number)
+            for number, status in self._statuses().items()
+            if status.role is Role.LEADER
+        ]
+        if not leaders:
+            raise NoLeader("there is no leader at this moment: await cluster.wait_for_leader()")
+        return max(leaders)[1]
+
+    # ----------------------------------------------------------------------- actions of a test
+
+    async def add(self) -> int:
+        """Start a new member and return its number. It becomes a learner, or a missing voter."""
+        number = len(self._ids)
+        self._ids.append("")
+        await self.restart(number)
+        return number
+
+    async def kill(self, number: int) -> None:
+        """Stop a member without a last message to its peers, which only see closed connections.
+
+        Everything that it wrote to its storage is kept.
+
+        :raises LookupError: the member is not running
+        """
+        member = self._member(number)
+        self._partitions.kill(self._ids[number])
+        del self._members[number]
+        await member.stop()
+
+    async def stop(self, number: int) -> None:
+        """Stop a member as a signal does: a leader first transfers its leadership.
+
+        :raises LookupError: the member is not running
+        """
+        member = self._member(number)
+        del self._members[number]
+        await member.stop()
+
+    async def restart(self, number: int) -> None:
+        """Start a stopped member with its stored data. It may still be behind after this returns.
+
+        :raises LookupError: no member has this number
+        :raises ValueError: the member is running
+        """
+        self._id(number)
+        if number in self._members:
+            raise ValueError(f"member {number} is running: kill or stop it first")
+        network = Network(introducer=self.introducer)
+        if self._server is None:
+            network = Network(listen="127.0.0.1:0", join=tuple(self._addresses.values()))
+        transport = network.make_transport(self.session)
+        member = Member(
+            self._state(),
+            self.session,
+            transport=PartitionedTransport(transport, self._partitions),
+            data_directory=self._directory / f"member-{number}",
+            bootstrap=number == 0,
+            config=self._config,
+        )
+        running = RunningMember(member)
+        await running.start()
+        self._ids[number] = member.node_id
+        self._members[number] = running
+        if self._server is None:
+            self._addresses[number] = f"127.0.0.1:{getattr(transport, 'port', 0)}"
+
+    def partition(self, *groups: Iterable[int]) -> None:
+        """Lose all messages between these groups of members until `heal`.
+
+        Replaces an earlier partition. A member in no group can reach everyone.
+
+        :raises LookupError: no member has this number
+        :raises ValueError: a member is in two groups
+        """
+        ids = [[self._id(number) for number in group] for group in groups]
+        if len({member for group in ids for member in group}) < sum(map(len, ids)):
+            raise ValueError("a member can be in one group only")
+        self._partitions.split(ids)
+
+    def heal(self) -> None:
+        """End the partition."""
+        self._partitions.heal()
+
+    # ---------------------------------------------------------------------------------- waiting
+
+    async def wait_for(self, condition: Callable[[], object], what: str = "the condition") -> None:
+        """Wait until a condition returns something true.
+
+        The condition may use `leader`: while it raises `NoLeader`, it counts as false.
+
+        :param what: the name of the condition in the error
+        :raises TypeError: `condition` is an async function
+        :raises WaitTimedOut: it did not become true within `timeout`
+        """
+        clock = asyncio.get_running_loop().time
+        end = clock() + self.timeout
+        while not _holds(condition):
+            if clock() >= end:
+                raise WaitTimedOut(
+                    f"{what} did not come within {self.timeout:g} s: {self._describe()}"
+                )
+            await asyncio.sleep(_POLL_INTERVAL)
+
+    async def wait_for_leader(self) -> Node[Command, Result]:
+        """Wait until a majority of the voters follows a leader, and return the leader's node."""
+        await self.wait_for(self._has_followed_leader, "a leader")
+        return self.leader
+
+    async def wait_until_equal(self) -> None:
+        """Wait until all running members have applied every entry that one knows as committed."""
+
+        def are_equal() -> bool:
+            statuses = self._statuses().values()
+            indexes = {status.applied_index for status in statuses}
+            return len(indexes | {status.commit_index for status in statuses}) == 1
+
+        await self.wait_for(are_equal, "equal states")
+
+    def _has_followed_leader(self) -> bool:
+        leader = self.leader.status()
+        followers = [
+            status
+            for status in self._statuses().values()
+            if status.leader == leader.node_id
+            and status.term == leader.term
+            and status.node_id in leader.voters
+        ]
+        return leader.commit_index > 0 and 2 * len(followers) > len(leader.voters)
+
+    def _is_complete(self) -> bool:
+        statuses = self._statuses().values()
+        leaders = {status.leader for status in statuses}
+        return (
+            len(leaders) == 1
+            and None not in leaders
+            and all(len(status.voters) == self._size and status.settled for status in statuses)
+        )
+
+    def _statuses(self) -> dict[int, Status]:
+        return {number: self[number].status() for number in self.running}
+
+    def _member(self, number: int) -> RunningMember[Command, Result]:
+        member = self._members.get(number)
+        if member is None:
+            raise LookupError(f"member {number} is not running: {self.running} are")
+        return member
+
+    def _id(self, number: int) -> NodeId:
+        if not 0 <= number < len(self._ids):
+            raise LookupError(f"there is no member {number}: the last one is {len(self._ids) - 1}")
+        return self._ids[number]
+
+    def _describe(self) -> str:
+        return "; ".join(
+            f"{number}: {status.role} in term {status.term}, committed {status.commit_index}, "
+            f"applied {status.applied_index}, {len(status.voters)} voters, connected to "
+            f"{len(status.connected)}" + (f", {status.problem}" if status.problem else "")
+            for number, status in self._statuses().items()
+        )
+
+
+def _holds(condition: Callable[[], object]) -> bool:
+    try:
+        result = condition()
+    except NoLeader:
+        return False
+    if inspect.iscoroutine(result):
+        result.close()
+        raise TypeError("condition must be a plain function, not an async one")
+    return bool(result)

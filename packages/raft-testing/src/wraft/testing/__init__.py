@@ -1,0 +1,26 @@
+"""Tools to test storages, transports and states, and the algorithm itself.
+
+- ``conformance``: test suites for your own ``Storage``, ``Transport`` and ``State``.
+- ``simulate``: runs one random history of a simulated cluster with faults, and checks the
+  invariants of Raft after every step. ``python -m wraft.testing`` does so from a command line.
+- ``scripts``: scenarios as text files, with the expected results.
+- ``linearizability``: checks histories of client operations, and draws those that fail.
+
+``docs/how_to/testing.md`` describes them. This package may import all of ``wraft.core``.
+"""
+
+from wraft.testing.invariants import Invariant, Invariants, InvariantViolated
+from wraft.testing.simulation.profile import Profile
+from wraft.testing.simulation.profiles import PROFILES, profile_of
+from wraft.testing.simulation.run import SimulationFailed, simulate
+
+__all__ = [
+    "PROFILES",
+    "Invariant",
+    "InvariantViolated",
+    "Invariants",
+    "Profile",
+    "SimulationFailed",
+    "profile_of",
+    "simulate",
+]

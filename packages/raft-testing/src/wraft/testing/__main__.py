@@ -1,0 +1,105 @@
+"""Runs one simulated history again, or a campaign of many.
+
+python -m wraft.testing SEED [--profile NAME] [--steps N] [--only EVENTS] [--trace]
+python -m wraft.testing campaign [--seeds N] [--steps N] [--profile NAME] [--jobs N]
+"""
+
+import argparse
+import logging
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+from wraft.testing import campaign
+from wraft.testing.linearizability import picture_of
+from wraft.testing.simulation.profiles import PROFILES, profile_of
+from wraft.testing.simulation.run import STEPS, SimulationFailed, simulate
+
+
+def main(arguments: Sequence[str]) -> int:
+    """Run a command line. Returns the exit status: 1 if a history broke an invariant."""
+    if arguments[:1] == ["campaign"]:
+        return run_campaign(arguments[1:])
+    return repeat(arguments)
+
+
+def repeat(arguments: Sequence[str]) -> int:
+    """Run one history."""
+    parser = argparse.ArgumentParser(
+        prog="python -m wraft.testing",
+        description="Run one simulated history. For many: python -m wraft.testing campaign -h",
+    )
+    parser.add_argument("seed", type=int)
+    _add_common(parser)
+    parser.add_argument(
+        "--only",
+        type=lambda names: [] if names == "nothing" else names.split(","),
+        metavar="EVENTS",
+        help="the random events that may occur, separated by commas, or 'nothing' (default: all)",
+    )
+    parser.add_argument("--trace", action="store_true", help="print every event")
+    parser.add_argument(
+        "--picture", type=Path, help="if the history is not linearizable, draw it in this HTML file"
+    )
+    options = parser.parse_args(arguments)
+    logging.getLogger("wraft.core").addHandler(logging.NullHandler())
+    profile = PROFILES[options.profile] if options.profile else profile_of(options.seed)
+    trace = print if options.trace else None
+    try:
+        world = simulate(
+            options.seed, profile=profile, steps=options.steps, trace=trace, only=options.only
+        )
+    except SimulationFailed as failure:
+        print(failure)
+        verdict = failure.world.linearizability.verdict
+        if options.picture and verdict is not None and verdict.stuck is not None:
+            options.picture.write_text(picture_of(verdict, title=f"Seed {options.seed}"))
+        return 1
+    cluster = world.cluster
+    print(
+        f"seed {options.seed}, profile {profile.name}: {cluster.steps} steps, {cluster.now:.6f} s"
+    )
+    print(", ".join(f"{count} {event}" for event, count in sorted(world.counts.items())))
+    return 0
+
+
+def run_campaign(arguments: Sequence[str]) -> int:
+    """Run many histories on all cores."""
+    parser = argparse.ArgumentParser(
+        prog="python -m wraft.testing campaign",
+        description="Run many simulated histories, until one breaks an invariant. That one is "
+        "reduced to the events that it needs.",
+    )
+    defaults = campaign.Order()
+    parser.add_argument(
+        "--seeds", type=_positive, default=defaults.seeds, help="number of histories (%(default)s)"
+    )
+    parser.add_argument(
+        "--first", type=int, default=defaults.first, help="first seed (%(default)s)"
+    )
+    parser.add_argument(
+        "--jobs", type=_positive, default=defaults.jobs, help="processes (default: one per core)"
+    )
+    _add_common(parser)
+    total = campaign.run(campaign.Order(**vars(parser.parse_args(arguments))), print)
+    return 1 if total.failed else 0
+
+
+def _positive(text: str) -> int:
+    """Parse a positive integer. A campaign of 0 histories would look like a success."""
+    if not text.isdecimal() or int(text) < 1:
+        raise argparse.ArgumentTypeError(f"{text} is not a positive integer")
+    return int(text)
+
+
+def _add_common(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument(
+        "--steps", type=_positive, default=STEPS, help="steps with faults (%(default)s)"
+    )
+    parser.add_argument(
+        "--profile", choices=sorted(PROFILES), help="which faults occur (default: by seed)"
+    )
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))

@@ -1,0 +1,178 @@
+"""Tests of the guarantees of ``interfaces.State``."""
+
+from collections.abc import Sequence
+from typing import Any, TypeAlias, get_type_hints
+
+import msgspec
+
+from wraft.core.errors import InvalidState
+from wraft.core.interfaces import State
+from wraft.core.state_machine.state_machine import StateMachine
+
+Outcome: TypeAlias = tuple[str, Any]
+"""Whether ``apply`` returned or raised, and what."""
+
+
+class StateConformance:
+    """The suite for a ``State``.
+
+    For example::
+
+        class TestCounter(StateConformance):
+            def make(self) -> Counter:
+                return Counter()
+
+            def commands(self) -> Sequence[Increment]:
+                return [Increment(1), Increment(-5), Increment(2**40)]
+
+    The suite runs in one process. It cannot find results that depend on the order of a set, or on
+    ``hash`` or ``id``, which differ between processes.
+    """
+
+    def make(self) -> State[Any, Any]:
+        """Return a new state, as before the first command."""
+        raise NotImplementedError("define how to create your state: def make(self) -> State")
+
+    def commands(self) -> Sequence[Any]:
+        """Return commands in the order of a log, always the same.
+
+        Include every kind of command, also invalid ones, and some that depend on earlier ones.
+        """
+        raise NotImplementedError("define some commands: def commands(self) -> Sequence[Command]")
+
+    def encode(self, state: State[Any, Any]) -> bytes:
+        """Return the content of a state. Override this if msgspec cannot encode it."""
+        try:
+            return msgspec.msgpack.encode(state)
+        except TypeError as error:
+            raise AssertionError(
+                f"msgspec cannot encode a {type(state).__name__} ({error}): "
+                "define encode(self, state) -> bytes"
+            ) from error
+
+    # --- types ------------------------------------------------------------------------------------
+
+    def test_apply_has_type_annotations(self) -> None:
+        self._types()
+
+    def test_commands_can_be_encoded(self) -> None:
+        for command, decoded in zip(self.commands(), self._decoded(), strict=True):
+            assert type(decoded) is type(command), f"{command!r} was decoded as {decoded!r}"
+            assert decoded == command, f"{command!r} was decoded as {decoded!r}"
+
+    def test_results_can_be_encoded(self) -> None:
+        _, result_type = self._types()
+        state = self.make()
+        for command in self._decoded():
+            how, result = _apply(state, command)
+            if how == "raised":
+                continue
+            try:
+                data = msgspec.msgpack.encode(result)
+                decoded = msgspec.msgpack.decode(data, type=result_type)
+            except (TypeError, ValueError, OverflowError) as error:
+                raise AssertionError(
+                    f"the result of {command!r} does not have the annotated type: {error}"
+                ) from error
+            assert decoded == result, f"{result!r} was decoded as {decoded!r}"
+            assert type(decoded) is type(result), f"{result!r} was decoded as {decoded!r}"
+
+    # --- apply ------------------------------------------------------------------------------------
+
+    def test_new_states_are_equal(self) -> None:
+        assert self.encode(self.make()) == self.encode(self.make()), "make returns different states"
+
+    def test_apply_is_deterministic(self) -> None:
+        one, other = self.make(), self.make()
+        first = [_apply(one, command) for command in self._decoded()]
+        second = [_apply(other, command) for command in self._decoded()]
+        for command, result, another in zip(self.commands(), first, second, strict=True):
+            assert result == another, (
+                f"{command!r} had the result {result!r}, and {another!r} on another member"
+            )
+        assert self.encode(one) == self.encode(other), "the same log has led to different states"
+
+    def test_states_share_nothing(self) -> None:
+        unchanged = self.make()
+        before = self.encode(unchanged)
+        self._replay(self._decoded())
+        assert self.encode(unchanged) == before, "commands for one state have changed another"
+        assert self.encode(self.make()) == before, "a new state has the content of another"
+
+    def test_apply_does_not_change_the_command(self) -> None:
+        """The log and observers have the same object."""
+        commands = self._decoded()
+        before = [msgspec.msgpack.encode(command) for command in commands]
+        self._replay(commands)
+        for command, data in zip(commands, before, strict=True):
+            assert msgspec.msgpack.encode(command) == data, f"apply has changed {command!r}"
+
+    def test_the_commands_change_the_state(self) -> None:
+        """Otherwise the other tests would prove nothing."""
+        state = self._replay(self._decoded())
+        assert self.encode(state) != self.encode(self.make()), "the commands have no effect"
+
+    # --- snapshots --------------------------------------------------------------------------------
+
+    def test_a_restored_state_is_like_the_original(self) -> None:
+        """It has the same content and the same results, after any number of commands."""
+        count = len(self._decoded())
+        for saved in range(count + 1):
+            original = self._replay(self._decoded()[:saved])
+            restored = self._replay(self._decoded())
+            StateMachine(restored).restore(StateMachine(original).snapshot())
+            assert self.encode(restored) == self.encode(original), (
+                f"after {saved} commands the restored state differs from the original"
+            )
+            for one, other in zip(self._decoded()[saved:], self._decoded()[saved:], strict=True):
+                expected, result = _apply(original, one), _apply(restored, other)
+                assert result == expected, (
+                    f"{one!r} has the result {expected!r}, and {result!r} after a restore"
+                )
+
+    def test_a_snapshot_does_not_change_the_state(self) -> None:
+        state = self._replay(self._decoded())
+        before = self.encode(state)
+        first = StateMachine(state).snapshot()
+        assert self.encode(state) == before, "snapshot has changed the state"
+        assert StateMachine(state).snapshot() == first, "a second snapshot differs from the first"
+
+    # --- help -------------------------------------------------------------------------------------
+
+    def _types(self) -> tuple[Any, Any]:
+        """Return the annotated types of commands and results."""
+        state = self.make()
+        try:
+            StateMachine(state)
+        except InvalidState as error:
+            raise AssertionError(str(error)) from error
+        hints = get_type_hints(state.apply)
+        result = hints.pop("return")
+        return next(iter(hints.values())), result
+
+    def _decoded(self) -> list[Any]:
+        """Return new copies of the commands, as a member gets them from its log."""
+        command_type, _ = self._types()
+        machine = StateMachine(self.make())
+        commands = self.commands()
+        assert commands, "commands() returned none"
+        try:
+            log = [machine.encode_command(command) for command in commands]
+        except TypeError as error:
+            raise AssertionError(str(error)) from error
+        return [msgspec.msgpack.decode(data, type=command_type) for data in log]
+
+    def _replay(self, commands: Sequence[Any]) -> State[Any, Any]:
+        """Return a new state after these commands."""
+        state = self.make()
+        for command in commands:
+            _apply(state, command)
+        return state
+
+
+def _apply(state: State[Any, Any], command: Any) -> Outcome:
+    """Apply a command. An exception is a result too, and must be the same on every member."""
+    try:
+        return "returned", state.apply(command)
+    except Exception as error:  # noqa: BLE001 - the state may raise anything
+        return "raised", f"{type(error).__name__}: {error}"

@@ -1,0 +1,326 @@
+"""Tests of the guarantees of ``interfaces.Storage``."""
+
+from unittest import SkipTest
+
+from wraft.core.interfaces import BoundedStorage, Storage, TearingStorage
+from wraft.testing.conformance.medium import Medium, expect, expect_first
+from wraft.testing.conformance.waiting import turns, until
+
+LARGE = 100_000
+"""Bytes of the largest record that the suite writes."""
+
+
+def _records(count: int, name: str = "record") -> list[bytes]:
+    """Return records with different contents and lengths."""
+    return [f"{name} {number}: ".encode() + b"x" * (number % 7) for number in range(count)]
+
+
+class StorageConformance:
+    """The suite for a ``Storage``.
+
+    For example::
+
+        class TestMyStorage(StorageConformance):
+            @pytest.fixture(autouse=True)
+            def _path(self, tmp_path: Path) -> None:
+                self.path = tmp_path / "journal"
+
+            async def open(self) -> Storage:
+                return MyStorage(self.path)
+
+    Each test needs an empty medium: create it in a fixture or in ``setup_method``.
+    """
+
+    timeout: float = 30.0
+    """Seconds to wait until a write is durable."""
+
+    async def open(self) -> Storage:
+        """Return a storage on this test's medium, as a starting process does. Do not load it."""
+        raise NotImplementedError(
+            "define how to open your storage: async def open(self) -> Storage"
+        )
+
+    async def crash(self, storage: Storage) -> None:
+        """Stop a storage as a killed process would: it must write nothing more.
+
+        By default the object is abandoned. Override this if the storage writes in threads or has a
+        lock. Do not call ``close`` if you can avoid it. The suite does so at the end of the test.
+        """
+
+    async def refuse_writes(self) -> None:
+        """Fill the medium, so that a record of 100,000 bytes does not fit."""
+        raise SkipTest("not tested with a full medium: override refuse_writes and accept_writes")
+
+    async def accept_writes(self) -> None:
+        """Undo ``refuse_writes``."""
+        raise SkipTest("not tested with a full medium: override refuse_writes and accept_writes")
+
+    async def tear(self) -> None:
+        """Truncate the last record on the medium, as a crash during an append does."""
+        raise SkipTest("not tested with a torn record: override tear")
+
+    def _medium(self) -> Medium:
+        return Medium(self.open, self.crash, self.timeout)
+
+    # --- records ----------------------------------------------------------------------------------
+
+    async def test_a_new_storage_is_empty(self) -> None:
+        async with self._medium() as medium:
+            expect(medium.journal, [])
+            expect(await medium.restart(), [])
+
+    async def test_records_are_loaded_in_order(self) -> None:
+        records = _records(120)
+        async with self._medium() as medium:
+            await medium.store(records)
+            expect(await medium.restart(), records)
+
+    async def test_records_can_have_any_bytes_and_sizes(self) -> None:
+        every_byte = bytes(range(256))
+        pairs = bytes(byte for one in every_byte for byte in (one, 255 - one))
+        records = [b"\0", b"", b"\n", b"\r\n", b"\xff\xfe", b" ", every_byte, every_byte[::-1]]
+        records += [pairs, b"\xed\xa0\x80", b"\0" * 1000, "\u00e9\u20ac\U0001f600".encode()]
+        records += [every_byte * (LARGE // 256), b"after a large one"]
+        async with self._medium() as medium:
+            await medium.store(records)
+            expect(await medium.restart(), records)
+
+    async def test_equal_records_are_all_kept(self) -> None:
+        async with self._medium() as medium:
+            await medium.store([b"the same"] * 5)
+            expect(await medium.restart(), [b"the same"] * 5)
+
+    async def test_synced_records_keep_their_position(self) -> None:
+        records = _records(30)
+        async with self._medium() as medium:
+            for number, record in enumerate(records):
+                medium.append(record, sync=number % 3 == 1)
+            await medium.stored()
+            expect(await medium.restart(), records)
+
+    async def test_appends_continue_after_a_restart(self) -> None:
+        records: list[bytes] = []
+        async with self._medium() as medium:
+            for name in ("first", "second", "third"):
+                more = _records(12, name)
+                await medium.store(more)
+                records += more
+                expect(await medium.restart(), records)
+
+    # --- done -------------------------------------------------------------------------------------
+
+    async def test_done_is_called_once_per_write_and_in_order(self) -> None:
+        async with self._medium() as medium:
+            names = [f"append {number}" for number in range(20)]
+            for name in names[:10]:
+                medium.append(name.encode(), name)
+            medium.checkpoint(b"all before")
+            for name in names[10:]:
+                medium.append(name.encode(), name)
+            answers = await medium.answered()
+            await medium.storage.close()
+            await turns()
+            assert [error for _, error in answers] == [None] * 21, "a write was refused"
+            order = [name for name, _ in answers]
+            assert order == [*names[:10], "checkpoint", *names[10:]], (
+                f"done was not called in the order of the writes: {order}"
+            )
+
+    async def test_done_can_append_a_record(self) -> None:
+        """A member writes its next record as soon as the last one is durable."""
+        async with self._medium() as medium:
+            answers: list[Exception | None] = []
+            appended: list[bytes] = []
+
+            def append(record: bytes) -> None:
+                appended.append(record)
+                medium.append(record)
+
+            def first_done(error: Exception | None) -> None:
+                answers.append(error)
+                append(b"inside done")
+
+            medium.storage.append(b"first", first_done)
+            append(b"second")
+            append(b"third")
+            await until(lambda: bool(answers), "done was not called", self.timeout)
+            await medium.stored()
+            assert answers == [None], "done was not called exactly once for the first record"
+            expect(await medium.restart(), [b"first", *appended])
+
+    # --- crashes ----------------------------------------------------------------------------------
+
+    async def test_acknowledged_records_survive_a_crash(self) -> None:
+        records = _records(25)
+        async with self._medium() as medium:
+            await medium.store(records)
+            expect(await medium.restart_after_crash(), records)
+            await medium.store([b"after the crash"])
+            expect(await medium.restart_after_crash(), [*records, b"after the crash"])
+
+    async def test_a_crash_leaves_the_first_records(self) -> None:
+        records = _records(25)
+        async with self._medium() as medium:
+            await medium.store(records[:5])
+            for record in records[5:]:
+                medium.append(record)
+            acknowledged = len(medium.answers)
+            expect_first(await medium.restart_after_crash(), records, acknowledged)
+
+    # --- checkpoints ------------------------------------------------------------------------------
+
+    async def test_a_checkpoint_replaces_all_earlier_records(self) -> None:
+        async with self._medium() as medium:
+            await medium.store(_records(15))
+            medium.checkpoint(b"15 records")
+            await medium.stored()
+            expect(await medium.restart(), [], b"15 records")
+
+    async def test_records_follow_a_checkpoint(self) -> None:
+        async with self._medium() as medium:
+            medium.checkpoint(b"empty")
+            await medium.store(_records(3))
+            expect(await medium.restart(), _records(3), b"empty")
+            medium.checkpoint(b"3 records")
+            medium.append(b"next")
+            await medium.stored()
+            expect(await medium.restart(), [b"next"], b"3 records")
+            await medium.store([b"after a restart"])
+            expect(await medium.restart(), [b"next", b"after a restart"], b"3 records")
+
+    async def test_a_checkpoint_can_have_any_bytes_and_size(self) -> None:
+        async with self._medium() as medium:
+            for content in (b"\0", bytes(range(256)), bytes(range(256))[::-1] * (LARGE // 256)):
+                medium.checkpoint(content)
+                await medium.stored()
+                expect(await medium.restart(), [], content)
+
+    async def test_a_crash_leaves_the_journal_from_before_or_after_a_checkpoint(self) -> None:
+        async with self._medium() as medium:
+            await medium.store(_records(8))
+            medium.checkpoint(b"8 records")
+            later = _records(3, "later")
+            for record in later:
+                medium.append(record)
+            acknowledged = len(medium.answers) - 8
+            journal = await medium.restart_after_crash()
+            if acknowledged <= 0 and journal.checkpoint is None:
+                expect(journal, _records(8))
+                return
+            expect(journal, journal.records, b"8 records")
+            expect_first(journal, later, acknowledged - 1)
+
+    # --- refused writes ---------------------------------------------------------------------------
+
+    async def test_after_a_refused_append_all_writes_are_refused_until_a_restart(self) -> None:
+        """Otherwise a record would be missing in the journal."""
+        async with self._medium() as medium:
+            await medium.store(_records(6))
+            await self.refuse_writes()
+            medium.append(b"x" * LARGE, "of a large record")
+            medium.append(b"small", "at the same time")
+            _, refusal = (await medium.answered())[6]
+            assert isinstance(refusal, Exception), "a full medium has accepted a record"
+            assert str(refusal), "the error has no message"
+            await self.accept_writes()
+            medium.append(b"small", "after accept_writes")
+            for name, error in (await medium.answered())[6:]:
+                assert error is not None, f"the append {name} was accepted"
+            expect(await medium.restart(), _records(6))
+            await medium.store([b"after the restart"])
+            expect(await medium.restart(), [*_records(6), b"after the restart"])
+
+    async def test_refused_records_are_not_stored(self) -> None:
+        """Also if the storage writes several records at once, and some of them would fit."""
+        async with self._medium() as medium:
+            await medium.store(_records(6))
+            await self.refuse_writes()
+            records = [b"a", b"b", b"x" * LARGE, b"c"]
+            for record in records:
+                medium.append(record)
+            errors = [error for _, error in (await medium.answered())[6:]]
+            assert errors[2] is not None, "a full medium has accepted a record"
+            stored = [
+                record for record, error in zip(records, errors, strict=True) if error is None
+            ]
+            assert stored == records[: len(stored)], "a record was accepted after a refused one"
+            expect(await medium.restart(), [*_records(6), *stored])
+
+    async def test_a_refused_checkpoint_changes_nothing(self) -> None:
+        async with self._medium() as medium:
+            medium.checkpoint(b"old")
+            await medium.store(_records(6))
+            await self.refuse_writes()
+            medium.checkpoint(b"x" * LARGE)
+            _, error = (await medium.answered())[-1]
+            assert isinstance(error, Exception), "a full medium has accepted a checkpoint"
+            medium.append(b"small")
+            _, error = (await medium.answered())[-1]
+            assert error is not None, "an append was accepted after a refused checkpoint"
+            expect(await medium.restart(), _records(6), b"old")
+
+    async def test_a_bounded_storage_knows_whether_a_checkpoint_fits(self) -> None:
+        async with self._medium() as medium:
+            storage = medium.storage
+            if not isinstance(storage, BoundedStorage):
+                return
+            await medium.store(_records(6))
+            free = storage.free_space()
+            if free is None:
+                return
+            assert free >= LARGE, f"the suite needs {LARGE} bytes of free space, not {free}"
+            assert storage.can_store_checkpoint(LARGE), "a member could never compact its journal"
+            assert not storage.can_store_checkpoint(10 * free + 10**9), (
+                "a member would write a checkpoint that does not fit, and stop"
+            )
+            medium.checkpoint(b"c" * LARGE)
+            await medium.stored()
+
+    # --- torn records -----------------------------------------------------------------------------
+
+    async def test_a_torn_record_can_be_replaced(self) -> None:
+        records = _records(4)
+        async with self._medium() as medium:
+            if not medium.journal.may_tear:
+                return
+            await medium.store(records)
+            await medium.storage.close()
+            await self.tear()
+            journal = await medium.start()
+            found = [bytes(record) for record in journal.records]
+            assert found[:3] == records[:3], "an earlier record was lost"
+            assert records[3] not in found[3:], "tear has changed nothing"
+            assert len(found) <= 4, "there are more records than were written"
+            if found[3:]:
+                storage = medium.storage
+                assert isinstance(storage, TearingStorage), "a storage that can tear has drop_last"
+                storage.drop_last()
+            await medium.store([b"replacement"])
+            expect(await medium.restart(), [*records[:3], b"replacement"])
+
+    # --- close ------------------------------------------------------------------------------------
+
+    async def test_close_can_be_repeated(self) -> None:
+        async with self._medium() as medium:
+            await medium.store(_records(3))
+            await medium.storage.close()
+            await medium.storage.close()
+            expect(await medium.start(), _records(3))
+
+    async def test_a_storage_can_be_closed_without_a_load(self) -> None:
+        storage = await self.open()
+        await storage.close()
+        await storage.close()
+
+    async def test_done_is_not_called_after_close(self) -> None:
+        async with self._medium() as medium:
+            for record in _records(50):
+                medium.append(record)
+            await medium.storage.close()
+            answers = medium.answers
+            acknowledged = len(answers)
+            await turns()
+            journal = await medium.start()
+            await turns()
+            assert len(answers) == acknowledged, "done was called after close"
+            expect_first(journal, _records(50), acknowledged)

@@ -1,0 +1,197 @@
+"""Tests of the guarantees of ``interfaces.Transport``."""
+
+from collections.abc import Sequence
+from random import Random
+
+from wraft.core.interfaces import Transport
+from wraft.testing.conformance.endpoint import Endpoint, Endpoints
+from wraft.testing.conformance.waiting import turns, until
+
+
+class TransportConformance:
+    """The suite for a ``Transport``.
+
+    For example::
+
+        class TestMyTransport(TransportConformance):
+            async def open(self, count: int) -> Sequence[Transport]:
+                network = MyNetwork()
+                return [MyTransport(network) for _ in range(count)]
+
+    The suite starts and stops the transports. It sends lost payloads again, so that the network may
+    lose, duplicate and reorder some.
+    """
+
+    timeout: float = 30.0
+    """Seconds to wait for a connection or a payload."""
+
+    async def open(self, count: int) -> Sequence[Transport]:
+        """Return this many transports on one new network. Do not start them."""
+        raise NotImplementedError(
+            "define how to create your transports: "
+            "async def open(self, count) -> Sequence[Transport]"
+        )
+
+    async def _network(self, count: int, *, echo: bool = False) -> Endpoints:
+        transports = await self.open(count)
+        assert len(transports) == count, f"open({count}) returned {len(transports)} transports"
+        sending: list[str] = []
+        return Endpoints(
+            [
+                Endpoint(f"{number + 1:016x}", transport, sending, echo=echo and number > 0)
+                for number, transport in enumerate(transports)
+            ],
+            self.timeout,
+        )
+
+    # --- peers ------------------------------------------------------------------------------------
+
+    async def test_members_are_connected_as_they_start(self) -> None:
+        async with await self._network(3) as network:
+            first, second, third = network.endpoints
+            await first.start()
+            await second.start()
+            await network.connected([first, second])
+            await third.start()
+            await network.connected([first, second, third])
+
+    async def test_a_stopped_member_is_no_longer_a_peer(self) -> None:
+        async with await self._network(3) as network:
+            first, second, third = await network.start()
+            await third.transport.stop()
+            await network.connected([first, second])
+            assert first.send(third.node_id, b"x") is False, (
+                "send to a stopped member returned True"
+            )
+            await first.send_until_received(second, b"x", self.timeout)
+
+    # --- payloads ---------------------------------------------------------------------------------
+
+    async def test_payloads_arrive_with_their_sender(self) -> None:
+        async with await self._network(3) as network:
+            endpoints = await network.start()
+            for sender in endpoints:
+                for receiver in endpoints:
+                    if sender is not receiver:
+                        text = f"from {sender.node_id} to {receiver.node_id}"
+                        await sender.send_until_received(receiver, text.encode(), self.timeout)
+            await turns()
+            for receiver in endpoints:
+                for reported, payload in receiver.received:
+                    assert payload.decode() == f"from {reported} to {receiver.node_id}", (
+                        f"{receiver.node_id} received {payload!r}, with {reported} as its sender"
+                    )
+
+    async def test_payloads_can_have_any_bytes_and_sizes(self) -> None:
+        async with await self._network(2) as network:
+            sender, receiver = await network.start()
+            limit = sender.transport.max_payload
+            rng = Random(2014)
+            sizes = {0, 1, 2, 255, 256, 1199, 16_384, 65_536, limit // 2, limit - 1, limit}
+            payloads = {rng.randbytes(size) for size in sorted(sizes) if size <= limit}
+            payloads |= {bytes(range(256)), b"\0", b"\xff", b"\r\n", b'{"json": 1}'}
+            for payload in sorted(payloads, key=len):
+                await sender.send_until_received(receiver, payload, self.timeout)
+            assert {payload for _, payload in receiver.received} == payloads, (
+                "a payload arrived that was never sent"
+            )
+
+    async def test_many_payloads_can_be_sent_at_once(self) -> None:
+        """``send`` returns False for those that do not fit at the moment."""
+        async with await self._network(2) as network:
+            sender, receiver = await network.start()
+            payloads = [f"number {n} ".encode() * (1 + n % 40) for n in range(200)]
+            for payload in payloads:
+                sender.send(receiver.node_id, payload)
+            for payload in payloads:
+                await sender.send_until_received(receiver, payload, self.timeout)
+            assert {payload for _, payload in receiver.received} == set(payloads), (
+                "a payload arrived that was never sent"
+            )
+
+    async def test_a_payload_over_max_payload_raises_value_error(self) -> None:
+        async with await self._network(2) as network:
+            sender, receiver = await network.start()
+            limit = sender.transport.max_payload
+            for size in (limit + 1, 2 * limit):
+                assert _raises_value_error(sender, receiver, size), (
+                    f"send of {size} bytes raised no ValueError, and max_payload is {limit}"
+                )
+            await sender.send_until_received(receiver, b"small", self.timeout)
+            assert {payload for _, payload in receiver.received} == {b"small"}, (
+                "a part of a refused payload arrived"
+            )
+
+    # --- send -------------------------------------------------------------------------------------
+
+    async def test_send_to_an_unknown_member_returns_false(self) -> None:
+        async with await self._network(2) as network:
+            first, second = await network.start()
+            assert first.send("ffffffffffffffff", b"x") is False
+            await first.send_until_received(second, b"x", self.timeout)
+
+    async def test_no_callback_is_called_from_inside_send(self) -> None:
+        """A member calls ``send`` in the middle of a step."""
+        async with await self._network(2) as network:
+            first, second = await network.start()
+            for payload in (b"a", b"b" * 1000, b"c" * first.transport.max_payload):
+                await first.send_until_received(second, payload, self.timeout)
+                await second.send_until_received(first, payload, self.timeout)
+            assert not first.faults + second.faults, (first.faults + second.faults)[0]
+
+    async def test_a_callback_can_send(self) -> None:
+        async with await self._network(2, echo=True) as network:
+            first, second = await network.start()
+            for number in range(20):
+                reply = (second.node_id, b"%d" % number)
+
+                def replied(reply: tuple[str, bytes] = reply) -> bool:
+                    if reply not in first.received:
+                        first.send(second.node_id, reply[1])
+                    return reply in first.received
+
+                await until(replied, "a reply from inside deliver did not arrive", self.timeout)
+            assert not first.faults + second.faults, (first.faults + second.faults)[0]
+
+    # --- stop -------------------------------------------------------------------------------------
+
+    async def test_no_callback_is_called_after_stop(self) -> None:
+        async with await self._network(3) as network:
+            first, second, third = await network.start()
+            for number in range(50):
+                first.send(second.node_id, b"before %d" % number)
+            await second.transport.stop()
+            calls = second.calls
+            for number in range(50):
+                first.send(second.node_id, b"after %d" % number)
+            await third.transport.stop()
+            await until(lambda: not first.peers, "a stopped member is still a peer", self.timeout)
+            await turns()
+            assert second.calls == calls, "a callback was called after stop"
+
+    async def test_stop_can_be_repeated(self) -> None:
+        async with await self._network(2) as network:
+            first, second = await network.start()
+            await second.transport.stop()
+            await second.transport.stop()
+            await until(lambda: not first.peers, "a stopped member is still a peer", self.timeout)
+
+    async def test_a_transport_can_be_stopped_without_a_start(self) -> None:
+        async with await self._network(1) as network:
+            await network.endpoints[0].transport.stop()
+
+    async def test_a_stopped_transport_sends_nothing(self) -> None:
+        async with await self._network(2) as network:
+            first, second = await network.start()
+            await first.transport.stop()
+            assert first.send(second.node_id, b"x") is False, "send returned True after stop"
+            await turns()
+            assert (first.node_id, b"x") not in second.received, "a payload arrived"
+
+
+def _raises_value_error(sender: Endpoint, receiver: Endpoint, size: int) -> bool:
+    try:
+        sender.transport.send(receiver.node_id, b"m" * size)
+    except ValueError:
+        return True
+    return False

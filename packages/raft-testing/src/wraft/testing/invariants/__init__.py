@@ -1,0 +1,102 @@
+"""The invariants of Raft, one in each module, checked after every step of a history.
+
+``Invariants`` holds all of them for one history. This package may import all of ``wraft.core`` that
+the simulator runs, but not the simulator.
+"""
+
+from collections.abc import Sequence
+
+from wraft.core.consensus.effects import Output
+from wraft.core.types import NodeId
+from wraft.core.wire.messages import Message
+from wraft.testing.invariants.base import (
+    DurableStates,
+    Invariant,
+    InvariantViolated,
+    Members,
+    MemberView,
+)
+from wraft.testing.invariants.configuration_safety import ConfigurationSafety
+from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.durable_before_send import DurableBeforeSend
+from wraft.testing.invariants.election_safety import ElectionSafety
+from wraft.testing.invariants.leader_append_only import LeaderAppendOnly
+from wraft.testing.invariants.leader_completeness import LeaderCompleteness
+from wraft.testing.invariants.leadership_transfer import LeadershipTransfer
+from wraft.testing.invariants.log_matching import LogMatching
+from wraft.testing.invariants.monotonic import Monotonic
+from wraft.testing.invariants.one_cluster import OneCluster
+from wraft.testing.invariants.promptness import Promptness
+from wraft.testing.invariants.quorums import Quorums
+from wraft.testing.invariants.recovering_members import RecoveringMembers
+from wraft.testing.invariants.state_machine_safety import StateMachineSafety
+from wraft.testing.invariants.vote_stability import VoteStability
+
+__all__ = ["Invariant", "InvariantViolated", "Invariants"]
+
+
+class Invariants:
+    """All invariants of one history. Each method raises ``InvariantViolated`` if one is broken.
+
+    :param members: the running members; the caller keeps it up to date
+    :param durable: the durable state of all members; likewise
+    """
+
+    def __init__(self, members: Members, durable: DurableStates) -> None:
+        self.state_machine_safety = StateMachineSafety()
+        completeness = LeaderCompleteness(members)
+        self.all: Sequence[Invariant] = (
+            VoteStability(),
+            DurableBeforeSend(),
+            Monotonic(),
+            ElectionSafety(),
+            Quorums(durable),
+            OneCluster(),
+            ConfigurationSafety(),
+            LeadershipTransfer(members, durable),
+            LeaderAppendOnly(),
+            LogMatching(),
+            completeness,
+            RecoveringMembers(completeness),
+            Promptness(),
+            self.state_machine_safety,
+        )
+        # Only overridden methods are called, since this runs at every step of millions.
+        self._started = [each.started for each in self._with("started")]
+        self._stepped = [each.stepped for each in self._with("stepped")]
+        self._transmitted = [each.transmitted for each in self._with("transmitted")]
+
+    def started(self, member: MemberView, durable: Durable) -> None:
+        """A member has started from its durable state."""
+        if (member.term, member.voted_for) != (durable.term, durable.voted_for):
+            raise InvariantViolated(
+                "restart",
+                f"{member.node_id} starts with term {member.term} and vote {member.voted_for}, but "
+                f"term {durable.term} and vote {durable.voted_for} are durable",
+            )
+        for check in self._started:
+            check(member, durable)
+
+    def stepped(self, member: MemberView, output: Output) -> None:
+        """A member has taken a step. Call this before anything in ``output`` is carried out."""
+        for check in self._stepped:
+            check(member, output)
+
+    def transmitted(self, durable: Durable, to: NodeId, message: Message) -> None:
+        """A member sends a message now; ``durable`` is the sender's durable state."""
+        for check in self._transmitted:
+            check(durable, to, message)
+
+    def recovered(self, durable: Durable) -> None:
+        """A survivor's journal was recovered and is now this; no member has started with it."""
+        for each in self.all:
+            each.recovered(durable)
+
+    def cloned(self, durable: Durable) -> None:
+        """The storage of a stopped member was replaced by an older image: this state."""
+        for each in self.all:
+            each.cloned(durable)
+
+    def _with(self, method: str) -> list[Invariant]:
+        inherited = getattr(Invariant, method)
+        return [each for each in self.all if getattr(type(each), method) is not inherited]

@@ -1,0 +1,124 @@
+"""A leader sends new entries at once, or with a short delay if a quorum that replies has them.
+
+Source: ``wraft.core.consensus.thrifty``. Without ``Config.thrifty`` a leader delays nothing that a
+peer's window allows. With it, a leader delays an entry for at most ``thrifty_delay``, and only
+while the members to which it has sent everything are a quorum together with itself, and none that
+it needs has been silent for two heartbeat intervals.
+
+Only steps are checked, so a late timer is no violation. Peers that are behind get their entries at
+once; only new entries may be delayed. A peer in the states PROBE and SNAPSHOT does not count as one
+that has everything.
+"""
+
+from collections import deque
+from collections.abc import Collection
+
+from wraft.core.consensus.effects import Output
+from wraft.core.log.progress import REPLICATE, PeerProgress
+from wraft.core.types import Index, NodeId, Role, Term
+from wraft.testing.invariants.base import Invariant, MemberView
+from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.quorums import has_quorum
+
+_EPSILON = 1e-9
+
+
+class _Leadership:
+    """When the leader of a term has appended entries, and sent them to each peer."""
+
+    def __init__(self, term: Term) -> None:
+        self.term = term
+        self.appended: deque[tuple[Index, float]] = deque()
+        """The latest last indexes of the log, with the time when they were first seen."""
+        self.sent: dict[NodeId, deque[tuple[Index, float]]] = {}
+        """By peer: likewise for the entries that it has not acknowledged."""
+
+    def follow(self, leader: MemberView) -> None:
+        """Store what is new after a step."""
+        appended = self.appended
+        last = leader.log.last_index
+        if not appended or appended[-1][0] < last:
+            appended.append((last, leader.now))
+        while len(appended) > 2 and leader.now - appended[1][1] > 1.0:
+            appended.popleft()
+        for peer, progress in leader.progress.items():
+            sent = self.sent.setdefault(peer, deque())
+            if progress.state is not REPLICATE:
+                sent.clear()
+                continue
+            while sent and sent[-1][0] >= progress.next_index:
+                sent.pop()
+            while sent and sent[0][0] <= progress.match_index:
+                sent.popleft()
+            last_sent = progress.next_index - 1
+            if last_sent > progress.match_index and (not sent or sent[-1][0] < last_sent):
+                sent.append((last_sent, leader.now))
+
+
+class Promptness(Invariant):
+    """See the description of this module."""
+
+    name = "promptness"
+
+    def __init__(self) -> None:
+        self._leaders: dict[NodeId, _Leadership] = {}
+
+    def started(self, member: MemberView, durable: Durable) -> None:
+        self._leaders.pop(member.node_id, None)
+
+    def stepped(self, member: MemberView, output: Output) -> None:
+        if member.role is not Role.LEADER:
+            return
+        leadership = self._leaders.get(member.node_id)
+        if leadership is None or leadership.term != member.term:
+            leadership = self._leaders[member.node_id] = _Leadership(member.term)
+        leadership.follow(member)
+        waiting = [peer for peer in member.progress if _waits(member, member.progress[peer])]
+        if waiting:
+            self._check_delay(leadership, member, waiting)
+            self._check_quorum(leadership, member, waiting)
+
+    def _check_delay(
+        self, leadership: _Leadership, leader: MemberView, waiting: list[NodeId]
+    ) -> None:
+        limit = leader.config.thrifty_delay if leader.config.thrifty else 0.0
+        appended = leadership.appended
+        for peer in waiting:
+            index = leader.progress[peer].next_index
+            since = next((time for last, time in appended if last >= index), leader.now)
+            if index <= appended[0][0] or leader.now - since > limit - _EPSILON:
+                raise self.fail(
+                    f"{leader.node_id} has not sent entry {index} to {peer}, "
+                    f"{leader.now - since:.4f} s after it was appended"
+                )
+
+    def _check_quorum(
+        self, leadership: _Leadership, leader: MemberView, waiting: list[NodeId]
+    ) -> None:
+        last = leader.log.last_index
+        served = {
+            peer
+            for peer, progress in leader.progress.items()
+            if progress.state is REPLICATE and progress.next_index > last
+        }
+        limit = leader.now - 2 * leader.config.heartbeat_interval
+        sent = leadership.sent
+        silent = {peer for peer in served if sent[peer] and sent[peer][0][1] < limit}
+        if not has_quorum(leader.configuration, {leader.node_id, *served} - silent):
+            raise self.fail(
+                f"{leader.node_id} has not sent entry {last} to {_names(waiting)}; it was sent to "
+                f"{_names(served)}, of which {_names(silent)} are silent, under "
+                f"{leader.configuration}"
+            )
+
+
+def _names(members: Collection[NodeId]) -> str:
+    return ", ".join(sorted(members)) or "none"
+
+
+def _waits(leader: MemberView, progress: PeerProgress) -> bool:
+    """Whether a peer lacks entries that the leader could send."""
+    config = leader.config
+    return leader.log.first_index <= progress.next_index <= leader.log.last_index and (
+        progress.may_send(config.max_inflight_messages, config.max_inflight_bytes)
+    )

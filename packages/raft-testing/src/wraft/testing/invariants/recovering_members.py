@@ -1,0 +1,85 @@
+"""A recovering member does not vote, and recovers only with all that it may have acknowledged.
+
+Source: ``docs/explanation/durability.md``; ``wraft.core.consensus.amnesia``.
+
+A member that may have lost records starts a new memory epoch. Everything that leaders of its term
+or an earlier one had committed before may rest on it. So when it recovers, these entries must be
+durable in its log. By log matching it is enough to look at the last one.
+
+Entries that were committed later do not count: a leader that knows of the new epoch did not count
+them on this member. Nor do those of later leaders that it has not heard from. A clean restart
+continues the epoch. A member that is detected as a clone starts its epoch in that step.
+
+A member may request pre-votes before its recovery is durable, since a pre-vote has no effect.
+"""
+
+from wraft.core.consensus.effects import Output
+from wraft.core.types import Index, NodeId, Role, generation_of
+from wraft.core.wire.messages import AppendReply, Message, RequestVote, SnapshotReply, VoteReply
+from wraft.testing.invariants.base import Invariant, MemberView
+from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.leader_completeness import LeaderCompleteness
+
+
+class RecoveringMembers(Invariant):
+    """See the description of this module."""
+
+    name = "recovering members"
+
+    def __init__(self, committed: LeaderCompleteness) -> None:
+        self._committed = committed
+        self._needed: dict[tuple[NodeId, int], Index] = {}
+        """By member and memory epoch: the last entry that it needs to recover."""
+        self._recovering: dict[NodeId, tuple[int, bool]] = {}
+        """By recovering member: its memory epoch, and whether it is a clone."""
+        self._durable: dict[NodeId, Durable] = {}
+
+    def started(self, member: MemberView, durable: Durable) -> None:
+        node_id = member.node_id
+        self._durable[node_id] = durable
+        self._recovering.pop(node_id, None)
+        if member.recovering:
+            self._recovering[node_id] = (member.memory_epoch, member.cloned)
+            self._needed.setdefault((node_id, member.memory_epoch), self._last_committed(member))
+
+    def stepped(self, member: MemberView, output: Output) -> None:
+        node_id = member.node_id
+        known = self._recovering.get(node_id)
+        if not member.recovering:
+            if known is not None:
+                del self._recovering[node_id]
+                last = self._needed[node_id, known[0]]
+                self._check_recovered(member, self._durable[node_id], last)
+            return
+        if member.role is not Role.FOLLOWER:
+            raise self.fail(f"{node_id} is recovering, and is {member.role}")
+        if known != (member.memory_epoch, member.cloned):
+            self._recovering[node_id] = (member.memory_epoch, member.cloned)
+            self._needed[node_id, member.memory_epoch] = self._last_committed(member)
+
+    def _last_committed(self, member: MemberView) -> Index:
+        return self._committed.last_index(generation_of(member.term))
+
+    def _check_recovered(self, member: MemberView, durable: Durable, last: Index) -> None:
+        committed = self._committed.entries(generation_of(member.term))
+        while last > 0 and committed[last][1] > member.term:
+            last -= 1
+        if not durable.holds(last, committed[last][0]):
+            raise self.fail(
+                f"{member.node_id} recovers in term {member.term} without entry {last} of term "
+                f"{committed[last][0]}, committed before its crash: its log ends at "
+                f"{durable.last_index}"
+            )
+
+    def transmitted(self, durable: Durable, to: NodeId, message: Message) -> None:
+        incarnation = durable.incarnation
+        if isinstance(message, AppendReply | SnapshotReply):
+            sent = (message.memory_epoch, message.recovering, message.cloned)
+            stored = (incarnation.memory_epoch, incarnation.recovering, incarnation.cloned)
+            if sent < stored or message.memory_epoch > incarnation.memory_epoch:
+                raise self.fail(f"{durable.node_id} sends {message}, its journal has {incarnation}")
+        elif incarnation.recovering and (
+            (isinstance(message, RequestVote) and not message.pre)
+            or (isinstance(message, VoteReply) and message.granted)
+        ):
+            raise self.fail(f"{durable.node_id} is recovering, and sends {message} to {to}")

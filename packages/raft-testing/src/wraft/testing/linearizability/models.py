@@ -1,0 +1,146 @@
+"""Models: what a single copy of the data does, one operation after another."""
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable
+from typing import Any, Generic, Protocol, TypeAlias, TypeVar
+
+import msgspec
+from msgspec import Struct
+
+from wraft.core.interfaces import State
+from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, Put
+from wraft.testing.linearizability.operations import UNKNOWN, Unknown
+
+S = TypeVar("S")
+Input_contra = TypeVar("Input_contra", contravariant=True)
+Output_contra = TypeVar("Output_contra", contravariant=True)
+Input = TypeVar("Input")
+Output = TypeVar("Output")
+
+
+class Model(Protocol[S, Input_contra, Output_contra]):
+    """A sequential specification. States must be hashable and immutable, and not None."""
+
+    @property
+    def initial(self) -> S:
+        """The state of a key before its first operation."""
+        ...
+
+    def step(self, state: S, wanted: Input_contra, output: Output_contra | Unknown, /) -> S | None:
+        """Return the state after an operation, or None if it cannot have this output.
+
+        :param output: ``UNKNOWN`` if the operation did not return; then any output is possible
+        """
+        ...
+
+
+class SequentialModel(ABC, Generic[S, Input, Output]):
+    """A ``Model`` in which the state determines the output. Subclasses define ``apply``."""
+
+    @property
+    @abstractmethod
+    def initial(self) -> S:
+        """See ``Model``."""
+
+    @abstractmethod
+    def apply(self, state: S, wanted: Input, /) -> tuple[S, Output]:
+        """Return the state after an operation, and its output."""
+
+    def step(self, state: S, wanted: Input, output: Output | Unknown, /) -> S | None:
+        """See ``Model``."""
+        after, right = self.apply(state, wanted)
+        return after if output is UNKNOWN or output == right else None
+
+
+class Get(Struct, frozen=True, tag="get"):
+    """Read ``key``. Returns its value, or None."""
+
+    key: str
+
+
+KeyValueInput: TypeAlias = Get | Put | Delete | CompareAndSet
+Value: TypeAlias = tuple[str, ...]
+
+
+class KeyValueModel(SequentialModel[Value, KeyValueInput, str | None]):
+    """One key of ``KeyValue``. Each operation returns the value from before it.
+
+    The state is ``(value,)``, or ``()`` without a value.
+    """
+
+    @property
+    def initial(self) -> Value:
+        return ()
+
+    def apply(self, state: Value, wanted: KeyValueInput, /) -> tuple[Value, str | None]:
+        before = state[0] if state else None
+        if isinstance(wanted, Put):
+            return (wanted.value,), before
+        if isinstance(wanted, Delete):
+            return (), before
+        if isinstance(wanted, CompareAndSet) and before == wanted.expected:
+            return (wanted.value,), before
+        return state, before
+
+
+class CounterModel(SequentialModel[int, int, int]):
+    """A counter. The input is added to it, and the output is the sum. A read adds 0."""
+
+    def __init__(self, initial: int = 0) -> None:
+        self._initial = initial
+
+    @property
+    def initial(self) -> int:
+        return self._initial
+
+    def apply(self, state: int, wanted: int, /) -> tuple[int, int]:
+        return state + wanted, state + wanted
+
+
+class Append(Struct, frozen=True, tag="append"):
+    """Add an item at the end. Returns its position, from 1."""
+
+    item: str
+
+
+class ReadAll(Struct, frozen=True, tag="read"):
+    """Read the list. Returns all items in order."""
+
+
+Items: TypeAlias = tuple[str, ...]
+
+
+class ListModel(SequentialModel[Items, Append | ReadAll, int | Items]):
+    """A list that grows. It shows lost, duplicated and reordered writes best."""
+
+    @property
+    def initial(self) -> Items:
+        return ()
+
+    def apply(self, state: Items, wanted: Append | ReadAll, /) -> tuple[Items, int | Items]:
+        if isinstance(wanted, Append):
+            return (*state, wanted.item), len(state) + 1
+        return state, state
+
+
+class StateModel(SequentialModel[bytes, Input, Output]):
+    """Your own ``State`` as its specification, with one key for all operations.
+
+    Every step decodes and encodes the state, so it should be small.
+
+    :param make: returns a new state, which msgspec can encode
+    """
+
+    def __init__(self, make: Callable[[], State[Input, Output]]) -> None:
+        state: Any = make()
+        self._initial = msgspec.msgpack.encode(state)
+        self._decode: Callable[[bytes], Any] = msgspec.msgpack.Decoder(type(state)).decode
+
+    @property
+    def initial(self) -> bytes:
+        return self._initial
+
+    def apply(self, state: bytes, wanted: Input, /) -> tuple[bytes, Output]:
+        copy = self._decode(state)
+        output: Output = copy.apply(wanted)
+        return msgspec.msgpack.encode(copy), output

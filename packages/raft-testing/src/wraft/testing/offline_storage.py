@@ -1,0 +1,86 @@
+"""Opens the journal of a stopped member for a recovery, or to count a start, without an event loop.
+
+Its records are durable at once, so the coroutines of ``wraft.core.journal`` never have to wait.
+"""
+
+from collections.abc import Callable, Coroutine
+from typing import Any, TypeVar
+
+from wraft.core.interfaces import Journal
+from wraft.core.journal.recovery import Recovery, recover_from_survivor
+from wraft.core.journal.startup import record_start
+from wraft.core.log.restored import Restored
+from wraft.core.types import NodeId
+
+T = TypeVar("T")
+
+
+class OfflineStorage:
+    """A ``Storage`` over a journal in memory.
+
+    :param load: returns the journal
+    :param store: adds a record
+    :param drop_last: removes the last record, which is torn
+    """
+
+    def __init__(
+        self,
+        load: Callable[[], Journal],
+        store: Callable[[bytes], None],
+        drop_last: Callable[[], object],
+    ) -> None:
+        self._load = load
+        self._store = store
+        self.drop_last = drop_last
+
+    async def load(self) -> Journal:
+        return self._load()
+
+    def append(
+        self,
+        record: bytes,
+        done: Callable[[Exception | None], None],
+        *,
+        sync: bool = False,  # noqa: ARG002 - see Storage
+    ) -> None:
+        self._store(record)
+        done(None)
+
+    def checkpoint(
+        self,
+        record: bytes,  # noqa: ARG002 - see Storage
+        done: Callable[[Exception | None], None],  # noqa: ARG002 - see Storage
+    ) -> None:
+        """Nothing writes a checkpoint offline.
+
+        :raises TypeError: always
+        """
+        raise TypeError("an offline storage takes no checkpoint")
+
+    async def close(self) -> None:
+        """There is nothing to close."""
+
+
+def recover(storage: OfflineStorage, node_id: NodeId) -> Recovery:
+    """Recover a cluster from this member's journal; all other members are lost.
+
+    :raises RecoveryRefused: see ``recover_from_survivor``
+    """
+    return _run(recover_from_survivor(storage, node_id, others_are_gone_for_ever=True))
+
+
+def count_start(storage: OfflineStorage, restored: Restored, nonce: str) -> None:
+    """Store a start of this member, as with a transport that detects clones.
+
+    :param restored: what the journal had; it is updated
+    """
+    _run(record_start(storage, restored, nonce))
+
+
+def _run(coroutine: Coroutine[Any, Any, T]) -> T:
+    try:
+        coroutine.send(None)
+    except StopIteration as end:
+        result: T = end.value
+        return result
+    raise RuntimeError("the coroutine waits, although every record is durable at once")

@@ -1,0 +1,84 @@
+"""Operators that change the members and transfer leadership, at any member."""
+
+from collections.abc import Callable
+from random import Random
+
+from msgspec.structs import replace
+
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.driver import admin
+from wraft.core.driver.driver import Driver
+from wraft.core.errors import RaftError
+from wraft.core.types import NodeId
+from wraft.core.wire.operations import MembersChange
+from wraft.testing.simulation.cluster import SimulatedCluster
+
+
+class Operators:
+    """Send their requests at random times, as the profile says."""
+
+    def __init__(self, cluster: SimulatedCluster) -> None:
+        self._cluster = cluster
+
+    def start(self) -> None:
+        """Send requests from now on, until the random events of the cluster stop."""
+        events, profile = self._cluster.events, self._cluster.profile
+        events.repeat("change", profile.change_members_every, self._change_members)
+        events.repeat("transfer", profile.transfer_every, self._transfer)
+
+    def _pick(self, rng: Random) -> Driver | None:
+        """Pick a running member. Leaders are more likely."""
+        names, leaders = self._cluster.running, self._cluster.leaders
+        if leaders and rng.random() < 0.5:
+            names = [name for name in names if name in leaders]
+        return self._cluster.members[rng.choice(names)].driver if names else None
+
+    def _change_members(self, rng: Random) -> None:
+        driver = self._pick(rng)
+        if driver is None or not driver.raft.configuration.members:
+            return
+        cluster, raft = self._cluster, driver.raft
+        change = self._random_change(raft.configuration, rng)
+        if cluster.history_of(raft.node_id) is not cluster.histories[-1]:
+            # Old members that have removed the survivor would ignore the new generation for ever.
+            change = replace(change, remove=())
+        expected = raft.configuration_index if rng.random() < 0.3 else 0
+        cluster.record("change", raft.node_id, change)
+        timeout = cluster.config.change_timeout
+        admin.change_members(driver, change, expected, timeout, self._recorder("change"))
+
+    def _random_change(self, configuration: Configuration, rng: Random) -> MembersChange:
+        """Choose new voters; the old ones become learners, and sometimes one is removed."""
+        cluster = self._cluster
+        present = sorted(set(cluster.members) - cluster.retired - set(configuration.tombstones))
+        size = rng.choice([n for n in (1, 2, 3, 3, 5) if n <= len(present)])
+        voters = set(rng.sample(present, size))
+        remove: set[NodeId] = set()
+        if len(present) > cluster.profile.members and rng.random() < 0.3:
+            remove = {rng.choice(sorted(configuration.members))} - voters
+        demote = set(configuration.voters) - voters - remove
+        target = rng.choice([0, 1, 3, 5]) if rng.random() < 0.3 else None
+        return MembersChange(
+            add=tuple(sorted(voters - set(configuration.voters))),
+            demote=tuple(sorted(demote)),
+            remove=tuple(sorted(remove)),
+            target_size=target,
+        )
+
+    def _transfer(self, rng: Random) -> None:
+        driver = self._pick(rng)
+        if driver is None:
+            return
+        to = rng.choice([None, *self._cluster.members])
+        self._cluster.record("transfer", driver.raft.node_id, to)
+        timeout = self._cluster.config.propose_timeout
+        admin.transfer_leadership(driver, to, timeout, self._recorder("transfer"))
+
+    def _recorder(self, request: str) -> Callable[[object], None]:
+        """Return a callback that counts how a request ended."""
+
+        def done(reply: object) -> None:
+            outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"
+            self._cluster.record(f"{request}: {outcome}")
+
+        return done

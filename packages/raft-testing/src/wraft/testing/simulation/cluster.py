@@ -1,0 +1,390 @@
+"""The members of a simulated cluster with their network, storages, clocks and invariants."""
+
+from collections import Counter
+from collections.abc import Callable, Collection, Sequence
+from math import inf
+from random import Random
+
+from msgspec.structs import replace
+
+from wraft.core.config import Config
+from wraft.core.consensus.effects import (
+    ApplyFailed,
+    Input,
+    Output,
+    PeersChanged,
+    Persisted,
+    ReadRequested,
+    Received,
+)
+from wraft.core.consensus.raft import Raft
+from wraft.core.errors import JournalDamaged
+from wraft.core.types import NodeId, Role, generation_of, name_of
+from wraft.core.wire.message_codec import decode_message
+from wraft.testing.client_invariants.history import ClientHistory
+from wraft.testing.invariants import Invariants, InvariantViolated
+from wraft.testing.invariants.base import MemberView
+from wraft.testing.invariants.durable import Durable
+from wraft.testing.simulation.clone_detection import CloneDetection
+from wraft.testing.simulation.intact_quorum import IntactQuorum
+from wraft.testing.simulation.members.bootstrap import bootstrap, new_member
+from wraft.testing.simulation.members.ledger import Append
+from wraft.testing.simulation.members.member import SimulatedMember
+from wraft.testing.simulation.members.timed_ledger import TimerInvariant
+from wraft.testing.simulation.members.timer import MemberTimer
+from wraft.testing.simulation.network import Network
+from wraft.testing.simulation.profile import NARROW_LIMITS, SLOW_CLOCK, Profile
+from wraft.testing.simulation.random_events import RandomEvents
+from wraft.testing.simulation.schedule import Schedule
+from wraft.testing.simulation.trace import describe_input, describe_member
+
+_NAMES = "abcdefghijklmnopqrstuvwxyz"
+
+
+class SimulatedCluster:
+    """A cluster on virtual time. Everything random depends on the seed and the profile's name.
+
+    :param trace: called with a line for every event
+    :param only: names of the random events that may occur; None: all
+    """
+
+    def __init__(
+        self,
+        seed: int,
+        profile: Profile,
+        *,
+        trace: Callable[[str], None] | None = None,
+        only: Collection[str] | None = None,
+    ) -> None:
+        rng = Random(f"{seed} {profile.name}")
+        self.profile = profile
+        self.schedule = Schedule()
+        self.events = RandomEvents(
+            seed, self.schedule, only=only, on_event=lambda name: self.trace("event", name)
+        )
+        self.counts: Counter[str] = Counter()
+        """How often each event has occurred."""
+        self.steps = 0
+        """How many steps the members have taken."""
+        self.members: dict[NodeId, SimulatedMember] = {}
+        self.retired: set[NodeId] = set()
+        """Members that never start again."""
+        self.violation: InvariantViolated | None = None
+        """The first violation. It is not raised at once, since a driver would handle it."""
+        self.histories = [ClientHistory()]
+        """What clients have seen, by generation."""
+        self._trace = trace
+        self._running: dict[NodeId, MemberView] = {}
+        self._durable: dict[NodeId, Durable] = {}
+        self._timers: dict[NodeId, MemberTimer] = {}
+        self.invariants = Invariants(self._running, self._durable)
+        self.intact_quorum = IntactQuorum(self.members, self.retired)
+        self.clone_detection = CloneDetection(self.members, self.record)
+        self.timer_invariant = TimerInvariant()
+        self.network = Network(
+            self.schedule,
+            profile,
+            self.events,
+            deliver=self._deliver,
+            peers_changed=self._peers_changed,
+            is_paused=lambda name: self.members[name].paused,
+        )
+        self.config = self._choose_config(seed, rng)
+        self._few_sessions = rng.random() < profile.few_sessions
+        self._create_members(rng)
+
+    def _choose_config(self, seed: int, rng: Random) -> Config:
+        profile = self.profile
+        config = profile.config
+        if rng.random() < profile.narrow_limits:
+            config = replace(config, **NARROW_LIMITS)
+        if Random(f"{seed} thrifty").random() < profile.thrifty:
+            config = replace(config, thrifty=True)
+        return config
+
+    def _create_members(self, rng: Random) -> None:
+        """Create the members, with a configuration in their journals, and let them start soon."""
+        profile = self.profile
+        for _ in range(profile.members + rng.randint(0, profile.spare_members)):
+            self._add_member()
+        names = list(self.members)
+        if Random(f"{self.events.seed} bootstraps").random() < profile.bootstraps:
+            for member in self.members.values():
+                member.bootstrap_expect = len(names)
+                self.schedule.at(rng.random() * 2.0, self.start, member.node_id)
+            return
+        established = rng.random() < profile.established
+        voters = names[: profile.config.target_size if established else 1]
+        bootstrap(self.members, voters)
+        for name in names:
+            delay = rng.random() * (0.1 if name in voters else 1.5)
+            self.schedule.at(delay, self.start, name)
+
+    # --- members ----------------------------------------------------------------------------------
+
+    def _add_member(self, returning: NodeId | None = None) -> SimulatedMember:
+        number = len(self.members)
+        if self.profile.lose_storage_every:
+            name = _NAMES[number] if returning is None else name_of(returning)
+            name = f"{name}-{number:08x}"
+        else:
+            name = _NAMES[number]
+        member = new_member(
+            name,
+            profile=self.profile,
+            config=self._config_of(name),
+            schedule=self.schedule,
+            events=self.events,
+            environment=self,
+        )
+        if self._few_sessions:
+            member.max_clients = 1
+        else:
+            # If a session also expired, a command could be applied twice: see ``QueueStorage``.
+            member.queue_storage.lossy = self.profile.lossy_queues
+        if returning is not None:
+            member.bootstrap_expect = self.members[returning].bootstrap_expect
+        self.members[name] = member
+        self._durable[name] = member.storage.durable
+        self._timers[name] = MemberTimer(member, self.schedule, self.profile, self.events)
+        return member
+
+    def _config_of(self, name: NodeId) -> Config:
+        rng = Random(f"{self.events.seed} {name} priority")
+        if rng.random() < self.profile.low_priority:
+            return replace(self.config, voter_priority=rng.choice([0, 1]))
+        return self.config
+
+    def add_new_member(self, delay: float, *, returning: NodeId | None = None) -> None:
+        """Start a member that was never in the cluster in ``delay`` seconds.
+
+        :param returning: a member that lost its storage. The new one has its name
+        """
+        self.schedule.after(delay, self.start, self._add_member(returning).node_id)
+
+    def start(self, name: NodeId) -> None:
+        """Start a member, unless it is running or retired.
+
+        :raises InvariantViolated: its journal is not what it was, or damage was not detected
+        """
+        member = self.members[name]
+        if member.raft is not None or name in self.retired:
+            return
+        self.trace("start", name)
+        self._timers[name].time = inf
+        try:
+            raft = member.start()
+        except JournalDamaged as error:
+            if member.storage.flipped is None or member.storage.flipped_name not in str(error):
+                raise InvariantViolated("damage", f"{name} does not start: {error}") from error
+            self.record("damage found", name)
+            return
+        if member.storage.flipped is not None:
+            raise InvariantViolated("damage", f"{name} starts with a flipped bit")
+        self._running[name] = raft
+        self.invariants.started(raft, member.storage.durable)
+        self.network.start(name, member.incarnation)
+        if self.profile.clone_every:
+            self.clone_detection.started(raft)
+        member.tick()
+
+    def crash(self, name: NodeId, *, clean: bool = False) -> None:
+        """Stop a member, if it is running.
+
+        :param clean: it loses no durable records
+        """
+        member = self.members[name]
+        if member.raft is None:
+            return
+        self.trace("crash", name)
+        self.network.stop(name)
+        loses_records = (
+            not clean
+            and member.storage.lossy
+            and self.events.active
+            and self.intact_quorum.remains_without(name)
+            and self.events.occurs(f"lose-records.{name}.{member.incarnation}")
+        )
+        self.counts["lost records"] += loses_records
+        member.stop(loses_records=loses_records)
+        del self._running[name]
+
+    def restart_later(self, name: NodeId, delay: float) -> None:
+        """Start a stopped member in ``delay`` seconds, unless all faults have ended until then."""
+        self.schedule.after(delay, self._restart, name)
+
+    def _restart(self, name: NodeId) -> None:
+        if self.events.active:
+            self.start(name)
+
+    def pause(self, name: NodeId, seconds: float) -> None:
+        """Let a member take no steps for a while. It collects its inputs."""
+        member = self.members[name]
+        if member.running and not member.paused:
+            member.pause()
+            self.schedule.after(seconds, self.resume, name, member.incarnation)
+
+    def resume(self, name: NodeId, incarnation: int) -> None:
+        """End a pause, unless the member has restarted since."""
+        member = self.members[name]
+        if member.incarnation == incarnation and member.paused:
+            self._timers[name].time = inf
+            member.resume()
+
+    def jump_clock(self, name: NodeId, seconds: float) -> None:
+        """Put a member's clock forwards."""
+        member, timer = self.members[name], self._timers[name]
+        member.clock.jump(seconds)
+        timer.time = inf
+        if member.running and not member.paused:
+            timer.update()
+
+    def slow_clock(self, raft: Raft, seconds: float) -> None:
+        """Let a member's clock run slowly for a while: its election time-outs become longer."""
+        raft.config = replace(raft.config, **SLOW_CLOCK)
+        config = self.members[raft.node_id].config
+        self.schedule.after(seconds, setattr, raft, "config", config)
+
+    # --- looking ----------------------------------------------------------------------------------
+
+    @property
+    def now(self) -> float:
+        return self.schedule.now
+
+    @property
+    def started(self) -> list[NodeId]:
+        """The members that are not stopped."""
+        return [member.node_id for member in self.members.values() if member.raft is not None]
+
+    @property
+    def running(self) -> list[NodeId]:
+        """The members that are not stopped and take part."""
+        return [member.node_id for member in self.members.values() if member.running]
+
+    @property
+    def leaders(self) -> list[NodeId]:
+        """The members that believe to be the leader."""
+        return [name for name, view in self._running.items() if view.role is Role.LEADER]
+
+    def pick(self, rng: Random) -> NodeId | None:
+        """Pick a started member. Leaders are more likely, since most can go wrong there."""
+        leaders = self.leaders
+        names = leaders if leaders and rng.random() < 0.4 else self.started
+        return rng.choice(names) if names else None
+
+    def history_of(self, name: NodeId) -> ClientHistory:
+        """Return what the clients of a member's generation see; the newest for a new member."""
+        raft = self.members[name].raft
+        return self.histories[generation_of(raft.term) if raft is not None and raft.term else -1]
+
+    # --- events and violations --------------------------------------------------------------------
+
+    def run_next(self) -> None:
+        """Run the next event.
+
+        :raises InvariantViolated: the history broke an invariant
+        """
+        self.schedule.run_next()
+        if self.violation is not None:
+            raise self.violation
+
+    def check(self, function: Callable[..., None], *arguments: object) -> None:
+        """Call a function that may raise ``InvariantViolated``, and keep that for ``run_next``."""
+        try:
+            function(*arguments)
+        except InvariantViolated as violation:
+            self.violation = self.violation or violation
+
+    def record(self, event: str, *details: object) -> None:
+        """Count an event, and write it to the trace."""
+        self.counts[event] += 1
+        self.trace(event, *details)
+
+    def trace(self, event: str, *details: object) -> None:
+        """Write a line to the trace."""
+        if self._trace is not None:
+            self._trace(f"{self.now:.6f} {event} " + " ".join(map(str, details)))
+
+    # --- what members report (see ``Environment``) ------------------------------------------------
+
+    def send(self, sender: NodeId, to: NodeId, payload: bytes) -> bool:
+        sent = self.network.send(sender, to, payload)
+        if sent:
+            message = decode_message(payload)
+            self.check(self.invariants.transmitted, self._durable[sender], to, message)
+            if self._trace is not None:
+                self.trace("send", sender, to, message)
+        return sent
+
+    def stepped(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
+        self.steps += 1
+        profile = self.profile
+        if profile.lossy_storage or profile.clone_every or profile.lose_storage_every:
+            self.intact_quorum.observe(raft)
+            self.clone_detection.stepped(raft)
+        if self._trace is not None:
+            self.trace("step", raft.node_id, describe_member(raft), *map(describe_input, inputs))
+        self._count(raft, inputs, output)
+        self.check(self.invariants.stepped, raft, output)
+
+    def _count(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
+        if self.profile.update_every:
+            self.counts["outdated member"] += any(isinstance(item, ApplyFailed) for item in inputs)
+            if raft.role is Role.LEADER and not raft.can_apply:
+                self.counts["steps of outdated leaders"] += 1
+        if output.role is Role.LEADER:
+            self.counts["leaders"] += 1
+        self.counts["steps of idle leaders"] += raft.idle and raft.role is Role.LEADER
+        if output.configuration is not None and raft.role is Role.LEADER:
+            # Clients remove members, or choose their roles.
+            exchanged = set(output.configuration.demoted) - {*output.configuration.chosen}
+            self.counts["exchanged voters"] += len(exchanged)
+        if output.reads and any(
+            isinstance(item, ReadRequested) and item.request in output.reads for item in inputs
+        ):
+            # The lease has replaced a round of messages.
+            self.counts["read at once"] += len(raft.configuration.all_voters) > 1
+        if output.install is not None:
+            # A member also installs its own snapshot when it starts.
+            from_leader = any(isinstance(item, Received | Persisted) for item in inputs)
+            self.counts["snapshots installed"] += from_leader
+
+    def applied(self, name: NodeId, command: Append, position: int) -> None:
+        self.check(self.history_of(name).applied, name, command.name, position)
+        if self.profile.state_timers:
+            self.counts["state timers"] += command.name < 0
+            self.check(self.timer_invariant.applied, command.name, self.now)
+
+    def pumped(self, name: NodeId) -> None:
+        member = self.members[name]
+        driver = member.driver
+        assert driver is not None
+        if driver.problem is not None and not member.may_stop(driver.problem):
+            violation = InvariantViolated("running", f"{name}: {driver.problem}")
+            self.violation = self.violation or violation
+        if driver.raft.removed and self.history_of(name) is not self.histories[-1]:
+            self._retire(name)
+        self._timers[name].update()
+
+    def _retire(self, name: NodeId) -> None:
+        """A member of an old generation has learned of its removal."""
+        if name not in self.retired:
+            self.retired.add(name)
+            self.record("old member learned of its removal", name)
+            self.schedule.after(0.0, self.crash, name)
+
+    # --- what the network reports -----------------------------------------------------------------
+
+    def _deliver(self, receiver: NodeId, sender: NodeId, payload: bytes) -> None:
+        member, rng = self.members[receiver], self._timers[receiver].rng
+        busy, seconds = rng.random() < self.profile.busy, rng.random() * 0.01
+        if busy and self.events.active and self.events.occurs("busy"):
+            self.pause(receiver, seconds)
+        if member.undetected_clone:
+            self.clone_detection.receiving(receiver, payload)
+        member.deliver(sender, payload)
+
+    def _peers_changed(self, name: NodeId, peers: frozenset[NodeId]) -> None:
+        self.trace("peers", name, sorted(peers))
+        self.clone_detection.connected(name, peers)
+        self.members[name].put(PeersChanged(peers))

@@ -1,0 +1,288 @@
+"""A simulated member: the real driver and algorithm, on virtual time. It can pause and crash."""
+
+from collections.abc import Callable
+from functools import partial
+from math import inf
+from random import Random
+from typing import Any
+
+from msgspec.structs import replace
+
+from wraft.core.config import Config
+from wraft.core.consensus.effects import Input
+from wraft.core.consensus.raft import Raft
+from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.driver.durable_queue import DurableQueue
+from wraft.core.errors import RaftError, StateFailed
+from wraft.core.journal.records import restore
+from wraft.core.log.restored import Restored
+from wraft.core.state_machine.sessions import MAX_CLIENTS, Outcome
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import NodeId
+from wraft.testing.invariants.base import InvariantViolated
+from wraft.testing.offline_storage import OfflineStorage, count_start
+from wraft.testing.simulation.members.clock import MemberClock
+from wraft.testing.simulation.members.environment import (
+    Environment,
+    ObservedProposals,
+    ObservedRaft,
+    PausableDriver,
+)
+from wraft.testing.simulation.members.ledger import Append, Ledger
+from wraft.testing.simulation.members.queue_storage import SimulatedQueueStorage
+from wraft.testing.simulation.members.storage import Done, SimulatedStorage
+
+
+class SimulatedMember:
+    """One member over all its starts. ``driver`` is None while it is stopped."""
+
+    def __init__(
+        self,
+        node_id: NodeId,
+        config: Config,
+        *,
+        storage: SimulatedStorage,
+        clock: MemberClock,
+        environment: Environment,
+        rng: Random,
+    ) -> None:
+        self.node_id = node_id
+        self.config = config
+        self.storage = storage
+        self.clock = clock
+        self.incarnation = 0
+        """How often it has started."""
+        self.driver: PausableDriver | None = None
+        self.program: type[Ledger] = Ledger
+        """With which it starts."""
+        self.ledger = Ledger()
+        self.max_clients = MAX_CLIENTS
+        """How many client sessions it stores: the same for all members of a cluster."""
+        self.counts_starts = False
+        """Its journal counts starts, as with a transport that detects clones."""
+        self.bootstrap_expect = 0
+        """With how many members, itself included, it may bootstrap a cluster; 0: it may not."""
+        self.undetected_clone = False
+        """Its journal is a clone, and it does not know that."""
+        self.queue_storage = SimulatedQueueStorage()
+        """Its queued commands, over all its starts."""
+        self.queue: DurableQueue | None = None
+        self.on_queue_result: Callable[[int, Any], None] = lambda _name, _result: None
+        """Called with the name of a queued command, and its result or error."""
+        self._environment = environment
+        self._rng = rng
+        self._completed: list[Callable[[], None]] = []
+        """Completed writes that a paused member has not been told of."""
+        self._machine: StateMachine[Append, int] = StateMachine(self.ledger)
+
+    @property
+    def raft(self) -> Raft | None:
+        """The member's consensus state; None while it is stopped."""
+        return None if self.driver is None else self.driver.raft
+
+    @property
+    def running(self) -> bool:
+        """Whether it has started, and has not stopped because of an error or its removal."""
+        return self.driver is not None and self.driver.problem is None
+
+    @property
+    def paused(self) -> bool:
+        return self.driver is not None and self.driver.paused
+
+    @property
+    def deadline(self) -> float:
+        return inf if self.driver is None else self.driver.deadline
+
+    @property
+    def expired_sessions(self) -> bool:
+        """Whether it had more clients than it stores sessions."""
+        return self._machine.sessions.horizon > 0
+
+    def may_stop(self, problem: str) -> bool:
+        """Whether the member may stop with this problem: a full storage, or its removal."""
+        raft = self.raft
+        return (self.storage.full and problem.startswith("the storage refused a write")) or (
+            raft is not None and raft.removed and "was removed from the cluster" in problem
+        )
+
+    # --- start and stop ---------------------------------------------------------------------------
+
+    def start(self) -> Raft:
+        """Start from the journal. The member does nothing before the first ``tick``.
+
+        :raises InvariantViolated: the restored state is not the durable one
+        """
+        storage = self.storage
+        restored = restore(storage.load(), self.node_id)
+        if restored.torn:
+            storage.drop_last()
+        self._compare(restored)
+        if self.counts_starts:
+            offline = OfflineStorage(storage.load, storage.store, storage.drop_last)
+            count_start(offline, restored, f"{self._rng.getrandbits(64):016x}")
+        self.incarnation += 1
+        self.ledger = self.program()
+        self._machine = StateMachine(self.ledger, max_clients=self.max_clients)
+        self._machine.on_applied = partial(self._environment.applied, self.node_id)
+        raft = ObservedRaft(
+            self.config,
+            restored,
+            rng=self._rng,
+            now=self.clock.now(),
+            state_version=self._machine.supported_version,
+        )
+        if self.bootstrap_expect:
+            cluster = f"{self.node_id}.{self.incarnation}"
+            raft.expected_bootstrap = ExpectedBootstrap(self.bootstrap_expect, cluster)
+        raft.environment = self._environment
+        self.queue = self._new_queue()
+        self.driver = PausableDriver(
+            self.config,
+            raft,
+            self._machine,
+            self._new_proposals(),
+            self.queue,
+            restored=restored,
+            storage=_StorageOfIncarnation(self),
+            send=partial(self._environment.send, self.node_id),
+            clock=self.clock.now,
+            pumped=partial(self._environment.pumped, self.node_id),
+        )
+        return raft
+
+    def stop(self, *, loses_records: bool = False) -> None:
+        """Stop without warning, as a crash does.
+
+        :param loses_records: the storage also loses durable records; see ``SimulatedStorage.crash``
+        """
+        self.driver = None
+        self._completed.clear()
+        self.storage.crash(loses_records=loses_records)
+        if self.queue_storage.lossy:
+            self.queue_storage.take_back(self.incarnation % 4)
+
+    def _compare(self, restored: Restored) -> None:
+        durable = self.storage.durable
+        incarnation = durable.incarnation
+        if self.storage.unclean_shutdown:
+            incarnation = replace(
+                incarnation,
+                memory_epoch=max(incarnation.memory_epoch, incarnation.start) + 1,
+                recovering=True,
+            )
+        if (
+            restored.incarnation != incarnation
+            or (restored.term, restored.voted_for) != (durable.term, durable.voted_for)
+            or (restored.base_index, restored.entries) != (durable.base_index, durable.entries)
+            or restored.snapshot != durable.snapshot
+        ):
+            raise InvariantViolated(
+                "restart", f"{self.node_id} restored something else than its durable state"
+            )
+
+    def _new_proposals(self) -> ObservedProposals:
+        client = f"{self.node_id}.{self.incarnation}"
+        proposals = ObservedProposals.for_member(
+            self.config, client, first=self._rng.getrandbits(47)
+        )
+        proposals.environment = self._environment
+        return proposals
+
+    def _new_queue(self) -> DurableQueue:
+        client = f"{self.node_id}.{self.incarnation}.queue"
+        first = Random(client).getrandbits(47)
+        queue = DurableQueue(
+            self.queue_storage, self._machine, self.config, client=client, first=first
+        )
+        for item in queue.commands.values():
+            item.done = partial(self.on_queue_result, item.command.name)
+        return queue
+
+    def when_complete(self, incarnation: int, done: Done, error: Exception | None) -> None:
+        """Report a completed write to the incarnation that has made it, unless that has stopped."""
+        if self.incarnation != incarnation or self.driver is None:
+            return
+        if self.paused:
+            self._completed.append(partial(done, error))
+        else:
+            done(error)
+
+    # --- inputs -----------------------------------------------------------------------------------
+
+    def deliver(self, sender: NodeId, payload: bytes) -> None:
+        """Receive bytes from the network."""
+        if self.driver is not None:
+            self.driver.deliver(sender, payload)
+
+    def put(self, item: Input) -> None:
+        """Receive any other input."""
+        if self.driver is not None:
+            self.driver.put(item)
+
+    def tick(self) -> None:
+        """The timer has fired, early or late."""
+        if self.driver is not None:
+            self.driver.tick()
+
+    def take_snapshot(self) -> None:
+        """Ask for a snapshot."""
+        if self.driver is not None:
+            self.driver.request_snapshot()
+
+    def submit(self, name: int, done: Callable[[Outcome | RaftError], None]) -> None:
+        """Propose to append ``name`` to the ledger. The member must be running."""
+        assert self.driver is not None
+        command = self.ledger.command(name)
+        data = self._machine.encode_command(command)
+        version = self._machine.version_needed_by(command)
+        self.driver.submit(data, self.config.propose_timeout, done, version)
+
+    def enqueue(self, name: int) -> None:
+        """Append ``name`` to the ledger through the queue. The member must be running."""
+        assert self.driver is not None
+        assert self.queue is not None
+        self.queue.add(self.ledger.command(name), partial(self.on_queue_result, name))
+        self.driver.propose_queued()
+
+    def read(self, done: Callable[[RaftError | None], None]) -> None:
+        """Ask for a linearizable read. The member must be running."""
+        assert self.driver is not None
+        try:
+            self.driver.read(self.config.propose_timeout, done)
+        except StateFailed as error:
+            done(error)
+
+    def position(self, outcome: Outcome) -> int:
+        """Decode the result of a command: its position in the ledger."""
+        return self._machine.decode_result(outcome)
+
+    def pause(self) -> None:
+        """Take no steps until ``resume``."""
+        if self.driver is not None:
+            self.driver.paused = True
+
+    def resume(self) -> None:
+        """Continue, with all inputs and completed writes that have come since ``pause``."""
+        if self.driver is not None and self.driver.paused:
+            self.driver.resume()
+            completed = self._completed.copy()
+            self._completed.clear()
+            for done in completed:
+                done()
+
+
+class _StorageOfIncarnation:
+    """The storage as one incarnation of a member uses it: later ones hear nothing of its writes."""
+
+    def __init__(self, member: SimulatedMember) -> None:
+        self._member = member
+        self._incarnation = member.incarnation
+
+    def append(self, record: bytes, done: Done, *, sync: bool) -> None:
+        self._member.storage.append(record, self._completion(done), sync=sync)
+
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        self._member.storage.checkpoint(record, self._completion(done))
+
+    def _completion(self, done: Done) -> Done:
+        return partial(self._member.when_complete, self._incarnation, done)

@@ -1,4 +1,0 @@
-"""Builds a static site of apps, and serves it. Runs on the developer's machine only.
-
-Needs the extra `raft-web[build]`. Imports `page.settings`.
-"""

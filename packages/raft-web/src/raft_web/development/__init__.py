@@ -1,4 +1,0 @@
-"""The commands `raft-web new` and `raft-web dev`, for the developer's machine only.
-
-Needs the extra `raft-web[dev]`. Imports `builder`.
-"""

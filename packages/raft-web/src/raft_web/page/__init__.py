@@ -1,5 +1,0 @@
-"""The parts of a page that know nothing of Raft: its document, dialog, messages, address, settings.
-
-Imports `dom` and the session key of `transport_webrtc`. No module here needs JavaScript to be
-imported.
-"""

@@ -1,0 +1,180 @@
+"""Replaces or removes a member that is not connected, when the user wants it.
+
+`wraft.core.Node.change_members` does the work.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from itertools import cycle
+from typing import TYPE_CHECKING, Literal, NamedTuple, Protocol
+
+from wraft.core import errors
+from wraft.web.page.dialog import Question
+from wraft.web.page.text import error_text
+
+if TYPE_CHECKING:
+    from wraft.core import Status
+
+
+class MemberAction(NamedTuple):
+    """What the user can do about a member."""
+
+    kind: Literal["replace", "remove"]
+    member: str
+    by: str = ""  # the replacement
+
+    @property
+    def label(self) -> str:
+        """The button's text."""
+        return f"Replace with {self.by}" if self.kind == "replace" else "Remove"
+
+    @property
+    def busy_label(self) -> str:
+        """The button's text while the change is under way."""
+        return f"Replacing with {self.by}…" if self.kind == "replace" else "Removing…"
+
+    @property
+    def description(self) -> str:
+        """The button's text for users who do not see its row."""
+        if self.kind == "replace":
+            return f"Replace {self.member} with {self.by}"
+        return f"Remove {self.member}"
+
+
+class ChangeMembers(Protocol):
+    """`wraft.core.Node.change_members`."""
+
+    def __call__(
+        self, *, remove: tuple[str, ...] = (), replace: dict[str, str] | None = None
+    ) -> Awaitable[int]: ...
+
+
+def member_actions(status: Status) -> dict[str, tuple[MemberAction, ...]]:
+    """The possible actions, by member.
+
+    There are none without a leader, which would carry them out, and none while the voters change.
+    """
+    if status.leader is None or status.problem is not None or status.outgoing:
+        return {}
+    found: dict[str, tuple[MemberAction, ...]] = {}
+    replacements = _replacements(status)
+    next_replacement = cycle(replacements)
+    for member in _disconnected(status, status.voters):
+        remove = [MemberAction("remove", member)] if len(status.voters) > 1 else []
+        replace = [MemberAction("replace", member, next(next_replacement))] if replacements else []
+        found[member] = (*replace, *remove)
+    if status.node_id in status.voters:  # Learners need not be connected to each other.
+        for member in _disconnected(status, status.learners):
+            found[member] = (MemberAction("remove", member),)
+    return found
+
+
+def _disconnected(status: Status, members: tuple[str, ...]) -> list[str]:
+    return [one for one in members if one not in {status.node_id, *status.connected}]
+
+
+def _replacements(status: Status) -> list[str]:
+    """Connected nodes without a vote. Learners come first: they have the log already."""
+    present = [peer for peer in status.connected if peer not in status.other_clusters]
+    if status.node_id in status.learners:
+        present.insert(0, status.node_id)
+    learners = [one for one in present if one in status.learners]
+    others = [one for one in present if one not in {*status.voters, *status.tombstones, *learners}]
+    return [*learners, *others]
+
+
+def member_question(action: MemberAction, status: Status) -> Question:
+    """The dialog that tells what the action means."""
+    forever = (
+        f"{action.member} is removed for good. If it comes back, it says so, and keeps its copy to "
+        "read. It can join again as a new device."
+    )
+    if action.kind == "replace":
+        return Question(
+            f"Replace {action.member} with {action.by}?",
+            (
+                f"{action.by} gets a full copy first, and then takes the place of {action.member}.",
+                "Nothing is lost.",
+                forever,
+                f"If {action.member} will be back soon, you need not do this.",
+            ),
+            confirm=f"Replace with {action.by}",
+            cancel="Change nothing",
+        )
+    return Question(
+        f"Remove {action.member}?",
+        (_fault_tolerance_after(action, status), forever),
+        confirm="Remove",
+        cancel="Change nothing",
+    )
+
+
+def _fault_tolerance_after(action: MemberAction, status: Status) -> str:
+    if action.member not in status.voters:
+        return f"{action.member} only reads along, so the data stays as safe as before."
+    left = len(status.voters) - 1
+    if left == 1:
+        return "One device is left that decides about changes. If it leaves, changes wait."
+    tolerated = (left - 1) // 2
+    leaves = (
+        f"Any {tolerated} of them may leave" if tolerated else "If one of them leaves, they wait"
+    )
+    return f"{left} devices are left that decide about changes. {leaves}."
+
+
+class MembershipChange:
+    """Carries out one action at a time.
+
+    :param report: gets the outcome as a sentence, and whether the change succeeded
+    :param changed: called when `under_way` has changed
+    """
+
+    def __init__(
+        self,
+        change_members: ChangeMembers,
+        report: Callable[[str, bool], None],
+        changed: Callable[[], None],
+    ) -> None:
+        self._change_members = change_members
+        self._report = report
+        self._changed = changed
+        self.under_way: MemberAction | None = None
+
+    async def run(self, action: MemberAction) -> None:
+        """Carry out `action`. Does nothing while another one is under way."""
+        if self.under_way is not None:
+            return
+        self.under_way = action
+        self._changed()
+        try:
+            if action.kind == "replace":
+                await self._change_members(replace={action.member: action.by})
+            else:
+                await self._change_members(remove=(action.member,))
+        except errors.RaftError as error:
+            self._report(failure_text(error), False)
+        else:
+            self._report(success_text(action), True)
+        finally:
+            self.under_way = None
+            self._changed()
+
+
+def success_text(action: MemberAction) -> str:
+    """The sentence after the change."""
+    if action.kind == "replace":
+        return f"{action.by} has replaced {action.member}."
+    return f"{action.member} was removed."
+
+
+def failure_text(error: errors.RaftError) -> str:
+    """The sentence after a change that failed."""
+    if isinstance(error, errors.OutcomeUnknown):
+        return (
+            "No answer came in time, so this may be done or not. Look at the members before you "
+            "try again."
+        )
+    if isinstance(error, errors.NoLeader):
+        return "Nothing was changed: too few devices are here. Try again in a moment."
+    return f"Nothing was changed: {error_text(error)}."

@@ -1,0 +1,184 @@
+"""What the user reads before a cluster without a majority is recovered from one survivor.
+
+`wraft.core.journal.recovery` does the recovery.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from wraft.web.administration.lost_majority import is_member
+from wraft.web.notices.status_panel import term_text
+from wraft.web.page.dialog import Question
+
+if TYPE_CHECKING:
+    from wraft.core import Status
+
+_CLEARED: Final = (
+    " A browser that deleted its copy does not count: it comes back as a new device without one."
+)
+
+
+class MemberLog(NamedTuple):
+    """A member and the data it has."""
+
+    node_id: str
+    title: str  # "this device" or ""
+    facts: str
+    newest: bool  # no connected member has newer data
+
+
+class RecoveryOffer(NamedTuple):
+    """The offer to recover the cluster from this member."""
+
+    why: str
+    wait: str  # how to avoid the recovery, which loses no data
+    logs: tuple[MemberLog, ...]
+    advice: str
+
+    def with_names(self, replace: Callable[[str], str]) -> RecoveryOffer:
+        """Return the offer with people's names.
+
+        :param replace: replaces the ids of members in a text
+        """
+        logs = tuple(log._replace(node_id=replace(log.node_id)) for log in self.logs)
+        texts = (replace(self.why), replace(self.wait), logs, replace(self.advice))
+        return RecoveryOffer(*texts)
+
+
+def recovery_offer(status: Status) -> RecoveryOffer:
+    """The offer while `is_majority_lost`."""
+    logs = member_logs(status)
+    newest = {log.node_id for log in logs if log.newest}
+    if status.node_id in newest:
+        advice = "No device that is here has a newer copy than this one."
+    else:
+        advice = f"Device {_names(newest)} has a newer copy: go on there instead."
+    return RecoveryOffer(_why(status), _wait(status), tuple(logs), advice)
+
+
+def member_logs(status: Status) -> list[MemberLog]:
+    """The data of each connected node, and the members that are not connected."""
+    known = (*status.voters, *status.outgoing, *status.learners)
+    everyone = dict.fromkeys((status.node_id, *status.connected, *known))
+    newest = max(_up_to_date(status, node_id) for node_id in everyone)
+    return [
+        MemberLog(
+            node_id,
+            "this device" if node_id == status.node_id else "",
+            _facts(status, node_id),
+            _up_to_date(status, node_id) == newest,
+        )
+        for node_id in everyone
+    ]
+
+
+def recovery_question(status: Status) -> Question:
+    """The dialog that tells in numbers what the recovery means."""
+    others = {*status.voters, *status.outgoing, *status.learners} - {status.node_id}
+    lines = ["This device goes on alone with its copy. Others can then join it by the same link."]
+    if others:
+        lines.append(
+            f"Removed for good: {_names(others)}. If they come back, they say so. They keep their "
+            "copies to read, and can join again as new devices."
+        )
+    lines += _losses(status)
+    lines.append(
+        "Do this on one device only, and only if the others are gone for good. If enough of them "
+        "come back, everything continues by itself, and nothing is lost."
+    )
+    return Question(
+        "Go on with this device's copy?",
+        tuple(lines),
+        confirm="Go on with this copy",
+        cancel="Wait for the others",
+    )
+
+
+def _why(status: Status) -> str:
+    if recovering := {*status.voters} & {*status.recovering_members}:
+        return (
+            f"{_names(recovering)} may lack the newest changes, because a browser ended without "
+            "notice or an older copy was used. Too few others are here to make up for it."
+        )
+    voters = len(status.voters)
+    present = len({*status.voters} & {status.node_id, *status.connected})
+    here = "1 is" if present == 1 else f"{present} are"
+    return (
+        f"{voters} devices decide about changes, and {here} here. Changes wait until there are "
+        f"{voters // 2 + 1}."
+    )
+
+
+def _wait(status: Status) -> str:
+    missing = _missing_voters(status)
+    if not missing:
+        return "None is missing, so waiting does not help: choose a device that goes on."
+    return (
+        f"Missing: {_names(missing)}. Open the link there again, in the same browsers. Then "
+        "everything continues by itself, and nothing is lost."
+        + (_CLEARED if any(not is_member(status, peer) for peer in status.connected) else "")
+        + " If they are gone for good, choose a device that goes on."
+    )
+
+
+def _losses(status: Status) -> list[str]:
+    """The changes that may get lost, and those that may count although they never did before."""
+    own = (status.last_log_term, status.last_log_index)
+    lines = [
+        f"Device {peer} has a newer copy. What only it has is lost."
+        for peer, log in sorted(status.log_summaries.items())
+        if (log.last_log_term, log.last_log_index) > own and is_member(status, peer)
+    ]
+    if missing := _missing_voters(status):
+        lines.append(f"Changes that only {_names(missing)} have are lost. Nobody here knows them.")
+    if status.recovering:
+        lines.append(
+            "This device may itself lack the newest changes. Those that nobody else has are lost."
+        )
+    if status.last_log_index > status.commit_index:
+        lines.append(
+            "The last changes on this device were perhaps never saved, and will count as saved: "
+            f"numbers {status.commit_index + 1} to {status.last_log_index}."
+        )
+    return lines
+
+
+def _facts(status: Status, node_id: str) -> str:
+    if node_id == status.node_id:
+        last, term = status.last_log_index, status.last_log_term
+        commit, recovering = status.commit_index, status.recovering
+    elif node_id not in status.connected:
+        return "not here"
+    elif (log := status.log_summaries.get(node_id)) is not None:
+        last, term, commit = log.last_log_index, log.last_log_term, log.commit_index
+        recovering = log.recovering
+    else:
+        return "has not answered yet"
+    if not last:
+        return "no copy yet: a new device"
+    saved = "all surely saved" if commit == last else f"surely saved up to {commit}"
+    more = "; may have lost more" if recovering else ""
+    return f"changes up to number {last} (term {term_text(term)}), {saved}{more}"
+
+
+def _up_to_date(status: Status, node_id: str) -> tuple[int, int, bool]:
+    """The order of logs: the most up-to-date is the highest (paper, section 5.4.1).
+
+    Of two equal logs, one that surely lost nothing is better.
+    """
+    if node_id == status.node_id:
+        return status.last_log_term, status.last_log_index, not status.recovering
+    log = status.log_summaries.get(node_id)
+    if log is None or not is_member(status, node_id):
+        return 0, 0, False
+    return log.last_log_term, log.last_log_index, not log.recovering
+
+
+def _missing_voters(status: Status) -> set[str]:
+    return {*status.voters, *status.outgoing} - {status.node_id, *status.connected}
+
+
+def _names(members: Collection[str]) -> str:
+    return ", ".join(sorted(members))

@@ -1,0 +1,265 @@
+"""The interface between an app and the shell: an app is a `Page` and gets a `Member`.
+
+An app is a wheel with a class that satisfies `Page`. Its `pyproject.toml` names the class:
+
+    [tool.wraft]
+    entry = "todo.page:TodoPage"
+    title = "todos"
+    noun = "list"  # what the shell's sentences call the data; "document" if it is missing
+    durability = "disk"  # or "browser": the preselected mode of a new session
+    styles = ["node_modules/todomvc-app-css/index.css", "src/todo/static/todo.css"]
+    scripts = []  # classic scripts; they may load after the app is mounted
+
+The shell calls the class without arguments, again for each document that the user opens. All
+methods run on the page's main thread and must not block.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, runtime_checkable
+
+if TYPE_CHECKING:
+    from wraft.core import Config, RaftError, Status
+    from wraft.core.observability.events import Event
+    from wraft.web.dom import JsElement
+
+
+class Link(NamedTuple):
+    """The link to another member."""
+
+    state: str  # "waiting", "connecting", "connected"
+    round_trip: float | None  # seconds, of the last ping; None before the first
+    buffered: int  # bytes that wait to be sent
+
+
+class Person(NamedTuple):
+    """Somebody who has the session open now."""
+
+    member: str  # the window's member
+    name: str  # chosen by the person: one line of at most 24 characters, which need not be unique
+    colour: str  # in CSS; white text is readable on it
+    activity: str  # what the person's window gave to `Member.set_activity`; "" at first
+
+
+class Internals(Protocol):
+    """The parts below a member, for an app that shows or tests them."""
+
+    @property
+    def durability(self) -> str:
+        """Where the members in windows store their journals: "disk" or "browser"."""
+
+    @property
+    def storage_used(self) -> int:
+        """The size of the journal: bytes on disk, or UTF-16 code units of local storage."""
+
+    @property
+    def storage_quota(self) -> int | None:
+        """What this site may store, in the same units; None if the browser does not say."""
+
+    @property
+    def links(self) -> Mapping[str, Link]:
+        """The links to all other members that are connected to the introducer, by member."""
+
+    async def paths(self) -> Mapping[str, str]:
+        """How each connected member is reached: "direct" or "relayed".
+
+        Members of which the browser does not say it are missing. A call takes a few milliseconds.
+        """
+
+    def step_down(self) -> Awaitable[str]:
+        """Transfer the leadership from the current leader to another member; gives the new leader.
+
+        Raises as `wraft.core.Node.transfer_leadership`.
+        """
+
+    def drop_link(self, peer: str) -> bool:
+        """Break the link to `peer`. The members connect again by themselves.
+
+        :returns: False if there was no link
+        """
+
+    def freeze(self, seconds: float) -> None:
+        """Freeze the member for this time: it receives and sends nothing, and its clock stops.
+
+        The window and the links continue. A second call replaces the time of the first.
+        """
+
+    @property
+    def frozen_for(self) -> float:
+        """Seconds until the member continues; 0 if it is not frozen."""
+
+    def stop(self) -> None:
+        """Stop the member cleanly. The shell then shows how to start it again.
+
+        It remains a voter.
+        """
+
+
+class Change(Protocol):
+    """A command that this window has proposed."""
+
+    @property
+    def command(self) -> Any: ...
+
+    @property
+    def error(self) -> RaftError | None:
+        """Why the command was refused; None while it waits."""
+
+
+class Member(Protocol):
+    """The member of the cluster that runs in this window."""
+
+    @property
+    def state(self) -> Any:
+        """The local replica. It may lag behind. Only `propose` may change it."""
+
+    @property
+    def optimistic_state(self) -> Any:
+        """`state` as it will be when the `changes` that wait are applied, for showing them at once.
+
+        Without any it is `state` itself. What differs from `state` still waits. Others may be
+        faster, so it can turn out differently.
+        """
+
+    @property
+    def status(self) -> Status:
+        """This member's current view of the cluster."""
+
+    @property
+    def route(self) -> str:
+        """The part of the URL's fragment after the cluster key: "/", "/active", ..."""
+
+    @property
+    def can_write(self) -> bool:
+        """Whether `propose` accepts changes: this member runs. Without a majority they wait."""
+
+    def propose(self, command: Any) -> Awaitable[Any]:
+        """Replicate `command`; gives what `apply` returned, once this member has applied it.
+
+        The call starts the replication, so you need not await the result. Without a majority the
+        command waits, also while the page is closed. It is applied once, after earlier ones.
+        Awaiting it raises `wraft.core.errors.RaftError` if the command was refused. The shell also
+        shows this to the user, unless the app does: see `RefusalPage`.
+        """
+
+    @property
+    def changes(self) -> Sequence[Change]:
+        """The commands of this window that are not applied yet, in order, also after a reload.
+
+        For a `RefusalPage`, also the refused ones.
+        """
+
+    def discard(self, change: Change) -> None:
+        """Remove a refused change from `changes`."""
+
+    def link(self, route: str) -> str:
+        """The `href` of `route` in this session: "#<key>/active"."""
+
+    def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
+        """Title the data: in the browser's tab, in invitations and among this browser's data.
+
+        Without a title the page has the first three of `contents`, or else the app's title.
+        """
+
+    @property
+    def me(self) -> Person:
+        """The person in this window. The shell lets people choose their name and colour."""
+
+    @property
+    def people(self) -> Sequence[Person]:
+        """The others who are here now, by name. The shell calls `Page.refresh` when they change."""
+
+    def set_activity(self, activity: str) -> None:
+        """Show the others what this window's user does now: `Person.activity`.
+
+        It is not stored. For example, give the id of an item while the user edits it, then "".
+
+        :raises ValueError: it has more than 100 characters
+        """
+
+
+class FullMember(Member, Protocol):
+    """A member with more functions, for apps that measure or test it.
+
+    The shell gives such a member to every app. Most apps need only `Member`.
+    """
+
+    @property
+    def config(self) -> Config:
+        """The member's settings."""
+
+    def submit(
+        self, command: Any, done: Callable[[Any], None], *, timeout: float | None = None
+    ) -> None:
+        """Replicate `command` without a task; `done` gets the result or the `RaftError`.
+
+        `done` is called once, perhaps before this returns. The shell does not show failures.
+        Raises as `wraft.core.Node.submit`.
+        """
+
+    def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
+        """Read linearizably; `done` gets the state or the `RaftError`.
+
+        `done` is called once, perhaps before this returns, and must not change the state.
+        See `wraft.core.Node.submit_read`.
+        """
+
+    def send_message(self, data: bytes, to: str | None = None) -> None:
+        """Send data to the other members, at most once. See `wraft.core.Node.send_message`."""
+
+    def observe_messages(self, callback: Callable[[str, bytes], None]) -> Callable[[], None]:
+        """Call `callback` with the sender and the data of each message of this app.
+
+        :returns: a function that ends the subscription
+        """
+
+    def observe_events(self, callback: Callable[[Event], None]) -> Callable[[], None]:
+        """Call `callback` with each `wraft.core.observability.events.Event`.
+
+        :returns: a function that ends the subscription
+        """
+
+    @property
+    def internals(self) -> Internals:
+        """The parts below the member."""
+
+
+class Page(Protocol):
+    """An app: a state to replicate, and how to draw it."""
+
+    name: str  # lower-case letters, digits and dashes; part of storage keys and of the path /NAME/
+
+    def make_state(self) -> Any:
+        """Return a new, empty state (`wraft.core.State`), the same on every member."""
+
+    def mount(self, member: FullMember, root: JsElement) -> None:
+        """Draw the app into `root`. Called once, when the member runs."""
+
+    def refresh(self) -> None:
+        """Update the app: its commands, the route, the status or the people changed.
+
+        Called at most 20 times a second.
+        """
+
+
+@runtime_checkable
+class RefusalPage(Protocol):
+    """A `Page` that shows refused changes itself.
+
+    They stay in `Member.changes`, also after a reload, until the page discards them.
+    """
+
+    def refusal(self, command: Any, result: Any) -> str:
+        """Return why the result of `apply` means that `command` was refused, or "".
+
+        `Change.error` is then a `CommandFailed` with this text.
+        """
+
+
+@runtime_checkable
+class NamePage(Protocol):
+    """A `Page` whose state has the names of people."""
+
+    def on_new_name(self) -> None:
+        """`Member.me` has a new name. Called also once after `mount`, before `refresh`."""

@@ -1,0 +1,158 @@
+"""Makes the HTML of the site from two templates: the front page, and a page for each app."""
+
+from __future__ import annotations
+
+import html
+import json
+from base64 import b64encode
+from collections.abc import Mapping, Sequence
+from hashlib import sha256
+from importlib import resources
+from typing import Any
+
+from wraft.web.builder.project import App
+
+PARTS = (
+    "boot.mjs",
+    "broker_room.mjs",
+    "check.css",
+    "check.mjs",
+    "connection_steps.mjs",
+    "dialogs.css",
+    "icon-180.png",
+    "icon-512.png",
+    "icon.svg",
+    "keep_site.mjs",
+    "last_view.js",
+    "member.css",
+    "presence.css",
+    "python.mjs",
+    "scan_code.mjs",
+    "shell.css",
+    "ticker.js",
+)
+"""The static files that all pages use."""
+
+
+def static_part(name: str) -> bytes:
+    """Read a file of the package's `static` folder."""
+    return (resources.files("wraft.web") / "static" / name).read_bytes()
+
+
+def app_page(
+    app: App,
+    static: str,
+    config: Mapping[str, Any],
+    *,
+    imports: Mapping[str, str],
+    manifest: str,
+    styles: Sequence[str] = (),
+    scripts: Sequence[str] = (),
+    preloads: Sequence[str] = (),
+) -> str:
+    """Return the page of an app.
+
+    :param static: the URL of the folder with the static files; all URLs are relative
+    :param config: for `static/boot.mjs`, and the page's part of `wraft.web.page.settings.Settings`
+    :param imports: the URLs of JavaScript modules that Python code imports by name
+    """
+    links = "\n".join(
+        # Off until the app is shown: it may style `body`, and so the shell's own screens.
+        f'<link rel="stylesheet" href="{html.escape(style)}" media="not all" data-app-style>'
+        for style in styles
+    )
+    # async: Python takes longer to start, and does not wait for them.
+    code = "\n".join(f'<script async src="{html.escape(script)}"></script>' for script in scripts)
+    return _fill(
+        "page.html",
+        title=html.escape(app.title),
+        description=html.escape(app.description),
+        noun=html.escape(app.noun),
+        static=html.escape(static),
+        manifest=html.escape(manifest),
+        styles=links,
+        preloads="\n".join(preload(url) for url in preloads),
+        scripts=code,
+        imports=_import_map(imports),
+        config=_script(config),
+    )
+
+
+def app_manifest(app: App, static: str) -> str:
+    """Return the web app manifest, with which a browser can install the app.
+
+    :param static: the URL of the folder with the static files; all URLs are relative to a folder
+        beside it
+    """
+    page = f"../../{app.name}/"
+    fields = {
+        "name": app.title,
+        "description": app.description,
+        "start_url": page,
+        "scope": page,
+        "display": "standalone",
+        "icons": [
+            {"src": f"{static}icon.svg", "sizes": "any", "type": "image/svg+xml"},
+            # Its drawing fits into a circle, and its background fills the square.
+            {
+                "src": f"{static}icon-512.png",
+                "sizes": "512x512",
+                "type": "image/png",
+                "purpose": "any maskable",
+            },
+        ],
+    }
+    return json.dumps(fields)
+
+
+def front_page(apps: Sequence[App], static: str) -> str:
+    """Return the front page, which links the apps."""
+    entries = "\n".join(
+        f'<li><a href="{html.escape(app.name)}/">{html.escape(app.title)}'
+        + (f"<small>{html.escape(app.description)}</small>" if app.description else "")
+        + "</a></li>"
+        for app in apps
+    )
+    title = apps[0].title if len(apps) == 1 else "Shared apps without a server"
+    return _fill("front.html", title=html.escape(title), static=html.escape(static), apps=entries)
+
+
+def check_page(static: str, imports: Mapping[str, str]) -> str:
+    """Return the page that says why a device cannot connect."""
+    return _fill("check.html", static=html.escape(static), imports=_import_map(imports))
+
+
+def service_worker(version: str, pages: Mapping[str, str], files: Sequence[str]) -> str:
+    """Return the script that keeps the site in the browser.
+
+    :param pages: the HTML by URL; all URLs are relative to the script
+    :param files: the URLs of the files that pages use
+    """
+    digests = {
+        url: f"sha256-{b64encode(sha256(page.encode()).digest()).decode()}"
+        for url, page in pages.items()
+    }
+    return _fill("sw.js", version=version, pages=json.dumps(digests), files=json.dumps(files))
+
+
+def preload(url: str) -> str:
+    """Let the browser fetch a file before a script needs it."""
+    kind = "modulepreload" if url.endswith(".mjs") else "preload"
+    how = "" if kind == "modulepreload" else ' as="fetch" crossorigin'
+    return f'<link rel="{kind}" href="{html.escape(url)}"{how}>'
+
+
+def _import_map(imports: Mapping[str, str]) -> str:
+    return _script({"imports": imports})
+
+
+def _script(value: Mapping[str, Any]) -> str:
+    """Return JSON for a script element, which "<" could end."""
+    return json.dumps(value).replace("<", "\\u003c")
+
+
+def _fill(template: str, **values: str) -> str:
+    text = static_part(template).decode()
+    for name, value in values.items():
+        text = text.replace(f"{{{{{name}}}}}", value)
+    return text

@@ -1,0 +1,270 @@
+"""Builds a site: collects the wheels, and writes Python, the shell, the apps and their pages."""
+
+from __future__ import annotations
+
+import hashlib
+import time
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+from typing import Final, NamedTuple
+
+import msgspec
+
+from wraft.transport.webrtc.signalling.broker_address import is_broker_address
+from wraft.web.builder.archives import pack
+from wraft.web.builder.bytecode import compiled_stdlib
+from wraft.web.builder.errors import BuildError
+from wraft.web.builder.licences import licences_text, npm_package_of, npm_part, wheel_part
+from wraft.web.builder.nodejs import Runtime
+from wraft.web.builder.npm_packages import get_mqtt_client, get_pyodide, get_qr_reader
+from wraft.web.builder.pages import (
+    PARTS,
+    app_manifest,
+    app_page,
+    check_page,
+    front_page,
+    service_worker,
+    static_part,
+)
+from wraft.web.builder.project import App, default_cache, find_app, find_root, read_app, sources
+from wraft.web.builder.pyodide_snapshot import make_snapshot
+from wraft.web.builder.site_folder import SiteFolder
+from wraft.web.builder.size_report import size_report
+from wraft.web.builder.target import read_target
+from wraft.web.builder.wheels import Wheelhouse, exclusive
+from wraft.web.page.settings import site_json
+
+_PYODIDE_FILES: Final = ("pyodide.asm.wasm", "pyodide.mjs", "pyodide.asm.mjs")
+_QR_FILES: Final = ("decode.js", "index.js")
+"""What reads QR codes where the browser cannot. `scan_code.mjs` loads it when it is needed."""
+
+
+class Options(msgspec.Struct, frozen=True, kw_only=True):
+    """What to build. `wraft.web.cli` describes the options."""
+
+    apps: tuple[str, ...]
+    out: Path
+    root: Path | None = None
+    cache: Path | None = None
+    wheels: tuple[Path, ...] = ()
+    introducer: str | tuple[str, ...] = "/v1"
+    hosts: tuple[str, ...] = ()
+    target_size: int = 3
+    token_url: str = ""
+
+
+class PythonFiles(NamedTuple):
+    """The files that pages need to start Python."""
+
+    places: dict[str, str]  # by the names that `static/python.mjs` uses
+    sizes: dict[str, int]  # of those that a page fetches at once, by place
+
+
+def build(options: Options, say: Callable[[str], None]) -> list[str]:
+    """Build the site.
+
+    :param say: gets a line for each step that takes time
+    :returns: a line for each part of the site, with its size
+    :raises BuildError: the site cannot be built
+    """
+    start = time.monotonic()
+    if not options.apps:
+        raise BuildError("No app was given: wraft web build APP --out DIR")
+    site = _site_json(options)
+    folders = [find_app(app, options.root or find_root(Path.cwd())) for app in options.apps]
+    root = options.root or find_root(folders[0])
+    apps = [read_app(folder) for folder in folders]
+    names = [app.name for app in apps]
+    if len(set(names)) != len(names):
+        raise BuildError(f"Two apps have the same name: {', '.join(sorted(names))}")
+    cache = (options.cache or default_cache(root)).resolve()
+    with exclusive(cache):
+        pyodide = get_pyodide(root, cache, say)
+        target = read_target(pyodide)
+        runtime = Runtime(pyodide, target, cache, say)
+        out = SiteFolder(options.out.resolve())
+        house = Wheelhouse(
+            target,
+            cache,
+            sources={**sources(root), **{app.distribution: app.folder for app in apps}},
+            given=_given_wheels(options.wheels),
+            say=say,
+        )
+        shell = house.collect(["wraft-web"])
+        wheels = house.collect(["wraft-web", *(app.distribution for app in apps)])
+        say(f"Pyodide {target.pyodide} (Python {target.python}), {len(wheels)} wheels")
+        python = write_python(out, runtime, shell, wheels)
+        client = get_mqtt_client(root, cache, say)
+        script = client.read_bytes()
+        mqtt = f"packages/{_digest(script)}/mqtt.mjs"
+        if _uses_broker(options):
+            out.write(mqtt, script)
+        qr_reader = get_qr_reader(root, cache, say)
+        static = _write_static(out, qr_reader)
+        _write_pages(out, apps, target.abi, python, mqtt=mqtt, static=static)
+        visited = [*out.versioned_files(), "index.html"]
+        # Pages do not keep what is written after them. But `site.json` may name a broker later.
+        out.write(mqtt, script)
+        out.write("licences.txt", _licences([pyodide, client, qr_reader], wheels, apps))
+        out.write("site.json", site)
+        out.finish()
+    seconds = time.monotonic() - start
+    changed = f"{out.changed} files changed" if out.changed else "nothing changed"
+    say(f"the site is in {options.out}: {', '.join(names)} ({changed}, {seconds:.1f} s)")
+    return size_report(out.folder, visited)
+
+
+def _uses_broker(options: Options) -> bool:
+    given = options.introducer
+    return any(is_broker_address(one) for one in ([given] if isinstance(given, str) else given))
+
+
+def _site_json(options: Options) -> str:
+    try:
+        return site_json(options.introducer, options.hosts, options.target_size, options.token_url)
+    except ValueError as error:
+        name, colon, problem = str(error).partition(":")
+        raise BuildError(f"--{name.replace('_', '-')}{colon}{problem}") from None
+
+
+def write_python(
+    out: SiteFolder,
+    runtime: Runtime,
+    shell: Sequence[Path],
+    wheels: Sequence[Path],
+    preloaded: str = "wraft.web.preloaded",
+) -> PythonFiles:
+    """Write Pyodide, the standard library, the snapshot and all wheels.
+
+    :param shell: the wheels that the snapshot needs
+    :param wheels: all wheels
+    :param preloaded: the module that the snapshot has imported
+    """
+    version = runtime.target.pyodide
+    places = {"pyodide": f"pyodide/{version}/"}
+    sizes: dict[str, int] = {}
+    for file in _PYODIDE_FILES:
+        name = places["pyodide"] + file
+        compressed = runtime.cache / f"compressed-{version}" / f"{file}.gz"
+        sizes[name] = out.copy(name, runtime.pyodide / file, compressed)
+    # The compiled library is not beside Pyodide's own files, which have the version in their path:
+    # the snapshot fits only this one. Pages fetch it later, so it is not in `sizes`.
+    stdlib = compiled_stdlib(runtime)
+    places["library"] = f"packages/{_digest(stdlib.read_bytes())}/{stdlib.name}"
+    out.copy(places["library"], stdlib)
+    packed = pack(runtime, shell, [wheel for wheel in wheels if wheel not in shell])
+    snapshot = make_snapshot(runtime, stdlib, packed, preloaded)
+    places["snapshot"] = f"packages/{_digest(snapshot.read_bytes())}/{snapshot.name}"
+    sizes[places["snapshot"]] = out.copy(places["snapshot"], snapshot)
+    for kind, file, content in (
+        ("modules", "modules.zip", packed.modules),
+        ("files", "packages.bin", packed.files),
+    ):
+        places[kind] = f"packages/{_digest(content)}/{file}"
+        out.write(places[kind], content)
+        sizes[places[kind]] = len(content)
+    return PythonFiles(places, sizes)
+
+
+def _write_pages(
+    out: SiteFolder, apps: Sequence[App], abi: str, python: PythonFiles, *, mqtt: str, static: str
+) -> None:
+    # In the order in which the page needs them, then in which it takes longest to use them.
+    modules = (f"{static}{name}" for name in ("keep_site.mjs", "python.mjs"))
+    preloads = [f"../{name}" for name in (*modules, *python.sizes)]
+    beside = f"../{static.removeprefix('static/')}"
+    pages: dict[str, str] = {}
+    imports = {"mqtt": f"../{mqtt}"}
+    for app in apps:
+        config = {
+            "name": app.name,
+            "entry": app.entry,
+            "title": app.title,
+            "noun": app.noun,
+            "state": app.state,
+            "durability": app.durability,
+            "abi": abi,
+            **{name: f"../{place}" for name, place in python.places.items()},
+            "sizes": [[f"../{name}", size] for name, size in python.sizes.items()],
+        }
+        manifest = _write_versioned(out, f"{app.name}.json", app_manifest(app, beside).encode())
+        pages[f"{app.name}/"] = app_page(
+            app,
+            f"../{static}",
+            config,
+            imports=imports,
+            manifest=f"../{manifest}",
+            styles=[f"../{_write_file(out, app, style)}" for style in app.styles],
+            scripts=[f"../{_write_file(out, app, script)}" for script in app.scripts],
+            preloads=preloads,
+        )
+    pages["check/"] = check_page(f"../{static}", imports)
+    pages[""] = front_page(apps, static)
+    _write_versions(out, pages)
+
+
+def _write_versions(out: SiteFolder, pages: Mapping[str, str]) -> None:
+    """Write the pages, with the version of the site in them, and the service worker.
+
+    :param pages: the HTML by URL
+    """
+    version = _digest(*(page.encode() for page in pages.values()))
+    pages = {path: page.replace("{{version}}", version) for path, page in pages.items()}
+    for path, page in pages.items():
+        out.write(f"{path}index.html", page)
+    out.write("sw.js", service_worker(version, pages, out.versioned_files()))
+
+
+def _write_static(out: SiteFolder, qr_reader: Path) -> str:
+    """Write the files that all pages share; return their folder.
+
+    :param qr_reader: the npm package
+    """
+    parts = {name: static_part(name) for name in PARTS}
+    parts |= {f"qr/{name}": (qr_reader / name).read_bytes() for name in _QR_FILES}
+    folder = f"static/{_digest(*parts.values())}/"
+    for name, content in parts.items():
+        out.write(folder + name, content)
+    return folder
+
+
+def _write_file(out: SiteFolder, app: App, file: Path) -> str:
+    """Write a style or script of an app; return its path."""
+    return _write_versioned(out, f"{app.name}-{file.name}", file.read_bytes())
+
+
+def _write_versioned(out: SiteFolder, name: str, content: bytes) -> str:
+    """Write a file into a folder that is named by its content; return its path."""
+    path = f"static/{_digest(content)}/{name}"
+    out.write(path, content)
+    return path
+
+
+def _licences(npm_files: Sequence[Path], wheels: Sequence[Path], apps: Sequence[App]) -> str:
+    """Return the licences of everything that the site has.
+
+    :param npm_files: a file or folder in each npm package that all pages use
+    """
+    files = [*npm_files, *(file for app in apps for file in (*app.styles, *app.scripts))]
+    packages = dict.fromkeys(npm_package_of(file / "package.json") for file in files)
+    npm = [npm_part(one) for one in packages if one is not None]
+    return licences_text([*npm, *(wheel_part(wheel) for wheel in wheels)])
+
+
+def _given_wheels(given: Sequence[Path]) -> list[Path]:
+    found: list[Path] = []
+    for path in given:
+        if path.is_dir():
+            found += sorted(path.glob("*.whl"))
+        elif path.suffix == ".whl" and path.is_file():
+            found.append(path)
+        else:
+            raise BuildError(f"--wheels {path}: neither a wheel nor a folder of wheels")
+    return found
+
+
+def _digest(*contents: bytes) -> str:
+    digest = hashlib.sha256()
+    for content in contents:
+        digest.update(content)
+    return digest.hexdigest()[:12]

@@ -1,0 +1,107 @@
+"""Writes the files of a site: only those that changed, and removes those of earlier builds."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import shutil
+from pathlib import Path
+from typing import Final
+
+from wraft.web.builder.errors import BuildError
+
+MANIFEST: Final = ".wraft-web.json"
+"""The list of the files that the builder wrote. It never removes any other file."""
+
+VERSIONED: Final = ("packages/", "pyodide/", "static/")
+"""Folders of files that never change, because their path has a version or hash."""
+
+_COMPRESSED: Final = (".css", ".html", ".js", ".mjs", ".svg", ".txt")
+"""Files that are also stored compressed. `site.json` is not: its owner may edit it."""
+
+
+class SiteFolder:
+    """The folder of a site. Call `finish` after the last file.
+
+    :raises BuildError: the folder has files that another program wrote
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.changed = 0
+        self._written: set[str] = set()
+        try:
+            self._before = set(json.loads((folder / MANIFEST).read_text(encoding="utf-8")))
+        except (OSError, ValueError):
+            self._before = set()
+            if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
+                raise BuildError(
+                    f"{folder} exists and was not made by wraft web: give another folder with "
+                    "--out, or remove it"
+                ) from None
+
+    def write(self, name: str, content: bytes | str, *, compressed: bool = True) -> None:
+        """Write a file, and beside it a compressed copy if it is text and `compressed`."""
+        data = content.encode() if isinstance(content, str) else content
+        self._write(name, data)
+        if compressed and name.endswith(_COMPRESSED):
+            self._write(f"{name}.gz", _gzip(data))
+
+    def copy(self, name: str, source: Path, compressed: Path | None = None) -> int:
+        """Copy a file unless its size and time are equal; return its size.
+
+        :param compressed: where to cache a compressed copy, because compression takes long
+        """
+        if compressed is not None:
+            if not compressed.is_file():
+                compressed.parent.mkdir(parents=True, exist_ok=True)
+                partial = compressed.with_suffix(".partial")
+                partial.write_bytes(_gzip(source.read_bytes()))
+                partial.rename(compressed)
+            # A source that was installed again is newer, and servers ignore older compressed files.
+            shutil.copystat(source, compressed)
+            self.copy(f"{name}.gz", compressed)
+        path = self._path(name)
+        new, old = source.stat(), path.stat() if path.is_file() else None
+        if old is None or (old.st_size, old.st_mtime_ns) != (new.st_size, new.st_mtime_ns):
+            shutil.copy2(source, path)
+            self.changed += 1
+        return new.st_size
+
+    def versioned_files(self) -> list[str]:
+        """Return the files written so far whose path has a version or hash, sorted."""
+        names = (name for name in self._written if name.startswith(VERSIONED))
+        return sorted(name for name in names if not name.endswith(".gz"))
+
+    def finish(self) -> None:
+        """Remove the files of earlier builds that this one did not write."""
+        for name in self._before - self._written:
+            (self.folder / name).unlink(missing_ok=True)
+            self.changed += 1
+        for folder in sorted(self.folder.rglob("*"), reverse=True):
+            if folder.is_dir() and not any(folder.iterdir()):
+                folder.rmdir()
+        self._write_manifest(self._written)
+
+    def _write(self, name: str, data: bytes) -> None:
+        path = self._path(name)
+        if not path.is_file() or path.read_bytes() != data:
+            path.write_bytes(data)
+            self.changed += 1
+
+    def _path(self, name: str) -> Path:
+        self._written.add(name)
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        if name not in self._before:
+            # Listed before it is written, so that an interrupted build leaves no unlisted file.
+            self._before.add(name)
+            self._write_manifest(self._before)
+        return path
+
+    def _write_manifest(self, names: set[str]) -> None:
+        (self.folder / MANIFEST).write_text(json.dumps(sorted(names)), encoding="utf-8")
+
+
+def _gzip(data: bytes) -> bytes:
+    return gzip.compress(data, 9, mtime=0)

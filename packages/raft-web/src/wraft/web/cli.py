@@ -1,0 +1,208 @@
+"""The command `wraft web`: makes an app, serves it while you write it, and builds its site."""
+
+from __future__ import annotations
+
+import argparse
+import asyncio
+import sys
+from collections.abc import Sequence
+from pathlib import Path
+
+from wraft.web.builder.serve import SiteServer
+from wraft.web.development.new import CannotCreate, create_app
+
+
+def main(arguments: Sequence[str] | None = None) -> int:
+    """Run the command; return its exit status."""
+    options = _parser().parse_args(arguments)
+    run = {"new": _new, "dev": _dev, "build": _build, "serve": _serve}[options.command]
+    return int(run(options))
+
+
+def _new(options: argparse.Namespace) -> int:
+    try:
+        create_app(options.folder)
+    except CannotCreate as error:
+        print(f"wraft web: {error}", file=sys.stderr)
+        return 1
+    print(
+        f"wraft web: {options.folder} has a small app that works. Next:\n\n"
+        f"    cd {options.folder}\n    wraft web dev\n"
+    )
+    return 0
+
+
+def _dev(options: argparse.Namespace) -> int:
+    try:
+        from wraft.web.builder.errors import BuildError  # noqa: PLC0415  (see the error)
+        from wraft.web.development.dev_server import serve_app  # noqa: PLC0415  (likewise)
+    except ModuleNotFoundError as error:
+        return _report_missing(error)
+    try:
+        asyncio.run(serve_app(options.folder, options.port, _say, open_browser=options.open))
+    except BuildError as error:
+        print(f"wraft web: {error}", file=sys.stderr)
+        return 1
+    except KeyboardInterrupt:  # during the build, or on Windows
+        print()
+    return 0
+
+
+def _say(line: str) -> None:
+    print(f"wraft web: {line}", flush=True)
+
+
+def _report_missing(error: ModuleNotFoundError) -> int:
+    print(
+        f"wraft web: the package {error.name} is missing: run pip install 'wraft-web[dev]'",
+        file=sys.stderr,
+    )
+    return 1
+
+
+def _build(options: argparse.Namespace) -> int:
+    try:
+        from wraft.web.builder.errors import BuildError  # noqa: PLC0415  (see the error)
+        from wraft.web.builder.site import Options, build  # noqa: PLC0415  (likewise)
+    except ModuleNotFoundError as error:
+        return _report_missing(error)
+    try:
+        sizes = build(
+            Options(
+                apps=tuple(options.apps),
+                out=options.out,
+                root=options.root,
+                cache=options.cache,
+                wheels=tuple(options.wheels),
+                introducer=tuple(options.introducer or ["/v1"]),
+                hosts=tuple(options.hosts),
+                target_size=options.target_size,
+                token_url=options.token_url,
+            ),
+            _say,
+        )
+    except BuildError as error:
+        print(f"wraft web: {error}", file=sys.stderr)
+        return 1
+    print("\nThe first visit downloads:\n", *sizes, sep="\n")
+    print(
+        f"\nTo try it, run `wraft web serve {options.out}`. To publish it, copy the folder to any\n"
+        "web space with HTTPS."
+    )
+    if not options.introducer:
+        print("Devices find each other at an introducer or MQTT broker: name one in its site.json.")
+    return 0
+
+
+def _serve(options: argparse.Namespace) -> int:
+    try:
+        server = SiteServer(options.folder, options.host, options.port)
+    except FileNotFoundError as error:
+        print(f"wraft web: {error}", file=sys.stderr)
+        return 1
+    except OSError as error:
+        reason = error.strerror or error
+        print(
+            f"wraft web: cannot listen on {options.host} port {options.port} ({reason}): "
+            "choose another port with --port",
+            file=sys.stderr,
+        )
+        return 1
+    print(
+        f"wraft web: serving {options.folder} at http://localhost:{server.port}/; Ctrl-C stops it"
+    )
+    sys.stdout.flush()
+    with server:
+        try:
+            server.serve_forever()
+        except KeyboardInterrupt:
+            print()
+    return 0
+
+
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(prog="wraft web", description=__doc__)
+    commands = parser.add_subparsers(dest="command", required=True)
+    new = commands.add_parser("new", help="make a folder with a small app that works")
+    new.add_argument("folder", type=Path, metavar="NAME", help="the app's name, such as my-app")
+    dev = commands.add_parser("dev", help="serve an app while you write it; pages reload on save")
+    dev.add_argument(
+        "folder", type=Path, nargs="?", default=Path(), metavar="FOLDER", help="(default: this one)"
+    )
+    dev.add_argument("--port", type=int, default=8000, help="(default: %(default)s)")
+    dev.add_argument("--no-open", dest="open", action="store_false", help="do not open a browser")
+    _add_build_options(commands.add_parser("build", help="build a static site of apps"))
+    serve = commands.add_parser("serve", help="serve a site on this machine, to try it out")
+    serve.add_argument("folder", type=Path, metavar="DIR", help="a site built by `wraft web build`")
+    serve.add_argument("--host", default="127.0.0.1", help="(default: %(default)s)")
+    serve.add_argument("--port", type=int, default=8000, help="(default: %(default)s)")
+    return parser
+
+
+def _add_build_options(build: argparse.ArgumentParser) -> None:
+    build.add_argument(
+        "apps",
+        nargs="*",
+        default=["."],
+        metavar="APP",
+        help="the folder of an app, or its name in apps/ (default: this folder)",
+    )
+    build.add_argument(
+        "--out",
+        type=Path,
+        default=Path("site"),
+        help="the folder to write the site to (default: %(default)s)",
+    )
+    _add_site_options(build)
+    build.add_argument(
+        "--wheels",
+        type=Path,
+        nargs="*",
+        default=[],
+        metavar="PATH",
+        help="wheels, or folders with wheels, to use instead of building or downloading them",
+    )
+    build.add_argument(
+        "--root",
+        type=Path,
+        help="the folder with package.json and packages/ (default: found from the apps)",
+    )
+    build.add_argument(
+        "--cache", type=Path, help="the cache of wheels (default: build/wraft-web in the root)"
+    )
+
+
+def _add_site_options(build: argparse.ArgumentParser) -> None:
+    """Add the settings in `site.json`."""
+    build.add_argument(
+        "--introducer",
+        action="append",
+        metavar="URL",
+        help="the WebSocket URL of an introducer, in which {hostname} stands for the host name "
+        "of the page; or a path on the host of the page (default: /v1); or an MQTT broker, like "
+        "mqtts://broker.example/mqtt. Can be repeated: pages use all of them, and one is enough",
+    )
+    build.add_argument(
+        "--token-url",
+        default="",
+        metavar="URL",
+        help="where pages get a token, if the introducer admits only visitors of the site",
+    )
+    build.add_argument(
+        "--hosts",
+        nargs="*",
+        default=[],
+        metavar="HOST",
+        help="the hosts that serve the site, with or without a port; a browser can run one member "
+        "on each of them, and the page shows their links",
+    )
+    build.add_argument(
+        "--target-size",
+        type=int,
+        default=3,
+        help="the number of voters of a cluster, odd (default: 3)",
+    )
+
+
+if __name__ == "__main__":
+    sys.exit(main())

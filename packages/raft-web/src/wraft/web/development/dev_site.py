@@ -1,0 +1,177 @@
+"""The site of an app that is being written.
+
+The builder makes the site once. After that, a change takes milliseconds: pages get the app's
+sources as they are, and compile them.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import html
+import json
+import re
+from collections.abc import Callable
+from importlib import resources
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from wraft.web.builder.archives import join_files, split_files
+from wraft.web.builder.project import App, default_cache, files_of, find_root, read_app
+from wraft.web.builder.site import Options, build
+
+_PACKAGES: Final = re.compile(r"\.\./(packages/[0-9a-f]+/packages\.bin)")
+_IN_PAGE: Final = "raft_web_errors"
+"""The name of `errors_in_page.py` in the page."""
+
+
+class Problem(msgspec.Struct, frozen=True):
+    """An error in a source file."""
+
+    message: str
+    place: str  # "src/my_app/page.py, line 12"
+    code: str
+
+
+class Revision(msgspec.Struct, frozen=True):
+    """What pages compare with what they show."""
+
+    page: str = ""  # they must reload if this changes
+    styles: str = ""  # they must fetch their styles again
+    problem: Problem | None = None
+
+
+class DevSite:
+    """Builds the site of one app, and updates it.
+
+    :param app: its folder
+    :param say: gets a line for each step that takes time
+    """
+
+    def __init__(self, app: Path, say: Callable[[str], None]) -> None:
+        self.files: dict[str, bytes] = {}
+        """By path. A server must send these instead of the files in `folder`."""
+        self.revision = Revision()
+        self._path = app.resolve()
+        self._say = say
+        self._cache = default_cache(find_root(self._path))
+        self._seen: dict[Path, tuple[int, int]] = {}
+        self._project = b""
+        self.app: App
+        self.folder: Path
+
+    def build(self) -> None:
+        """Build the site as it is now.
+
+        :raises BuildError: it cannot be built
+        """
+        self._seen = self._scan()
+        self._project = (self._path / "pyproject.toml").read_bytes()
+        self.app = read_app(self._path)
+        digest = hashlib.sha256(str(self._path).encode()).hexdigest()[:8]
+        self.folder = self._cache / "dev" / f"{self.app.name}-{digest}"
+        build(Options(apps=(str(self._path),), out=self.folder), self._say)
+        self._update()
+
+    def refresh(self) -> bool:
+        """Update the site if a file has changed since the last call; return whether one has.
+
+        :raises BuildError: the project's settings have changed, and are wrong
+        """
+        seen = self._scan()
+        if seen == self._seen:
+            return False
+        self._seen = seen
+        if (self._path / "pyproject.toml").read_bytes() != self._project:
+            self.build()
+        else:
+            self._update()
+        return True
+
+    def _scan(self) -> dict[Path, tuple[int, int]]:
+        found = {}
+        for path in files_of(self._path):
+            try:
+                status = path.stat()
+            except FileNotFoundError:
+                continue  # an editor has just replaced it
+            found[path] = (status.st_mtime_ns, status.st_size)
+        return found
+
+    def _update(self) -> None:
+        """Serve the sources as they are now, unless they have a syntax error."""
+        sources = {path: path.read_bytes() for path in self._seen if path.is_file()}
+        problem = self._find_syntax_error(sources)
+        if problem is not None:
+            self.revision = msgspec.structs.replace(self.revision, problem=problem)
+            return
+        page = (self.folder / self.app.name / "index.html").read_text(encoding="utf-8")
+        packages = self._packages(page, sources)
+        self.files["/dev/packages.bin"] = packages
+        styles = [path.read_bytes() for path in self.app.styles]
+        scripts = [path.read_bytes() for path in self.app.scripts]
+        names = [path.name for path in (*self.app.styles, *self.app.scripts)]
+        for name, content in zip(names, [*styles, *scripts], strict=True):
+            self.files[f"/dev/{self.app.name}-{name}"] = content
+        digest = _digest(packages, page.encode(), *scripts)
+        self.revision = Revision(page=digest, styles=_digest(*styles))
+        self._write_pages(page)
+
+    def _find_syntax_error(self, sources: dict[Path, bytes]) -> Problem | None:
+        for path, source in sources.items():
+            if path.suffix != ".py":
+                continue
+            place = path.relative_to(self._path).as_posix()
+            try:
+                compile(source, place, "exec", dont_inherit=True)
+            except SyntaxError as error:
+                code = (error.text or "").strip()
+                return Problem(f"SyntaxError: {error.msg}", f"{place}, line {error.lineno}", code)
+            except ValueError as error:
+                return Problem(f"ValueError: {error}", place, "")
+        return None
+
+    def _packages(self, page: str, sources: dict[Path, bytes]) -> bytes:
+        """The archive of the built site, with the sources of the app as they are now."""
+        built = _PACKAGES.search(page)
+        assert built is not None  # noqa: S101  (the builder has just written it)
+        files, linked = split_files((self.folder / built[1]).read_bytes())
+        folder = self._path / "src"
+        own = {
+            path.relative_to(folder).as_posix(): content
+            for path, content in sources.items()
+            if folder in path.parents and path not in self.app.styles
+        }
+        tops = {name.partition("/")[0] for name in own}
+        others = {name: files[name] for name in files if name.partition("/")[0] not in tops}
+        others[f"{_IN_PAGE}.py"] = _part("errors_in_page.py")
+        return join_files(others | own, linked, level=1)
+
+    def _write_pages(self, page: str) -> None:
+        """Write the app's page with a script that reloads it, and the page with three windows."""
+        name, entry = re.escape(self.app.name), json.dumps(self.app.entry)
+        page = _PACKAGES.sub("../dev/packages.bin", page)
+        page = re.sub(rf"static/[0-9a-f]+/({name}-[^\"]+\.(?:css|js))", r"dev/\1", page)
+        page = page.replace(f'"entry": {entry}', f'"entry": "{_IN_PAGE}:{self.app.entry}"')
+        modules = sorted({path.name for path in (self._path / "src").iterdir()})
+        script = (
+            f'<script src="../dev/reload.js" data-page="{self.revision.page}" '
+            f'data-modules="{html.escape(" ".join(modules))}"></script>'
+        )
+        page = page.replace("<head>", f"<head>\n{script}", 1)
+        self.files[f"/{self.app.name}/"] = page.encode()
+        self.files["/dev/reload.js"] = _part("reload.js")
+        self.files["/sw.js"] = _part("no_worker.js")
+        windows = _part("windows.html").decode()
+        for field, value in (("title", self.app.title), ("name", self.app.name)):
+            windows = windows.replace(f"{{{{{field}}}}}", html.escape(value))
+        self.files["/"] = windows.encode()
+
+
+def _part(name: str) -> bytes:
+    return (resources.files("wraft.web.development") / name).read_bytes()
+
+
+def _digest(*contents: bytes) -> str:
+    return hashlib.sha256(b"\0".join(contents)).hexdigest()[:16]

@@ -1,0 +1,118 @@
+"""The error screen's texts: why the member does not run, and what the user can do."""
+
+from __future__ import annotations
+
+from typing import Final, NamedTuple
+
+from wraft.core import errors
+from wraft.storage import indexeddb, localstorage
+from wraft.web.page.text import error_text
+from wraft.web.storage.storage_choice import StorageMismatch
+
+_CLEAR: Final = (
+    "Other devices still have their copies. If one of them is open, you can delete the copy of "
+    'this browser under "Your {noun}s", and open the link again to get a new one.'
+)
+_DAMAGED: Final = "This browser's copy of this {noun} is damaged."
+_FULL: Final = "This browser's storage for this site is full."
+_FREE: Final = "Delete what you do not need here, then try again. What was saved is still there."
+_NEWER: Final = "A newer version of this page stored this {noun}."
+_UPDATE: Final = "Reload the page to get that version. Nothing is lost."
+_RETRY: Final = "Solve that problem, then try again."
+
+
+class ErrorScreen(NamedTuple):
+    """What the error screen says."""
+
+    sentence: str
+    hint: str
+
+
+_SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
+    (
+        localstorage.MemberInUse,
+        "This {noun} is open in another tab of this browser.",
+        (
+            "Go on there, or use it here instead. To see what others see, open the link in a "
+            "private window or in another browser."
+        ),
+    ),
+    (localstorage.SeveralMembers, _DAMAGED, _CLEAR),
+    (localstorage.StorageDamaged, _DAMAGED, _CLEAR),
+    (localstorage.StorageFull, _FULL, _FREE),
+    (localstorage.LocalStorageError, "{error}.", _RETRY),
+    (indexeddb.SeveralMembers, _DAMAGED, _CLEAR),
+    (indexeddb.StorageDamaged, _DAMAGED, _CLEAR),
+    (indexeddb.UnknownFormat, _NEWER, _UPDATE),
+    (indexeddb.WrongJournal, _DAMAGED, _CLEAR),
+    (
+        indexeddb.StorageUnavailable,
+        "{error}.",
+        "Nothing was stored. Allow site data for this page, or leave private browsing.",
+    ),
+    (indexeddb.StorageFull, _FULL, _FREE),
+    (indexeddb.IndexedDbError, "{error}.", _RETRY),
+    (StorageMismatch, _DAMAGED, _CLEAR),
+    (errors.JournalDamaged, _DAMAGED, _CLEAR),
+    (errors.WrongJournal, "This browser's copy belongs to another device.", _CLEAR),
+    (
+        errors.Superseded,
+        "This browser has an old copy of a device that was started later in another place.",
+        'Delete this copy under "Your {noun}s", then open the link again.',
+    ),
+    (errors.UnsupportedVersion, _NEWER, _UPDATE),
+    (
+        errors.StorageFailed,
+        "This browser does not let the page store anything: {error}.",
+        (
+            "Free some space, or allow site data for this page, then try again. What was saved "
+            "before is still there."
+        ),
+    ),
+    (
+        errors.RecoveryRefused,
+        "It is not possible to go on with this device's copy.",
+        "Nothing was changed.",
+    ),
+    (
+        errors.InvalidConfig,
+        "This site has a wrong setting: {error}.",
+        "The owner of the site can correct its site.json.",
+    ),
+)
+
+
+STOPPED: Final = ErrorScreen(
+    "The other devices know that this one has stopped. Its copy is still in this browser.",
+    "Continue when you like. Until then, one device less may leave.",
+)
+"""The screen after the user stopped the member."""
+
+CODE_PASSED_ON: Final = ErrorScreen(
+    "Go back to the other tab: it has this code now, and connects.", "You can close this one."
+)
+"""The screen of a tab that was opened with a connection code while another one runs the member."""
+
+
+def moved_screen(noun: str) -> ErrorScreen:
+    """The screen after another tab of this browser has taken over."""
+    return ErrorScreen(
+        f"This {noun} is open in another tab now. Nothing is lost.", "Go on there, or use it here."
+    )
+
+
+def error_screen(error: BaseException, noun: str) -> ErrorScreen:
+    """The screen for the error that stopped the member, or kept it from starting.
+
+    :param noun: what the app calls its data
+    """
+    while isinstance(error, BaseExceptionGroup) and len(error.exceptions) == 1:
+        error = error.exceptions[0]
+    text = error_text(error)
+    for kind, sentence, hint in _SCREENS:
+        if isinstance(error, kind):
+            return ErrorScreen(sentence.format(error=text, noun=noun), hint.format(noun=noun))
+    return ErrorScreen(
+        f"An unexpected error stopped this page: {text}.",
+        "Try again. What was saved before is still there. The browser's console has the details.",
+    )

@@ -1,0 +1,85 @@
+"""Makes the URLs of the other members' pages and of the introducers."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from wraft.web.page.url_fragment import format_code, format_fragment
+
+_PORT: Final = re.compile(r":(\d+)$")
+_DEFAULT_PORTS: Final = {"http:": "80", "https:": "443"}
+
+
+class PageAddress(NamedTuple):
+    """The address of this page. The fields are those of JavaScript's `location`."""
+
+    protocol: str  # "http:" or "https:"
+    hostname: str  # without the port
+    port: str  # "" for the protocol's default
+    path: str  # "/todo/"
+
+    @property
+    def host(self) -> str:
+        """Host name and port."""
+        return f"{self.hostname}:{self.port}" if self.port else self.hostname
+
+
+class MemberLink(NamedTuple):
+    """A link that adds a member to the cluster when it is opened."""
+
+    host: str
+    url: str
+
+
+def own_link(address: PageAddress, key: str) -> MemberLink:
+    """The link of this page. In another browser, or on another machine, it adds a member."""
+    return MemberLink(address.host, _url(address, address.host, key))
+
+
+def other_links(address: PageAddress, hosts: Sequence[str], key: str) -> list[MemberLink]:
+    """The links on the site's other hosts; none if `hosts` does not have the host of this page.
+
+    :param hosts: host names, with or without a port; the default is the port of this page
+    """
+    normal = [_normal(address, host) for host in hosts]
+    own = _normal(address, address.host)
+    if own not in normal:
+        return []
+    others = dict.fromkeys(host for host in normal if host != own)
+    return [MemberLink(host, _url(address, host, key)) for host in others]
+
+
+def code_link(address: PageAddress, key: str, code: str) -> str:
+    """The link that gives a connection code to the page of another device."""
+    return f"{address.protocol}//{address.host}{address.path}{format_code(key, code)}"
+
+
+def introducer_urls(setting: str | Sequence[str], address: PageAddress) -> tuple[str, ...]:
+    """The URLs of the site's introducers.
+
+    :param setting: one or more URLs in which `{hostname}` stands for the host name of this page, or
+        paths ("/v1") on the host of this page
+    """
+    templates = (setting,) if isinstance(setting, str) else setting
+    return tuple(dict.fromkeys(_introducer_url(template, address) for template in templates))
+
+
+def _introducer_url(template: str, address: PageAddress) -> str:
+    if template.startswith("/"):
+        scheme = "wss" if address.protocol == "https:" else "ws"
+        return f"{scheme}://{address.host}{template}"
+    return template.replace("{hostname}", address.hostname)
+
+
+def _normal(address: PageAddress, host: str) -> str:
+    host = host.strip().lower()
+    match = _PORT.search(host)
+    port = match.group(1) if match else address.port
+    name = host[: match.start()] if match else host
+    return name if port in {"", _DEFAULT_PORTS.get(address.protocol)} else f"{name}:{port}"
+
+
+def _url(address: PageAddress, host: str, key: str) -> str:
+    return f"{address.protocol}//{host}{address.path}{format_fragment(key, '/')}"

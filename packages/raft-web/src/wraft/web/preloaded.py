@@ -1,0 +1,39 @@
+"""Imports all modules that a page needs and that need no JavaScript.
+
+The builder imports this module in Node.js and saves the memory of that Python, see
+`builder.pyodide_snapshot`. Pages start from there. So no module imported here may use JavaScript's
+objects, draw a random number, read the clock or open a file at import time. A page imports all
+other modules as it starts.
+"""
+
+# ruff: noqa: F401  (to import them is all that this module does)
+
+import hashlib
+import hmac
+import logging
+import secrets
+
+import anyio._backends._asyncio
+
+import wraft.core.journal.recovery
+import wraft.core.observability.fault_tolerance
+import wraft.storage.indexeddb
+import wraft.storage.localstorage
+import wraft.transport.common.cluster_key
+import wraft.transport.common.link.link
+import wraft.transport.webrtc.browser.js_types
+import wraft.transport.webrtc.connection_codes.exchange
+import wraft.transport.webrtc.connection_codes.transport
+import wraft.transport.webrtc.mesh.mesh
+import wraft.transport.webrtc.mesh.network_paths
+import wraft.transport.webrtc.mesh.transport
+import wraft.transport.webrtc.mesh.turn_errors
+import wraft.web.app
+import wraft.web.dom
+import wraft.web.page.document
+import wraft.web.page.settings
+import wraft.web.runtime.event_loop
+import wraft.web.shell.code_dialog
+import wraft.web.shell.member_session
+import wraft.web.shell.overview
+import wraft.web.shell.services

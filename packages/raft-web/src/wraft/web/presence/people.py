@@ -1,0 +1,217 @@
+"""Knows the other people who are here now, and tells them about this one.
+
+Each window announces its person to all when it joins, when something changes, and to a new leader's
+cluster, since the last leader may not have passed on the latest announcement. A window that joins
+asks the others to answer. While nothing changes, nothing is sent: the status tells who has left.
+
+Announcements can get lost. So a window asks those that it knows nothing of, a few times: members
+without a window never answer.
+"""
+
+from __future__ import annotations
+
+import secrets
+from collections.abc import Callable
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final, Protocol
+
+import msgspec
+from msgspec.structs import replace
+
+from wraft.core import Stopped
+from wraft.web.app import Person
+from wraft.web.presence.profile import COLOURS, Profile, clean_name, css_colour
+
+if TYPE_CHECKING:
+    from wraft.core import Status
+
+MARK: Final = b"\xc1person"
+"""How announcements begin. No text and no msgpack begins so: an app's messages are others."""
+
+MAX_ACTIVITY: Final = 100
+"""The length of an activity in characters."""
+
+_ATTEMPTS: Final = 3
+_SECONDS_TO_ANSWER: Final = 2.0
+_MAX_KNOWN: Final = 1000
+
+
+class Announcement(msgspec.Struct, frozen=True, array_like=True):
+    """What a window says about its person. A new field goes to the end and has a default."""
+
+    number: int  # grows, because announcements can overtake each other
+    name: str
+    colour: int
+    activity: str
+    asks: bool = False  # the receiver shall announce its own person to the sender
+    leaves: bool = False
+
+
+class Send(Protocol):
+    """`wraft.core.Node.send_message`."""
+
+    def __call__(self, data: bytes, to: str | None = None) -> None: ...
+
+
+class People:
+    """The people in the windows of one cluster.
+
+    :param call_later: the event loop's
+    :param clock: returns seconds, also after a reload of the page
+    :param changed: called when `others` has changed
+    """
+
+    def __init__(
+        self,
+        profile: Profile,
+        *,
+        send: Send,
+        call_later: Callable[[float, Callable[[], None]], object],
+        clock: Callable[[], float],
+        changed: Callable[[], None],
+    ) -> None:
+        self.profile = profile
+        self._send = send
+        self._call_later = call_later
+        self._clock = clock
+        self._changed = changed
+        self._activity = ""
+        self._number = 0
+        self._known: dict[str, Announcement] = {}
+        """The latest announcement of each member."""
+        self._here: frozenset[str] = frozenset()
+        """The other members that are here."""
+        self._attempts: dict[str, int] = {}
+        """How often each member was asked, without an answer."""
+        self._asks_later = False
+        self._leader: str | None = None
+
+    @property
+    def others(self) -> tuple[Person, ...]:
+        """The others who are here now, by name."""
+        people = [
+            Person(member, one.name, css_colour(one.colour), one.activity)
+            for member, one in self._known.items()
+            if member in self._here
+        ]
+        return tuple(sorted(people, key=lambda person: (person.name.casefold(), person.member)))
+
+    # --- this person ----------------------------------------------------------------------------
+
+    def person(self, member: str) -> Person:
+        """Return the person in this window, whose member has this id."""
+        profile = self.profile
+        return Person(member, profile.name, css_colour(profile.colour), self._activity)
+
+    def set_profile(self, profile: Profile) -> None:
+        """Tell the others a new name and colour."""
+        self.profile = profile
+        self._announce()
+
+    def set_activity(self, activity: str) -> None:
+        """Tell the others what this person does now.
+
+        :raises ValueError: it has more than `MAX_ACTIVITY` characters
+        """
+        if len(activity) > MAX_ACTIVITY:
+            raise ValueError(f"an activity has at most {MAX_ACTIVITY} characters: {activity!r:.50}")
+        if activity != self._activity:
+            self._activity = activity
+            self._announce()
+
+    def leave(self) -> None:
+        """Tell the others that this window is being closed."""
+        self._announce(leaves=True)
+
+    def _announce(self, to: str | None = None, *, asks: bool = False, leaves: bool = False) -> None:
+        if self._here or to:
+            self._number = max(self._number + 1, int(self._clock() * 1000))
+            name, colour = self.profile.name, self.profile.colour
+            message = Announcement(self._number, name, colour, self._activity, asks, leaves)
+            with suppress(Stopped):
+                self._send(MARK + msgspec.msgpack.encode(message), to)
+
+    # --- the others -----------------------------------------------------------------------------
+
+    def on_status(self, status: Status) -> None:
+        """Take a change of the members, their connections or the leader."""
+        before, self._here = self._here, _members_here(status)
+        for member in before - self._here:
+            self._known.pop(member, None)
+            self._attempts.pop(member, None)
+        is_member = status.node_id in (*status.voters, *status.learners)
+        leader = status.leader if is_member else None
+        if leader not in (None, self._leader):
+            self._announce(asks=bool(self._unknown()))
+        self._leader = leader
+        self._ask_later()
+        if before != self._here:
+            self._changed()
+
+    def on_message(self, sender: str, data: bytes) -> None:
+        """Take a message of another member. Those that are no announcements are ignored."""
+        if not data.startswith(MARK):
+            return
+        try:
+            message = msgspec.msgpack.decode(data[len(MARK) :], type=Announcement)
+        except (msgspec.DecodeError, UnicodeDecodeError):
+            return
+        known = self._known.get(sender)
+        if known is None and len(self._known) >= _MAX_KNOWN:
+            return
+        if known is not None and known.number > message.number:
+            return
+        if message.leaves:
+            self._known.pop(sender, None)
+            self._attempts[sender] = _ATTEMPTS
+        else:
+            self._known[sender] = replace(
+                message,
+                name=clean_name(message.name) or "?",
+                activity=message.activity[:MAX_ACTIVITY],
+            )
+            self._attempts.pop(sender, None)
+            if message.asks:
+                self._announce(sender)
+            elif not self.profile.chosen:
+                self._avoid_colour(message.colour)
+        self._changed()
+
+    def _avoid_colour(self, taken: int) -> None:
+        """Take another colour if the made-up one is that of somebody who was here before."""
+        colours = {one.colour for one in self._known.values()}
+        free = [colour for colour in range(len(COLOURS)) if colour not in colours]
+        if taken == self.profile.colour and free:
+            self.set_profile(replace(self.profile, colour=secrets.choice(free)))
+
+    def _unknown(self) -> list[str]:
+        return [
+            member
+            for member in sorted(self._here - self._known.keys())
+            if self._attempts.get(member, 0) < _ATTEMPTS
+        ]
+
+    def _ask_later(self) -> None:
+        if self._unknown() and not self._asks_later:
+            self._asks_later = True
+            self._call_later(_SECONDS_TO_ANSWER, self._ask)
+
+    def _ask(self) -> None:
+        self._asks_later = False
+        for member in self._unknown():
+            self._attempts[member] = self._attempts.get(member, 0) + 1
+            self._announce(member, asks=True)
+        self._ask_later()
+
+
+def _members_here(status: Status) -> frozenset[str]:
+    """Return the other members that are here.
+
+    Learners need not be connected to each other. The leader removes a silent one.
+    """
+    if status.problem is not None:
+        return frozenset()
+    here = {*status.connected} & {*status.voters, *status.learners}
+    if here and status.node_id in status.learners:
+        here |= {*status.learners} - {status.node_id}
+    return frozenset(here)

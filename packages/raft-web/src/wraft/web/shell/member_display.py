@@ -1,0 +1,202 @@
+"""Draws a running member: the app as soon as this device has its data, and the bar below it."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from wraft.web.app import NamePage
+from wraft.web.notices.always_there import keeper_text
+from wraft.web.notices.opening import has_data
+from wraft.web.notices.versions import VersionNotices
+from wraft.web.page.draw_scheduler import MIN_INTERVAL, DrawScheduler
+from wraft.web.page.text import error_text
+
+if TYPE_CHECKING:
+    from wraft.core import Status
+    from wraft.transport.webrtc.browser.transport import BrowserTransport
+    from wraft.web.administration.panel import AdministrationPanel
+    from wraft.web.app import Page
+    from wraft.web.notices.connection import ConnectionProblems
+    from wraft.web.shell.invitation import Invitation
+    from wraft.web.shell.opening_screen import OpeningScreen
+    from wraft.web.shell.services import Services
+    from wraft.web.shell.status_bar import StatusBar
+    from wraft.web.shell.window_member import WindowMember
+
+_log = logging.getLogger("wraft.web")
+
+
+class MemberDisplay:
+    """Draws what has changed, at most 20 times a second. `close` ends it.
+
+    :param is_new: this device has just made the data, so nobody else has it
+    :param on_shown: called when the app is shown
+    """
+
+    def __init__(
+        self,
+        services: Services,
+        page: Page,
+        member: WindowMember,
+        *,
+        transport: BrowserTransport,
+        panel: AdministrationPanel,
+        connection: ConnectionProblems,
+        opening_screen: OpeningScreen,
+        status_bar: StatusBar,
+        invitation: Invitation,
+        is_new: bool,
+        on_shown: Callable[[], None],
+    ) -> None:
+        self._document = services.document
+        self._noun = services.settings.noun
+        self._messages = services.messages
+        self._page = page
+        # Only once: the test for a protocol is too slow for each drawing.
+        self._name_page = page if isinstance(page, NamePage) else None
+        self._member = member
+        self._transport = transport
+        self._panel = panel
+        self._connection = connection
+        self._opening_screen = opening_screen
+        self._status_bar = status_bar
+        self.invitation = invitation
+        self._on_shown = on_shown
+        self._versions = VersionNotices()
+        self._scheduler = DrawScheduler(
+            self._draw, services.document.is_hidden, asyncio.get_running_loop()
+        )
+        self._closed = False
+        self._frame_changed = True
+        """The status bar or the opening screen must be drawn."""
+        self._app_changed = False
+        self._has_proposed = False
+        """`_draw_waiting` will be called."""
+        # Its own copy is shown at once, whoever else is here.
+        self._has_data = is_new or member.status.last_log_index > 0
+        self._name = ""
+        """The name of this window's person, as the app knows it."""
+        self.app_shown = False
+
+    def close(self) -> None:
+        """Draw nothing any more: the member stops."""
+        self._closed = True
+
+    def choose_screen(self) -> None:
+        """Show the opening screen until this device has the data; then show the app for good."""
+        if self._closed:
+            return
+        if not self.app_shown:
+            if self._has_data or has_data(self._member.status):
+                self._mount()
+            elif self._document.screen != "opening":
+                self._document.show_screen("opening")
+        self.on_change()
+
+    def _mount(self) -> None:
+        self.app_shown = True
+        self._document.show_screen("running")
+        self._on_shown()
+        try:
+            self._page.mount(self._member, self._document.app_root)
+        except Exception as error:  # noqa: BLE001  (the app's code)
+            self._app_failed(error)
+
+    def _app_failed(self, error: Exception) -> None:
+        """Report the error. The member continues: the others need its vote."""
+        _log.exception("The app could not draw")
+        self._messages.show(
+            f"A part of this page has an error, and may show too little: {error_text(error)}. "
+            "Nothing is lost."
+        )
+
+    # --- changes --------------------------------------------------------------------------------
+
+    def redraw_frame(self) -> None:
+        """Draw the status bar or the opening screen soon."""
+        self._frame_changed = True
+        self._scheduler.request()
+
+    def on_state(self) -> None:
+        """Draw the app soon: commands were applied."""
+        if self.app_shown:
+            self._app_changed = True
+            self._scheduler.request()
+        else:
+            # Not now: this may mount the app, and the node is in the middle of its work.
+            asyncio.get_running_loop().call_soon(self.choose_screen)
+
+    def on_proposal(self) -> None:
+        """Draw the app if the command still waits after a moment. Most are applied before."""
+        if not self._has_proposed:
+            self._has_proposed = True
+            asyncio.get_running_loop().call_later(MIN_INTERVAL, self._draw_waiting)
+
+    def _draw_waiting(self) -> None:
+        self._has_proposed = False
+        if not self._closed and any(change.error is None for change in self._member.changes):
+            self.on_state()
+
+    def on_change(self) -> None:
+        """Draw everything soon: the status or the route changed."""
+        self._app_changed = True
+        self.redraw_frame()
+
+    def on_panel_opened(self) -> None:
+        """Draw at once: the panel still shows what it showed when it was closed."""
+        self._frame_changed = True
+        self._draw()
+
+    def poll(self) -> None:
+        """Update what no event reports. Call it now and then, also while the window is hidden."""
+        if not self.app_shown:
+            self.choose_screen()
+        if not self._document.is_hidden():
+            self._panel.poll(self._member.status)
+            if self._document.is_shown("panel"):
+                self.redraw_frame()
+        self._scheduler.flush()
+
+    # --- drawing --------------------------------------------------------------------------------
+
+    def _draw(self) -> None:
+        if self._closed:
+            return
+        if self._frame_changed:
+            self._frame_changed = False
+            self._draw_frame(self._member.status)
+        if self.app_shown and self._app_changed:
+            self._app_changed = False
+            try:
+                self._tell_name()
+                self._page.refresh()
+            except Exception as error:  # noqa: BLE001  (the app's code)
+                self._app_failed(error)
+
+    def _tell_name(self) -> None:
+        if self._name_page is not None and self._name != self._member.me.name:
+            self._name = self._member.me.name
+            self._name_page.on_new_name()
+
+    def _draw_frame(self, status: Status) -> None:
+        for notice in self._versions.update(status.incompatible):
+            self._messages.show(notice)
+        introducer = str(self._transport.introducer_state)
+        problem = self._connection.describe(
+            introducer, self._transport.problem, offline=self._document.is_offline()
+        )
+        # Without the app there is nothing to say about its data, unless this device has stopped.
+        self._document.show_part("bar", shown=self.app_shown or status.problem is not None)
+        self._status_bar.draw(
+            status,
+            introducer=introducer,
+            introducers=self._transport.introducers,
+            connection_problem=problem,
+        )
+        self.invitation.draw(problem, keeper_text(status, self._noun))
+        if not self.app_shown:
+            peers = [str(peer.state) for peer in self._transport.stats().values()]
+            self._opening_screen.draw(status, introducer=introducer, peers=peers, problem=problem)

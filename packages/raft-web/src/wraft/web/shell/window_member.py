@@ -1,0 +1,171 @@
+"""The member that an app gets from the shell."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import suppress
+from copy import deepcopy
+from itertools import islice
+from typing import TYPE_CHECKING, Any
+
+from wraft.core import Config, Node, RaftError, Status
+from wraft.web.page.url_fragment import format_fragment
+from wraft.web.presence.people import MARK
+
+if TYPE_CHECKING:
+    from wraft.core.driver.durable_queue import QueuedCommand
+    from wraft.core.observability.events import Event
+    from wraft.web.app import Internals, Person
+    from wraft.web.presence.people import People
+
+
+class WindowMember:
+    """A `wraft.web.app.FullMember` on a running node. `FullMember` documents the methods.
+
+    :param on_failure: called with the error of each proposal that fails, even if the app awaits it
+    :param on_propose: called at each proposal
+    :param on_title: called with the title that the app gives to its data, perhaps ""
+    :param keeps_refused: the app shows refused changes, and discards them
+    """
+
+    presence: People
+    """Set this before the app is mounted."""
+
+    def __init__(
+        self,
+        node: Node[Any, Any],
+        key: str,
+        route: str,
+        on_failure: Callable[[RaftError], None],
+        internals: Internals,
+        *,
+        on_propose: Callable[[], None] = lambda: None,
+        on_title: Callable[[str], None] = lambda _: None,
+        keeps_refused: bool = False,
+    ) -> None:
+        self._node = node
+        self._key = key
+        self._on_propose = on_propose
+        self._on_title = on_title
+        self._on_failure = on_failure
+        self._keeps_refused = keeps_refused
+        self.route = route
+        self.internals = internals
+        self.send_message = node.send_message
+        self.submit = node.submit  # no method in between: it is called very often
+
+    @property
+    def state(self) -> Any:
+        """The local replica."""
+        return self._node.state
+
+    @property
+    def optimistic_state(self) -> Any:
+        """The local replica with the changes that wait."""
+        waiting = [change.command for change in self._node.queued if change.error is None]
+        if not waiting:
+            return self._node.state
+        state = deepcopy(self._node.state)
+        for command in waiting:
+            with suppress(Exception):  # `apply` may refuse a command by an exception
+                state.apply(command)
+        return state
+
+    @property
+    def status(self) -> Status:
+        """This member's current view of the cluster."""
+        return self._node.status()
+
+    @property
+    def config(self) -> Config:
+        """The node's settings."""
+        return self._node.config
+
+    @property
+    def can_write(self) -> bool:
+        """Whether this member runs."""
+        return self._node.status().problem is None
+
+    @property
+    def changes(self) -> Sequence[QueuedCommand]:
+        """This window's changes that wait or were refused."""
+        return self._node.queued
+
+    def discard(self, change: Any) -> None:
+        """Remove a refused change."""
+        self._node.discard(change)
+
+    def continue_changes(self) -> None:
+        """Report the failures of changes from before a reload. Call it once the node runs."""
+        for change in self._node.queued:
+            change.done = self._on_end
+
+    def propose(self, command: Any) -> asyncio.Future[Any]:
+        """Replicate `command`. The call starts it.
+
+        :raises TypeError: `command` is no command of the app's state
+        """
+        self._on_propose()
+        future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
+
+        def done(outcome: Any) -> None:
+            self._on_end(outcome)
+            if isinstance(outcome, RaftError):
+                if not future.done():
+                    future.set_exception(outcome)
+                    future.exception()  # without this asyncio warns if the app never awaits it
+            elif not future.done():
+                future.set_result(outcome)
+
+        try:
+            self._node.enqueue(command, done)
+        except RaftError as error:
+            done(error)
+        return future
+
+    def _on_end(self, outcome: Any) -> None:
+        if isinstance(outcome, RaftError):
+            for change in () if self._keeps_refused else self._node.queued:
+                if change.error is outcome:
+                    self._node.discard(change)
+            self._on_failure(outcome)
+
+    def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
+        """Read linearizably."""
+        self._node.submit_read(done, timeout=timeout)
+
+    @property
+    def me(self) -> Person:
+        """The person in this window."""
+        return self.presence.person(self._node.node_id)
+
+    @property
+    def people(self) -> tuple[Person, ...]:
+        """The others who are here now."""
+        return self.presence.others
+
+    def set_activity(self, activity: str) -> None:
+        """Show the others what the user does."""
+        self.presence.set_activity(activity)
+
+    def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
+        """Title the page with the title of its data, or with the first three of `contents`."""
+        self._on_title(title or ", ".join(islice(contents, 3)))
+
+    def observe_messages(self, callback: Callable[[str, bytes], None]) -> Callable[[], None]:
+        """Call `callback` with each message of the app; returns a function that ends it."""
+
+        def take(sender: str, data: bytes) -> None:
+            if not data.startswith(MARK):
+                callback(sender, data)
+
+        return self._node.observe_messages(take)
+
+    def observe_events(self, callback: Callable[[Event], None]) -> Callable[[], None]:
+        """Call `callback` with each event; returns a function that ends the subscription."""
+        return self._node.observe_events(callback)
+
+    def link(self, route: str) -> str:
+        """The `href` of `route` in this session."""
+        return format_fragment(self._key, route)

@@ -1,0 +1,238 @@
+"""The storage of a cluster with the mode "browser": fast, and able to tell when data was lost.
+
+The journal is in local storage. A write there takes microseconds, but a browser crash loses the
+last seconds. Beside it a `SyncedRecordStore` in IndexedDB keeps two things on disk: the newest
+synced record (a term, a vote), and the number of the last incarnation. At a clean shutdown that
+number goes into local storage, after all records. If the next `load` finds it there, no record was
+lost. Otherwise some may be missing, and `Loaded.unclean_shutdown` says so.
+
+The order of writes:
+
+1. `load` puts the number of the new incarnation on disk before anything else is written. If it is
+   interrupted, it marks this incarnation or the one before as clean. Numbers are random: otherwise
+   a later incarnation could have the same one, lose records, and take this marker for its own.
+2. A synced record goes into IndexedDB first, then into local storage, and is acknowledged last.
+   Records behind it wait, so that the journal keeps their order.
+3. `stop` or `close` writes the marker. After an unclean shutdown there is none before a synced
+   record is stored: the member has not yet recorded that it lost data, so the next incarnation must
+   find out again.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+from collections import deque
+from collections.abc import Callable, Sequence
+from enum import Enum
+
+from msgspec import Struct
+
+from wraft.storage.indexeddb import IndexedDbError, SyncedRecordStore, call_each
+from wraft.storage.localstorage import QUOTA, LocalStorage
+
+Done = Callable[[Exception | None], None]
+
+_MAX_STEP = 2**32
+"""The number of an incarnation is the last one plus a random step up to this."""
+
+
+class _Kind(Enum):
+    RECORD = 1
+    SYNCED = 2
+    CHECKPOINT = 3
+
+
+class _Write(Struct, frozen=True):
+    kind: _Kind
+    record: bytes
+    done: Done
+
+
+class Loaded(Struct):
+    """A journal that may lack its newest records; a `wraft.core.interfaces.LoadedJournal`."""
+
+    records: Sequence[bytes]
+    checkpoint: bytes | None
+    unclean_shutdown: bool
+    """Acknowledged records may be missing."""
+    last_synced: bytes | None
+    """The newest synced record. It is never lost, even if `records` lacks it."""
+    may_tear: bool = False
+
+
+class BrowserStorage:
+    """A journal in local storage, with its synced records on disk.
+
+    Call `load` first, once. After one refused write this object refuses all others. The journal
+    does that for both places: if a synced record is refused, the journal is shut down as well.
+
+    :param open_synced: makes the `SyncedRecordStore`; gets the callback for its loss
+    :param on_lost: called if the browser deletes the synced records, for example because the user
+        clears the site's data. Then nothing more is written, and the member must stop
+    """
+
+    quota = QUOTA
+    """Code units that local storage has for the whole site."""
+
+    def __init__(
+        self,
+        journal: LocalStorage,
+        open_synced: Callable[[Callable[[IndexedDbError], None]], SyncedRecordStore],
+        *,
+        on_lost: Callable[[IndexedDbError], None] | None = None,
+    ) -> None:
+        self._journal = journal
+        self._synced = open_synced(self._on_lost)
+        self._lost = on_lost
+        self._incarnations: tuple[int, ...] = ()
+        """The number of this incarnation. While it is being stored, the last one's is before it."""
+        self._unclean = False
+        """The last shutdown was unclean, and no synced record was stored since."""
+        self._waiting: deque[_Write] = deque()
+        """A synced record on its way to the disk, and the writes behind it."""
+        self._syncing = False
+        self._idle: asyncio.Event | None = None
+
+    @property
+    def used(self) -> int:
+        """Code units of local storage that the journal takes."""
+        return self._journal.used
+
+    async def load(self) -> Loaded:
+        """Read the journal and start a new incarnation.
+
+        :raises IndexedDbError, LocalStorageError: the data is damaged, or cannot be read
+        """
+        stored = await self._synced.load()
+        found = await self._journal.load()
+        problem = self._journal.problem  # a full storage can be loaded
+        # The first record of a journal is synced. Without one, nothing was ever acknowledged.
+        self._unclean = stored.record is not None and stored.incarnation not in _marked(
+            found.shutdown_marker
+        )
+        incarnation = stored.incarnation + 1 + secrets.randbelow(_MAX_STEP)
+        self._incarnations = stored.incarnation, incarnation
+        try:
+            await self._synced.start_incarnation(incarnation)
+        except BaseException:
+            self._shut_down()
+            raise
+        if self._journal.problem is not None and self._journal.problem is not problem:
+            raise self._journal.problem  # stopped or lost meanwhile
+        self._incarnations = (incarnation,)
+        return Loaded(found.records, found.checkpoint, self._unclean, stored.record)
+
+    def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
+        """Store a record after all others.
+
+        `done(None)` means that it survives a crash of the page; a synced record also survives a
+        crash of the browser. `done` is called before this returns, unless a synced record is on its
+        way to the disk. All else is as in `LocalStorage.append`.
+        """
+        if sync or self._waiting:
+            self._enqueue(_Kind.SYNCED if sync else _Kind.RECORD, record, done)
+        else:
+            self._journal.append(record, done)
+
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        """Replace all stored records by one; `done` as in `append`.
+
+        Whatever must survive a browser crash must be in a synced record before.
+        """
+        if self._waiting:
+            self._enqueue(_Kind.CHECKPOINT, record, done)
+        else:
+            self._journal.checkpoint(record, done)
+
+    def free_space(self) -> int:
+        """Bytes of records that still fit, roughly."""
+        return self._journal.free_space()
+
+    def can_store_checkpoint(self, size: int) -> bool:
+        """Whether a checkpoint of `size` bytes surely fits."""
+        return self._journal.can_store_checkpoint(size)
+
+    def stop(self) -> None:
+        """Mark a clean shutdown and refuse all later writes. For a page that is being closed.
+
+        Such a page cannot wait for the disk: writes that wait for it are dropped. They were never
+        acknowledged.
+        """
+        self._waiting.clear()
+        self._shut_down()
+
+    async def close(self) -> None:
+        """Complete all writes, mark a clean shutdown and close the storage; idempotent."""
+        if self._waiting:
+            self._idle = self._idle or asyncio.Event()
+            await self._idle.wait()
+        self._shut_down()
+        await self._journal.close()
+        await self._synced.close()
+
+    def _shut_down(self, error: Exception | None = None) -> None:
+        """Refuse all later writes, and mark a clean shutdown if it is one.
+
+        :param error: why nothing can be synced any more. The shutdown is then unclean, because the
+            disk may have a record that the journal lacks. A `load` has synced no record yet
+        """
+        is_loading = len(self._incarnations) > 1
+        is_clean = not self._unclean and (error is None or is_loading)
+        marker = "start " + " or ".join(map(str, self._incarnations))
+        self._journal.shut_down(marker if is_clean else None, error)
+
+    def _enqueue(self, kind: _Kind, record: bytes, done: Done) -> None:
+        if self._journal.problem is not None:
+            done(self._journal.problem)
+            return
+        self._waiting.append(_Write(kind, record, done))
+        self._sync_next()
+
+    def _sync_next(self) -> None:
+        """Send the first waiting record, a synced one, to the disk."""
+        if self._waiting and not self._syncing:
+            self._syncing = True
+            self._synced.put(self._waiting[0].record, self._on_synced)
+
+    def _on_synced(self, error: Exception | None) -> None:
+        if error is not None:
+            self._syncing = False
+            self._fail(error)
+            return
+        first = True
+        # `_syncing` stays true in this loop: a `done` may append, and the first waiting write may
+        # then be no synced record. It must not replace the one on disk.
+        while self._waiting and (first or self._waiting[0].kind is not _Kind.SYNCED):
+            first = False
+            call_each((self._write,), self._waiting.popleft())
+        self._syncing = False
+        self._sync_next()
+        if self._idle is not None and not self._waiting:
+            self._idle.set()
+
+    def _write(self, write: _Write) -> None:
+        if write.kind is _Kind.CHECKPOINT:
+            self._journal.checkpoint(write.record, write.done)
+            return
+        if write.kind is _Kind.SYNCED and self._journal.problem is None:
+            self._unclean = False
+        self._journal.append(write.record, write.done)
+
+    def _fail(self, error: Exception) -> None:
+        """Refuse everything: nothing can be synced any more."""
+        self._shut_down(error)
+        refused, self._waiting = self._waiting, deque()
+        call_each([write.done for write in refused], error)
+        if self._idle is not None:
+            self._idle.set()
+
+    def _on_lost(self, error: IndexedDbError) -> None:
+        self._fail(error)
+        if self._lost is not None:
+            self._lost(error)
+
+
+def _marked(marker: str | None) -> list[int]:
+    """The incarnations in the marker: one of them was the last, and had a clean shutdown."""
+    return [int(word) for word in (marker or "").split() if word.isdecimal()]

@@ -1,0 +1,250 @@
+"""An open database.
+
+Opening, reading and removing wait for the browser in coroutines. Writing does not: `begin` starts a
+transaction with as few calls of JavaScript as possible.
+"""
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any
+
+from wraft.storage.indexeddb.browser import Browser
+from wraft.storage.indexeddb.error_mapping import storage_error
+from wraft.storage.indexeddb.errors import IndexedDbError, StorageAltered, StorageUnavailable
+from wraft.storage.indexeddb.journal import FORMAT, HEAD, STORE
+from wraft.storage.indexeddb.reading import Reading
+
+_VERSION = 1
+
+_CLOSED = (
+    "The browser has closed the database of this page, because the site's data was deleted or the "
+    "disk failed. Reload the page to go on."
+)
+
+
+class Connection:
+    """An open database. `open_connection` makes one.
+
+    :param on_lost: called once if the browser or another window closes the database
+    :param on_aborted: called for each transaction that failed, with the reason
+    """
+
+    def __init__(
+        self,
+        browser: Browser,
+        database: Any,
+        *,
+        on_lost: Callable[[IndexedDbError], None],
+        on_aborted: Callable[[IndexedDbError], None],
+    ) -> None:
+        self.browser = browser
+        self._database = database
+        # To look up a method of a JavaScript object costs as much as to call it.
+        self._transaction = database.transaction
+        self._strict = browser.strict
+        self._on_lost = on_lost
+        self._on_aborted = on_aborted
+        self.problem: IndexedDbError | None = None
+        """Why the database was closed, unless by `close`."""
+        self._proxies: list[Any] = []
+        self._failed: Any = None
+        """The error of the last request that failed."""
+        self._has_aborted = False
+        """Whether `abort` was called."""
+        # Events of requests and transactions bubble up to the database: one proxy each is enough.
+        database.onerror = self.proxy(self._on_error)
+        database.onabort = self.proxy(self._on_abort)
+        database.onversionchange = self.proxy(self._on_version_change)
+        database.onclose = self.proxy(self._on_close)
+
+    def proxy(self, function: Callable[..., None]) -> Any:
+        """Make a function callable from JavaScript until `close`."""
+        made = self.browser.proxy(function)
+        self._proxies.append(made)
+        return made
+
+    def begin(self, on_complete: Any) -> Any:
+        """Start a transaction that writes. Transactions run in the order of these calls.
+
+        The caller must add all requests at once, and then call `commit`.
+
+        :param on_complete: a proxy, called once the transaction is on the disk
+        :raises StorageAltered: the browser has closed the database. `on_lost` was called
+        """
+        try:
+            transaction = self._transaction(STORE, "readwrite", self._strict)
+        except Exception as error:
+            if _name_of(error) != "InvalidStateError":
+                raise
+            raise self._lose(_CLOSED) from error  # the event `close` comes later
+        transaction.oncomplete = on_complete
+        return transaction
+
+    def abort(self, transaction: Any) -> None:
+        """Abort a transaction that may have half of its requests. Its events are ignored."""
+        self._has_aborted = True
+        transaction.oncomplete = None
+        with suppress(Exception):  # JsException exists only inside Pyodide
+            transaction.abort()
+
+    async def read(self, name: str) -> list[bytes]:
+        """Return all values in the order of their keys, without the head.
+
+        :param name: the expected name of the database, which the head must have
+        :raises StorageUnavailable: the browser does not support strict durability
+        :raises IndexedDbError: the database is another one, or cannot be read
+        """
+        try:
+            transaction = self._transaction(STORE, "readonly", self._strict)
+            store = transaction.objectStore(STORE)
+        except Exception as error:  # JsException exists only inside Pyodide; so below
+            raise storage_error(error) from error
+        if getattr(transaction, "durability", None) != "strict":
+            raise StorageUnavailable(
+                "This browser cannot say when data is on the disk (its IndexedDB has no strict "
+                "durability), but a member must know. Update the browser, or use another one."
+            )
+        reading = Reading(self.browser, store, name)
+        try:
+            return await reading.result
+        finally:
+            reading.close()
+
+    async def remove_above(self, number: int) -> None:
+        """Remove all values with a key above `number`.
+
+        :raises IndexedDbError: the browser refuses it
+        """
+        removed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+
+        def complete(_event: Any) -> None:
+            removed.set_result(None)
+
+        def abort(event: Any) -> None:
+            removed.set_exception(storage_error(event.target.error))
+
+        try:
+            transaction = self.begin(self.proxy(complete))
+            transaction.onabort = self.proxy(abort)
+            above = self.browser.key_range.lowerBound(number, True)
+            transaction.objectStore(STORE).delete(above)
+            transaction.commit()
+        except Exception as error:
+            raise storage_error(error) from error
+        await removed
+
+    def close(self) -> None:
+        """Close the database after its transactions, without a call of `on_lost`. Idempotent."""
+        database, self._database = self._database, None
+        if database is None:
+            return
+        database.onabort = database.onerror = None
+        database.onversionchange = database.onclose = None
+        database.close()
+        for proxy in self._proxies:
+            proxy.destroy()
+        self._proxies.clear()
+
+    def _on_error(self, event: Any) -> None:
+        self._failed = event.target.error
+
+    def _on_abort(self, event: Any) -> None:
+        error, failed = event.target.error, self._failed
+        self._failed = None
+        # In Firefox, a transaction that fails after `commit()` does not say which request failed.
+        if failed and _name_of(error) in {"", "AbortError"}:
+            error = failed
+        # A browser that closes the database first aborts its transactions: Chromium with an
+        # UnknownError, which also means that the disk failed, and Firefox with an AbortError. The
+        # event `close` comes later, when the member has stopped already.
+        if _name_of(error) in {"", "AbortError", "UnknownError"} and not self._has_aborted:
+            self._lose(_CLOSED)
+        else:
+            self._on_aborted(storage_error(error))
+
+    def _on_version_change(self, _event: Any) -> None:
+        # The window that wants to remove the database waits until this one has closed it.
+        self._database.close()
+        self._lose(
+            "Another window has deleted the database of this page, or updates it to a later "
+            "version. Reload the page to go on."
+        )
+
+    def _on_close(self, _event: Any) -> None:
+        self._lose(_CLOSED)
+
+    def _lose(self, why: str) -> IndexedDbError:
+        """Report the loss, unless it is known. Return the first reason."""
+        if self.problem is None:
+            self.problem = StorageAltered(why)
+            self._on_lost(self.problem)
+        return self.problem
+
+
+def _name_of(error: Any) -> str:
+    """Return the name of a `DOMException`. The reason of an abort can be null: then it is empty."""
+    return str(getattr(error, "name", ""))
+
+
+def _make_database(request: Any, name: str, *, create: bool) -> None:
+    if create:
+        request.result.createObjectStore(STORE).put(f"{FORMAT} {name}", HEAD)
+    else:
+        request.transaction.abort()
+
+
+async def open_connection(
+    browser: Browser,
+    name: str,
+    *,
+    on_lost: Callable[[IndexedDbError], None],
+    on_aborted: Callable[[IndexedDbError], None],
+    create: bool = True,
+) -> Connection:
+    """Open the database `name`.
+
+    :param on_lost, on_aborted: as for `Connection`
+    :param create: whether to create a database that does not exist. If not, it is refused
+    :raises UnknownFormat: a later version of this package made it
+    :raises StorageFull, StorageRefused: the browser refuses it
+    """
+    opening: asyncio.Future[Connection] = asyncio.get_running_loop().create_future()
+    ended: list[bool] = []
+
+    def make(_event: Any) -> None:
+        _make_database(request, name, create=create)
+
+    def opened(_event: Any) -> None:
+        ended.append(True)
+        if opening.done():
+            request.result.close()
+        else:
+            # The connection needs its handlers at once: another window may remove the database
+            # before the task that waits here continues.
+            connection = Connection(browser, request.result, on_lost=on_lost, on_aborted=on_aborted)
+            opening.set_result(connection)
+
+    def failed(_event: Any) -> None:
+        ended.append(True)
+        if not opening.done():
+            opening.set_exception(storage_error(request.error))
+
+    try:
+        request = browser.indexed_db.open(name, _VERSION)
+    except Exception as error:
+        raise storage_error(error) from error
+    # There is no handler for `blocked`, because only a later version can be blocked.
+    proxies = [browser.proxy(handler) for handler in (make, opened, failed)]
+    request.onupgradeneeded, request.onsuccess, request.onerror = proxies
+    try:
+        return await opening
+    except asyncio.CancelledError:
+        if not opening.cancelled() and opening.exception() is None:
+            opening.result().close()
+        raise
+    finally:
+        # After a cancellation the request is still open, and its event needs the proxies.
+        if ended:
+            for proxy in proxies:
+                proxy.destroy()

@@ -1,0 +1,85 @@
+"""A localStorage in memory, for tests: with a quota, and with failures on demand."""
+
+# ruff: noqa: N802  (the names are JavaScript's)
+
+from collections.abc import Callable
+
+from wraft.storage.localstorage.area import QUOTA, code_units
+
+
+class Missing:
+    """What `getItem` returns for a missing key: false but not None, as Pyodide's `jsnull`."""
+
+    def __bool__(self) -> bool:
+        return False
+
+
+class FakeJsError(Exception):
+    """A JavaScript error with its name, as Pyodide's `JsException`."""
+
+    def __init__(self, name: str, message: str = "") -> None:
+        super().__init__(f"{name}: {message}")
+        self.name = name
+        self.message = message
+
+
+class FakeArea:
+    """Has the methods of `window.localStorage`, and counts code units as browsers do.
+
+    :param quota: code units, keys included. A test can change it at any time
+    :param before_change: called before each `setItem` with ("set", key), and before each
+        `removeItem` with ("remove", key). If it raises, the call fails and changes nothing
+    """
+
+    def __init__(
+        self, quota: int = QUOTA, before_change: Callable[[str, str], None] | None = None
+    ) -> None:
+        self.quota = quota
+        self.before_change = before_change
+        self.items: dict[str, str] = {}
+        """What is stored."""
+
+    @property
+    def length(self) -> int:
+        """The number of keys."""
+        return len(self.items)
+
+    @property
+    def used(self) -> int:
+        """The code units of all keys and values."""
+        return sum(code_units(key) + code_units(value) for key, value in self.items.items())
+
+    def key(self, index: int) -> str | Missing:
+        """Return a key by its place. The order means nothing."""
+        return list(self.items)[index] if 0 <= index < len(self.items) else Missing()
+
+    def getItem(self, key: str) -> str | Missing:
+        """Return the value of a key."""
+        return self.items.get(key, Missing())
+
+    def setItem(self, key: str, value: str) -> None:
+        """Store a value, or raise and keep the old one.
+
+        As in a browser, a value that is not longer than the old one always fits.
+        """
+        if self.before_change is not None:
+            self.before_change("set", key)
+        old = self.items.get(key)
+        growth = code_units(value) - (code_units(old) if old is not None else -code_units(key))
+        if growth > 0 and self.used + growth > self.quota:
+            raise FakeJsError(
+                "QuotaExceededError", f"Setting the value of '{key}' exceeded the quota."
+            )
+        # JavaScript stores code units, so two surrogates in a row return as one character.
+        units = value.encode("utf-16-le", "surrogatepass")
+        self.items[key] = units.decode("utf-16-le", "surrogatepass")
+
+    def removeItem(self, key: str) -> None:
+        """Remove a key, if it exists."""
+        if self.before_change is not None:
+            self.before_change("remove", key)
+        self.items.pop(key, None)
+
+    def clear(self) -> None:
+        """Remove everything without a call of `before_change`, as another page might."""
+        self.items.clear()

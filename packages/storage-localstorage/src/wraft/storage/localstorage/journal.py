@@ -1,0 +1,157 @@
+"""Reads a journal and checks that it is complete. Writes nothing."""
+
+from collections.abc import Sequence
+from typing import Any
+
+from msgspec import Struct
+
+from wraft.storage.localstorage.area import Area, code_units, keys_under
+from wraft.storage.localstorage.errors import StorageDamaged
+from wraft.storage.localstorage.keys import CHECKPOINT, DIGITS, OWNER, record_name, sequence_of
+from wraft.storage.localstorage.packing import is_packed, pack, unpack
+
+FORMAT = "1"
+"""The version of this layout, the first word of the owner key's value."""
+STOPPED = "stopped"
+"""The second word there after a clean shutdown, in place of a token."""
+
+
+class Journal(Struct):
+    """What a member has stored: the newest checkpoint and all records after it, oldest first."""
+
+    records: Sequence[bytes]
+    checkpoint: bytes | None = None
+    may_tear: bool = False
+    """Always false: the browser stores a value as a whole or not at all."""
+    shutdown_marker: str | None = None
+    """The marker of `LocalStorage.shut_down`, if the journal still ends with the same record."""
+
+
+class StoredJournal(Struct):
+    """A journal, and what a storage must know to continue it."""
+
+    journal: Journal
+    first: int
+    """The number of the oldest record. `last + 1` if there is none."""
+    last: int
+    """The number of the newest record."""
+    superseded: list[str]
+    """Keys of records that the checkpoint replaced, but that a crash has left."""
+    used: int
+    """Code units of checkpoint and records, with their keys."""
+    checkpoint_units: int
+    """The part of `used` that belongs to the checkpoint."""
+    packed_units: int
+    """The part of `used` that belongs to the values of packed records."""
+
+
+def encode_checkpoint(covers: int, content: bytes) -> str:
+    """Return the value of the checkpoint's key. It replaces all records up to number `covers`.
+
+    The number is a part of the value, so that one `setItem` replaces the old checkpoint and the
+    records at the same time.
+    """
+    return f"{covers:0{DIGITS}d}{pack(content)}"
+
+
+def read_journal(area: Area, prefix: str) -> StoredJournal:
+    """Read and check a journal.
+
+    :raises StorageDamaged: data is missing or changed
+    """
+    names = {key[len(prefix) :] for key in keys_under(area, prefix)}
+    owner = _check_owner(area, prefix, names) if names else ""
+    covers, checkpoint, checkpoint_units = 0, None, 0
+    if CHECKPOINT in names:
+        covers, checkpoint, checkpoint_units = _read_checkpoint(area, prefix)
+    sequences = _check_sequences(prefix, names, covers)
+    records: list[bytes] = []
+    used, in_packed = checkpoint_units, 0
+    get = area.getItem
+    for sequence in sequences:
+        key = prefix + record_name(sequence)
+        value = get(key)
+        records.append(decode_record(key, value))
+        size = code_units(value)
+        used += len(key) + size
+        in_packed += size if is_packed(value) else 0
+    last = covers + len(sequences)
+    return StoredJournal(
+        journal=Journal(records, checkpoint, shutdown_marker=_shutdown_marker(owner, last)),
+        first=covers + 1,
+        last=last,
+        superseded=sorted(prefix + name for name in names if 0 < sequence_of(name) <= covers),
+        used=used,
+        checkpoint_units=checkpoint_units,
+        packed_units=in_packed,
+    )
+
+
+def decode_record(key: str, value: Any) -> bytes:
+    """Return the record from the value that `getItem` returned for `key`.
+
+    :raises StorageDamaged: the key is missing, or the value is no record
+    """
+    if not isinstance(value, str):
+        raise _damaged(key, "it is missing")
+    try:
+        return unpack(value)
+    except ValueError:
+        raise _damaged(key, "its value is no record") from None
+
+
+def stopped_owner(last: int, marker: str) -> str:
+    """Return the value of the owner key after a clean shutdown. `last` is the newest record."""
+    return f"{FORMAT} {STOPPED} {last} {marker}"
+
+
+def _shutdown_marker(owner: str, last: int) -> str | None:
+    parts = owner.split(" ", 3)
+    return parts[3] if len(parts) == 4 and parts[1:3] == [STOPPED, str(last)] else None
+
+
+def _check_owner(area: Area, prefix: str, names: set[str]) -> str:
+    key = prefix + OWNER
+    # This key is written first and removed first, so without it other keys may be missing too.
+    if OWNER not in names:
+        raise _damaged(key, "it is missing, so a part of the journal was removed")
+    owner = str(area.getItem(key))
+    version = owner.partition(" ")[0]
+    if version != FORMAT:
+        raise _damaged(key, f"it has format {version!r}, but this program reads format {FORMAT}")
+    return owner
+
+
+def _read_checkpoint(area: Area, prefix: str) -> tuple[int, bytes, int]:
+    key = prefix + CHECKPOINT
+    value = area.getItem(key)
+    if not isinstance(value, str):
+        raise _damaged(key, "it is missing")
+    covers, content = value[:DIGITS], value[DIGITS:]
+    if len(covers) != DIGITS or not covers.isascii() or not covers.isdigit() or not content:
+        raise _damaged(key, "its value is no checkpoint")
+    return int(covers), decode_record(key, content), len(key) + code_units(value)
+
+
+def _check_sequences(prefix: str, names: set[str], covers: int) -> list[int]:
+    """Return the numbers of all records after the checkpoint, in order."""
+    sequences = []
+    for name in names - {OWNER, CHECKPOINT}:
+        sequence = sequence_of(name)
+        if not sequence:
+            raise _damaged(prefix + name, "a journal has no such key")
+        if sequence > covers:
+            sequences.append(sequence)
+    sequences.sort()
+    for expected, sequence in enumerate(sequences, covers + 1):
+        if sequence != expected:
+            raise _damaged(prefix + record_name(expected), "it is missing, but later ones are not")
+    return sequences
+
+
+def _damaged(key: str, what: str) -> StorageDamaged:
+    return StorageDamaged(
+        f"This member's journal in the browser's storage is damaged at the key {key}: {what}. "
+        "Nothing was changed. If the session has other members, they have the data: clear this "
+        "session's storage here and join again as a new member."
+    )

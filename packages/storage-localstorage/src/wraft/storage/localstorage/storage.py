@@ -1,0 +1,280 @@
+"""The journal of a running member in localStorage. All calls are synchronous.
+
+A crash between two calls of the browser leaves the journal as it was before or after an operation:
+
+- `append` is one `setItem` of a new key.
+- `checkpoint` is one `setItem` of the checkpoint key. From then on the older records do not count.
+  They are removed afterwards, or by the next `load`.
+- If a checkpoint does not fit beside the records that it replaces, these are packed first. That
+  changes their size and not their content, with one `setItem` each.
+
+`load` writes a random token to the owner key, and each write checks it. So a member notices if its
+journal is removed, or if another window loads it. The check takes a tenth of the time of a write.
+The newest records can still be removed by hand without anybody noticing.
+"""
+
+import secrets
+from collections.abc import Callable
+
+from wraft.storage.localstorage.area import QUOTA, Area
+from wraft.storage.localstorage.error_mapping import is_quota_error, storage_error
+from wraft.storage.localstorage.errors import LocalStorageError, StorageAltered, StorageClosed
+from wraft.storage.localstorage.journal import (
+    FORMAT,
+    Journal,
+    decode_record,
+    encode_checkpoint,
+    read_journal,
+    stopped_owner,
+)
+from wraft.storage.localstorage.keys import (
+    CHECKPOINT,
+    DIGITS,
+    OWNER,
+    check_journal_prefix,
+    record_name,
+)
+from wraft.storage.localstorage.packing import is_packed, pack, packed_units
+from wraft.storage.localstorage.records import Records, records_of
+from wraft.storage.localstorage.stored_sessions import units_of_others
+
+Done = Callable[[Exception | None], None]
+
+_MEASURE_EVERY = 1024 * 1024
+"""Code units written between two measurements of the origin, which read all of its keys."""
+
+
+class LocalStorage:
+    """One member's journal in a storage area.
+
+    Lock the member first (`lock_member`), and hold the lock as long as you use this object. Call
+    `load` once, before anything else. After an error, every later write fails: make a new object to
+    continue.
+
+    :param area: `local_area()`, or an object with the same methods
+    :param prefix: a prefix that `journal_prefix` returned
+    :raises InvalidName: `prefix` is something else
+    """
+
+    __slots__ = (
+        "_area",
+        "_checkpoint_units",
+        "_first",
+        "_fresh",
+        "_get",
+        "_key_units",
+        "_last",
+        "_measured_at",
+        "_others",
+        "_owner_key",
+        "_packed_units",
+        "_prefix",
+        "_problem",
+        "_records",
+        "_remove",
+        "_set",
+        "_token",
+        "used",
+    )
+
+    _records: Records  # exists after `load`
+    used: int
+    """Code units of the journal, keys included."""
+
+    def __init__(self, area: Area, prefix: str) -> None:
+        self._area = area
+        self._prefix = check_journal_prefix(prefix)
+        self._key_units = len(prefix + record_name(1))
+        self._owner_key = prefix + OWNER
+        # To look up a method of a JavaScript object costs more than to call it.
+        self._get, self._set, self._remove = area.getItem, area.setItem, area.removeItem
+        self._token = ""
+        self._first, self._last = 1, 0
+        self.used = self._checkpoint_units = self._packed_units = 0
+        self._others: int | None = None
+        """Code units of all other keys of the origin."""
+        self._measured_at = 0
+        self._fresh = True
+        self._problem: Exception | None = StorageClosed("The journal is not loaded yet.")
+
+    async def load(self) -> Journal:
+        """Read and check the whole journal. Another window that has loaded it can write no more.
+
+        If the storage is too full even for the owner key, the journal is returned all the same, and
+        every write fails.
+
+        :raises StorageDamaged: data is missing or changed
+        :raises StorageRefused: the browser does not allow it to be read
+        :raises RuntimeError: the storage was loaded or closed before
+        """
+        if not self._fresh:
+            raise RuntimeError("a storage loads only once: make a new one")
+        self._fresh = False
+        try:
+            found = read_journal(self._area, self._prefix)
+        except LocalStorageError:
+            raise
+        except Exception as error:
+            raise storage_error(error) from error
+        self._token = f"{FORMAT} {secrets.token_hex(8)}"
+        self._records = records_of(self._area, self._prefix, self._token)
+        self._first, self._last = found.first, found.last
+        self._checkpoint_units = found.checkpoint_units
+        self._packed_units = found.packed_units
+        self.used = found.used + len(self._owner_key) + len(self._token)
+        self._problem = None
+        try:
+            self._set(self._owner_key, self._token)
+            for key in found.superseded:
+                self._remove(key)
+        except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
+            self._problem = storage_error(error)
+        return found.journal
+
+    def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:  # noqa: ARG002  see `sync` below
+        """Store a record after all others. Calls `done` before it returns.
+
+        `done` is called with None if the record is stored, or with an error. After an error nothing
+        of the record is stored, and everything stored before is intact.
+
+        :param sync: has no effect here. `done` never means that the record is on the disk
+        :raises TypeError: `record` is not bytes. Nothing is stored, and `done` is not called
+        """
+        _check_record(record)
+        problem = self._problem
+        if problem is None:
+            sequence = self._last + 1
+            try:
+                if self._records.append(sequence, record):
+                    self._last = sequence
+                    self.used += self._key_units + len(record)
+                else:
+                    problem = self._problem = self._altered()
+            except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
+                problem = self._problem = storage_error(error)
+        done(problem)
+
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        """Replace everything stored before by one record. Calls `done` as `append` does.
+
+        Blocks the page for about 5 microseconds for each record that it replaces, and for ten times
+        as long if the records must be packed first.
+        """
+        _check_record(record)
+        if self._problem is None:
+            try:
+                if self._get(self._owner_key) == self._token:
+                    self._put_checkpoint(encode_checkpoint(self._last, record), len(record))
+                else:
+                    self._problem = self._altered()
+            except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
+                self._problem = storage_error(error)
+        problem = self._problem
+        if problem is None:
+            self._remove_replaced()
+        done(problem)
+
+    def free_space(self) -> int:
+        """Return about how many bytes of records still fit.
+
+        Other keys of the origin are measured at the first call, and again after every megabyte that
+        is written or removed here.
+        """
+        if self._others is None or abs(self.used - self._measured_at) >= _MEASURE_EVERY:
+            self._others = units_of_others(self._area, self._prefix)
+            self._measured_at = self.used
+        return QUOTA - self._others - self.used
+
+    def can_store_checkpoint(self, size: int) -> bool:
+        """Whether a checkpoint of `size` bytes fits in place of the last one, with packed records.
+
+        A packed record needs its key, and half of its bytes plus two code units.
+        """
+        owner = len(self._owner_key) + len(self._token)
+        fixed = (self._last - self._first + 1) * (self._key_units + 4)
+        plain = self.used - self._checkpoint_units - self._packed_units
+        packable = max(plain - owner - fixed, 0)
+        needed = len(self._prefix + CHECKPOINT) + DIGITS + packed_units(size)
+        return needed <= self.free_space() + self._checkpoint_units + packable // 2
+
+    @property
+    def problem(self) -> Exception | None:
+        """The error that every write fails with, or None."""
+        return self._problem
+
+    def shut_down(self, marker: str | None, problem: Exception | None = None) -> None:
+        """Store a marker that nothing was lost, and make every later write fail.
+
+        The next `load` returns it as `Journal.shutdown_marker`, if the journal still ends with the
+        same record. The marker is stored after all records, so a browser that has lost records has
+        lost the marker too. If writes fail already, this does nothing.
+
+        :param marker: None stores no marker
+        :param problem: the error of later writes, `StorageClosed` by default
+        """
+        if self._problem is not None:
+            return
+        self._problem = problem or StorageClosed("The journal was shut down. Reload to continue.")
+        if marker is not None:
+            try:
+                if self._get(self._owner_key) == self._token:
+                    self._set(self._owner_key, stopped_owner(self._last, marker))
+            except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
+                self._problem = storage_error(error)
+
+    async def close(self) -> None:
+        """Make every later call fail. Idempotent. Everything is stored already."""
+        self._fresh = False
+        self._problem = StorageClosed("The journal is closed. Make a new storage and load it.")
+
+    def _put_checkpoint(self, value: str, size: int) -> None:
+        key = self._prefix + CHECKPOINT
+        units = len(key) + DIGITS + packed_units(size)
+        try:
+            self._set(key, value)
+        except Exception as error:
+            if not is_quota_error(error):
+                raise
+            self._pack_records(units - self._checkpoint_units)
+            self._set(key, value)
+        self.used += units - self._checkpoint_units
+        self._checkpoint_units = units
+
+    def _pack_records(self, wanted: int) -> None:
+        """Pack records until `wanted` code units are free, or all records are packed."""
+        for sequence in range(self._first, self._last + 1):
+            if wanted <= 0:
+                return
+            key = self._prefix + record_name(sequence)
+            value = self._get(key)
+            record = decode_record(key, value)
+            gain = len(record) - packed_units(len(record))
+            if gain > 0 and not is_packed(value):
+                self._set(key, pack(record))
+                self.used -= gain
+                self._packed_units += packed_units(len(record))
+                wanted -= gain
+
+    def _remove_replaced(self) -> None:
+        """Remove the records that the checkpoint replaced. If it fails, the next write fails."""
+        try:
+            self._records.remove(self._first, self._last)
+        except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
+            self._problem = storage_error(error)
+        self._first = self._last + 1
+        self._packed_units = 0
+        self.used = len(self._owner_key) + len(self._token) + self._checkpoint_units
+
+    def _altered(self) -> StorageAltered:
+        if isinstance(self._get(self._owner_key), str):
+            what = "Another window has opened this member's journal"
+            advice = "Use the other window, or close it and reload this one"
+        else:
+            what = "This member's journal was removed from the browser's storage"
+            advice = "Reload, and join again as a new member"
+        return StorageAltered(f"{what}, so this window has stopped writing. {advice}.")
+
+
+def _check_record(record: bytes) -> None:
+    if not isinstance(record, bytes):
+        raise TypeError(f"record must be bytes, not {type(record).__name__}")

@@ -1,0 +1,233 @@
+"""An open journal file: read once, then written in commits.
+
+All calls block. Only one thread at a time may use a `Database`.
+"""
+
+import ctypes
+import os
+import secrets
+import sqlite3
+from collections.abc import Sequence
+from contextlib import suppress
+from pathlib import Path
+
+from wraft.storage.sqlite.error_mapping import DamageFound, translated
+from wraft.storage.sqlite.errors import StorageAltered
+from wraft.storage.sqlite.file_lock import FileLock
+from wraft.storage.sqlite.identity import check_header, read_member
+from wraft.storage.sqlite.journal import (
+    ROWS,
+    Journal,
+    insert_records,
+    read_journal,
+    write_checkpoint,
+)
+from wraft.storage.sqlite.new_file import create_journal
+from wraft.storage.sqlite.write_ahead_log import check_log
+
+_LOG_LIMIT = 4 * 1024 * 1024
+"""SQLite truncates a longer write-ahead log to this many bytes."""
+
+LONG_LOG = 3 * 1024 * 1024
+"""The write-ahead log is merged into the file after about this many bytes.
+
+Less than `_LOG_LIMIT`, so that the log is seldom truncated: a commit that makes the log file longer
+takes twice as long as one that overwrites an old part of it.
+"""
+
+_FRAME = 4096 + 24
+"""The least bytes that a commit adds to the log: one page and its header."""
+
+
+_connections: set[sqlite3.Connection] = set()
+"""All open ones of this process."""
+
+
+class Database:
+    """The journal in the file `path`, locked for this object. Creates the file if there is none.
+
+    :param node_id: the member's id, or None for the stored one (a random one in a new file)
+    :raises SqliteStorageError: the file cannot be used. Nothing was changed
+    """
+
+    def __init__(self, path: Path, session: str, node_id: str | None) -> None:
+        self.path = path
+        self._log = path.with_name(f"{path.name}-wal")
+        self._last = 0
+        """The number of the newest record."""
+        self._log_size = 0
+        """About how many bytes the log has grown since it was last merged."""
+        with translated(path):
+            if not path.exists():
+                create_journal(path, session, node_id or secrets.token_hex(8))
+            self._lock = FileLock(path)
+        try:
+            check_header(path, self._lock.file)
+            with translated(path):
+                self._needs_log = self._log.exists()
+                """Whether the log may hold commits that are not in the file."""
+                check_log(self._log)
+                self._connection = _connect(path)
+        except BaseException:
+            self._lock.release()
+            raise
+        try:
+            with translated(path):
+                self.node_id = read_member(self._connection, path, session, node_id)
+                self._check_log_exists()
+        except BaseException:
+            self._release()
+            raise
+
+    def read(self) -> Journal:
+        """Read and check the whole journal. After an error, the file is closed.
+
+        :raises StorageDamaged: data is missing or changed
+        :raises SqliteStorageError: the file cannot be read
+        """
+        try:
+            with translated(self.path):
+                journal, self._last = read_journal(self._connection)
+        except BaseException:
+            self._release()
+            raise
+        return journal
+
+    def start_writing(self) -> None:
+        """Store that a member runs: from now on, a missing write-ahead log is an error.
+
+        Also empties the log, so that no old frames follow the new ones.
+
+        :raises SqliteStorageError: the file cannot be written
+        """
+        self._needs_log = True
+        with translated(self.path):
+            self._connection.execute("UPDATE life SET running = 1 WHERE NOT running")
+            self._connection.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchall()
+
+    def write(self, checkpoint: bytes | None, records: Sequence[bytes]) -> None:
+        """Write a checkpoint, if given, and then records, in one durable commit.
+
+        :raises SqliteStorageError: nothing of it is stored
+        """
+        with translated(self.path):
+            # `access` and not `stat` for the log. Since Linux 6.13, a file whose times were read
+            # stores the time of its next write exactly, which costs some file systems one more
+            # write in each commit.
+            if not self._lock.is_valid() or not os.access(self._log, os.F_OK):
+                raise StorageAltered(
+                    f"The journal {self.path} or its -wal was removed or replaced, so this member "
+                    "has stopped writing. Put the files back, or start again as a new member."
+                )
+            if checkpoint is None and len(records) <= ROWS:
+                # One statement is a transaction by itself, without BEGIN and COMMIT.
+                insert_records(self._connection, self._last + 1, records)
+            else:
+                self._write_transaction(checkpoint, records)
+            self._last += len(records)
+            self._log_size += _FRAME + len(checkpoint or b"") + sum(map(len, records))
+
+    @property
+    def is_open(self) -> bool:
+        """Whether the file is open here: not after `close`, and not in a forked child."""
+        return self._lock.is_held
+
+    @property
+    def is_log_long(self) -> bool:
+        """Whether `merge_log` is due."""
+        return self._log_size >= LONG_LOG
+
+    def merge_log(self) -> None:
+        """Copy the write-ahead log into the file, so that the next commit overwrites the log.
+
+        Waits for the disk several times. After an error nothing is lost: the log grows until the
+        next attempt, or until a commit finds the disk full.
+        """
+        with suppress(sqlite3.Error):
+            rows = self._connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchall()
+            if rows and rows[0][0] == 0 and rows[0][1] == rows[0][2]:
+                self._log_size = 0
+
+    def close(self) -> None:
+        """Store that no member runs, and close the file."""
+        with suppress(sqlite3.Error):
+            if self._lock.is_valid():
+                self._connection.execute("UPDATE life SET running = 0 WHERE running")
+                self._needs_log = False
+        self._release()
+
+    def _release(self) -> None:
+        if not self.is_open:
+            return
+        try:
+            with suppress(sqlite3.Error):
+                # SQLite merges the log into the file and removes it.
+                self._connection.close()
+            _connections.discard(self._connection)
+            if self._needs_log and self._lock.is_valid():
+                with suppress(OSError):
+                    # The file still says that a log is needed. An empty one satisfies that.
+                    self._log.touch(0o600)
+        finally:
+            self._lock.release()
+
+    def _write_transaction(self, checkpoint: bytes | None, records: Sequence[bytes]) -> None:
+        connection = self._connection
+        connection.execute("BEGIN IMMEDIATE")
+        try:
+            if checkpoint is not None:
+                write_checkpoint(connection, self._last, checkpoint)
+            insert_records(connection, self._last + 1, records)
+            connection.execute("COMMIT")
+        except BaseException:
+            if connection.in_transaction:
+                connection.execute("ROLLBACK")
+            raise
+
+    def _check_log_exists(self) -> None:
+        rows = self._connection.execute("SELECT running FROM life").fetchall()
+        if rows not in ([(0,)], [(1,)]):
+            raise DamageFound("it does not say whether its member runs")
+        if rows == [(1,)] and not self._needs_log:
+            raise DamageFound(
+                f"{self._log.name} is missing. It has the newest records, because the member was "
+                "killed. Put it back beside the file. If another program has opened the file since "
+                "then, it has merged them: see the README"
+            )
+
+
+def _connect(path: Path) -> sqlite3.Connection:
+    connection = sqlite3.connect(
+        path, timeout=0, isolation_level=None, check_same_thread=False, cached_statements=256
+    )
+    try:
+        # Exclusive before the first access: then SQLite needs no shared memory file.
+        connection.execute("PRAGMA locking_mode = EXCLUSIVE")
+        (mode,) = connection.execute("PRAGMA journal_mode = WAL").fetchone()
+        if mode != "wal":
+            raise DamageFound(f"SQLite uses journal mode {mode}, not wal")
+        connection.execute("PRAGMA synchronous = FULL")
+        connection.execute(f"PRAGMA journal_size_limit = {_LOG_LIMIT}")
+        # Otherwise SQLite would merge the log during some commit.
+        connection.execute("PRAGMA wal_autocheckpoint = 0")
+        connection.execute("PRAGMA trusted_schema = OFF")
+        connection.execute("BEGIN IMMEDIATE")
+        connection.execute("ROLLBACK")
+    except BaseException:
+        connection.close()
+        raise
+    _connections.add(connection)
+    return connection
+
+
+def _leave_to_parent() -> None:
+    """In a forked child: never close the connections of the parent, not even when Python ends.
+
+    SQLite would remove the log that the parent writes. A reference that nobody releases prevents
+    that.
+    """
+    while _connections:
+        ctypes.pythonapi.Py_IncRef(ctypes.py_object(_connections.pop()))
+
+
+os.register_at_fork(after_in_child=_leave_to_parent)

@@ -1,0 +1,227 @@
+"""Writes to the database, in a thread or in the event loop, whichever is faster.
+
+A commit waits for the disk, so a thread makes it. Everything that is appended meanwhile goes into
+the next commit: the slower the disk, the larger the commits. The event loop wakes once a commit.
+
+With a fast disk, however, the way into the thread and back takes a third as long as the commit.
+So while commits are fast and the thread is idle, the event loop itself writes single small records.
+The first slow commit ends that for a while. The event loop never writes a checkpoint and never
+merges the write-ahead log.
+"""
+
+import asyncio
+import threading
+import time
+from collections import deque
+from collections.abc import Callable
+from contextlib import suppress
+from queue import SimpleQueue
+from typing import TypeVar
+
+from msgspec import Struct
+
+from wraft.storage.sqlite.database import Database
+from wraft.storage.sqlite.error_mapping import storage_error
+from wraft.storage.sqlite.errors import SqliteStorageError
+from wraft.storage.sqlite.journal import Journal
+
+Done = Callable[[Exception | None], None]
+_T = TypeVar("_T")
+
+FAST_COMMIT = 0.001
+"""The most seconds that a fast commit takes."""
+
+FAST_COMMITS = 32
+"""The event loop writes only after this many fast commits in a row."""
+
+SMALL_RECORD = 4096
+"""The most bytes of a record that the event loop writes."""
+
+
+class Job(Struct, frozen=True, gc=False):
+    """A record to append, or a checkpoint that replaces everything before it."""
+
+    content: bytes
+    done: Done
+    is_checkpoint: bool = False
+
+
+class Writer:
+    """Writes jobs in the order of `put`, until `stop`.
+
+    The database belongs to the thread, and to the event loop while the thread is idle.
+
+    :param loop: the event loop that calls each `done`
+    """
+
+    def __init__(self, database: Database, loop: asyncio.AbstractEventLoop) -> None:
+        self.loaded: asyncio.Future[Journal] = loop.create_future()
+        self.stopped: asyncio.Future[None] = loop.create_future()
+        self._database = database
+        self._loop = loop
+        self._stopping = False
+        self._problem: SqliteStorageError | None = None
+        """The first error. Every later job fails with it."""
+        self._fast_commits = 0
+        """How many commits in a row were fast."""
+        self._in_thread = 0
+        """How many jobs the thread still has, as far as the event loop knows."""
+        self._new: deque[Job] = deque()
+        """Jobs that are not started yet."""
+        self._queue: SimpleQueue[Job | None] = SimpleQueue()
+        # A daemon: a process that exits without `close` is a crash, and must not wait for it.
+        self._thread = threading.Thread(target=self._run, name="wraft-storage-sqlite", daemon=True)
+        self._thread.start()
+
+    def put(self, job: Job) -> None:
+        """Write a job after all earlier ones.
+
+        Writing starts in the next turn of the event loop. Before that the caller would only
+        compete with the thread for the interpreter, and messages that it sends would leave later.
+        """
+        self._new.append(job)
+        if len(self._new) == 1:
+            self._loop.call_soon(self._start)
+
+    @property
+    def is_open(self) -> bool:
+        """Whether the file is open and `request_stop` was not called."""
+        return not self._stopping and not self.stopped.done() and self._database.is_open
+
+    def request_stop(self) -> None:
+        """Write all earlier jobs and close the file, without waiting for it."""
+        if not self._stopping:
+            self._stopping = True
+            self._hand_over()
+            self._queue.put(None)
+
+    async def stop(self) -> None:
+        """Write all earlier jobs, call their `done`, and close the file."""
+        self.request_stop()
+        if asyncio.get_running_loop() is self._loop:
+            await asyncio.shield(self.stopped)
+        self._thread.join()
+
+    # --- in the event loop ---------------------------------------------------------------------
+
+    def _start(self) -> None:
+        if len(self._new) == 1 and self._may_write_here(self._new[0]):
+            job = self._new.popleft()
+            self._finish([job.done], self._write([job]), 0)
+        else:
+            self._hand_over()
+
+    def _may_write_here(self, job: Job) -> bool:
+        return (
+            self._fast_commits >= FAST_COMMITS
+            and not self._in_thread
+            and not job.is_checkpoint
+            and len(job.content) <= SMALL_RECORD
+            and not self._database.is_log_long
+        )
+
+    def _hand_over(self) -> None:
+        while self._new:
+            self._in_thread += 1
+            self._queue.put(self._new.popleft())
+
+    def _finish(self, dones: list[Done], problem: SqliteStorageError | None, count: int) -> None:
+        """Call each `done`. `count` jobs have left the thread."""
+        self._in_thread -= count
+        for done in dones:
+            try:
+                done(problem)
+            except Exception as error:  # noqa: BLE001  the others must still be called
+                asyncio.get_running_loop().call_exception_handler(
+                    {"message": "the done callback of a write failed", "exception": error}
+                )
+
+    # --- in the thread -------------------------------------------------------------------------
+
+    def _run(self) -> None:
+        try:
+            journal = self._database.read()
+        except Exception as error:  # noqa: BLE001  `loaded` raises it
+            self._call_in_loop(_resolve, self.stopped, None)
+            self._call_in_loop(_fail, self.loaded, storage_error(error, self._database.path))
+        else:
+            self._call_in_loop(_resolve, self.loaded, journal)
+            self._serve()
+            self._database.close()
+            self._call_in_loop(_resolve, self.stopped, None)
+
+    def _serve(self) -> None:
+        self._problem = self._attempt(self._database.start_writing)
+        while self._write_next():
+            pass
+
+    def _write_next(self) -> bool:
+        """Wait for jobs and write them. Return whether there may be more.
+
+        While it waits, the thread must refer to no earlier job: its `done` may lead to the storage,
+        which could never be collected.
+        """
+        queue = self._queue
+        batch: list[Job] = []
+        job = queue.get()
+        while job is not None:
+            batch.append(job)
+            if not queue.qsize():
+                break
+            job = queue.get_nowait()
+        if batch:
+            problem = self._write(batch)
+            merge = self._database.is_log_long
+            dones = [one.done for one in batch]
+            # One job counts as unfinished during the merge, so that the event loop does not use the
+            # database. No caller waits for the merge.
+            self._call_in_loop(self._finish, dones, problem, len(batch) - merge)
+            if merge:
+                self._database.merge_log()
+                self._call_in_loop(self._finish, [], None, 1)
+        return job is not None
+
+    # --- in either -----------------------------------------------------------------------------
+
+    def _write(self, batch: list[Job]) -> SqliteStorageError | None:
+        """Write all jobs in one commit. Return the error of this commit or an earlier one."""
+        if self._problem is not None:
+            return self._problem
+        checkpoint: bytes | None = None
+        records: list[bytes] = []
+        for job in batch:
+            if job.is_checkpoint:
+                # It replaces the records before it, so they need not be written.
+                checkpoint = job.content
+                records = []
+            else:
+                records.append(job.content)
+        started = time.perf_counter()
+        self._problem = self._attempt(self._database.write, checkpoint, records)
+        is_fast = time.perf_counter() - started <= FAST_COMMIT
+        self._fast_commits = self._fast_commits + 1 if is_fast else 0
+        return self._problem
+
+    def _attempt(
+        self, change: Callable[..., None], *arguments: object
+    ) -> SqliteStorageError | None:
+        try:
+            change(*arguments)
+        except Exception as error:  # noqa: BLE001  each `done` receives it
+            return storage_error(error, self._database.path)
+        return None
+
+    def _call_in_loop(self, callback: Callable[..., None], *arguments: object) -> None:
+        # If the event loop is closed, no caller is left.
+        with suppress(RuntimeError):
+            self._loop.call_soon_threadsafe(callback, *arguments)
+
+
+def _resolve(future: asyncio.Future[_T], result: _T) -> None:
+    if not future.done():
+        future.set_result(result)
+
+
+def _fail(future: asyncio.Future[_T], error: Exception) -> None:
+    if not future.done():
+        future.set_exception(error)

@@ -1,0 +1,109 @@
+"""The cluster key of a cluster: makes it, derives names from it, and finds it in a pasted text.
+
+The key is the cluster's only secret: who knows it can be a member. The introducer and the stored
+data only know names that are derived from it and do not reveal it.
+
+The first digit says how durable the browser windows of the cluster are. So all members agree on it
+without asking, and it never changes.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import re
+import secrets
+from enum import StrEnum
+from typing import Final
+
+KEY_DIGITS: Final = 32
+"""Hexadecimal digits of a cluster key: one bit for the durability, and 127 random ones."""
+
+_KEY: Final = re.compile(rf"[0-9a-f]{{{KEY_DIGITS}}}", re.IGNORECASE)
+_KEY_IN_TEXT: Final = re.compile(rf"(?<![0-9a-z]){_KEY.pattern}(?![0-9a-z])", re.IGNORECASE)
+
+
+class Durability(StrEnum):
+    """Where a browser window stores a log entry before it acknowledges it.
+
+    Windows write terms and votes to the disk in both cases. Members without a browser write
+    everything to the disk.
+    """
+
+    DISK = "disk"
+    """On the disk, in IndexedDB. No acknowledged entry is lost when the browser is killed."""
+    BROWSER = "browser"
+    """In local storage, which is faster. A browser that is killed can lose its last seconds; then
+    the window says so, and recovers from the majority (`docs/explanation/durability.md`)."""
+
+
+class InvalidInvitationError(ValueError):
+    """A text has no cluster key in it. The message tells a user what to paste instead."""
+
+
+def new_key(durability: Durability) -> str:
+    """Make a cluster key for a new cluster of this durability.
+
+    :raises ValueError: `durability` is something else.
+    """
+    first = 1 if Durability(durability) is Durability.BROWSER else 0
+    bits = 4 * KEY_DIGITS - 1
+    return f"{first << bits | secrets.randbits(bits):0{KEY_DIGITS}x}"
+
+
+def is_key(value: object) -> bool:
+    """Whether this is a string with a cluster key only. Capital letters are accepted."""
+    return isinstance(value, str) and _KEY.fullmatch(value) is not None
+
+
+def durability_of(key: str) -> Durability:
+    """Return the durability of a cluster: a first digit from 8 to f means `BROWSER`.
+
+    :raises ValueError: it is not a cluster key.
+    """
+    if not is_key(key):
+        raise ValueError(f"not a cluster key: it has {KEY_DIGITS} hexadecimal digits")
+    return Durability.BROWSER if int(key[0], 16) >= 8 else Durability.DISK
+
+
+def key_bytes(key: str) -> bytes:
+    """Return the 16 bytes of a cluster key.
+
+    :raises ValueError: it is not a cluster key with lower-case letters.
+    """
+    if not is_key(key) or key != key.lower():
+        raise ValueError(f"not a cluster key: it has {KEY_DIGITS} lower-case hexadecimal digits")
+    return bytes.fromhex(key)
+
+
+def room_id(key: str) -> str:
+    """Return the id of the cluster's room at the introducer: a hash, which does not reveal the key.
+
+    :raises ValueError: it is not a cluster key with lower-case letters.
+    """
+    return hashlib.sha256(b"raft room " + key_bytes(key)).hexdigest()
+
+
+def cluster_name(key: str) -> str:
+    """Return the cluster's name in stored data: 16 digits, which do not reveal the key.
+
+    :raises ValueError: it is not a cluster key with lower-case letters.
+    """
+    return room_id(key)[:16]
+
+
+def parse_invitation(text: str) -> str:
+    """Find the cluster key in what a user pasted: the link of a member, or the key itself.
+
+    :raises InvalidInvitationError: there is no key in it, or more than one.
+    """
+    if not text.strip():
+        raise InvalidInvitationError("Give the cluster key, or the link of a member.")
+    found = {match.group().lower() for match in _KEY_IN_TEXT.finditer(text)}
+    if len(found) > 1:
+        raise InvalidInvitationError("This has more than one cluster key: give only one.")
+    if not found:
+        raise InvalidInvitationError(
+            "This is neither a cluster key nor a member's link. A key has"
+            f" {KEY_DIGITS} characters, 0 to 9 and a to f: check that you copied all of them."
+        )
+    return found.pop()

@@ -1,0 +1,175 @@
+"""A transport that combines several, for example TCP among servers and WebRTC to browser windows.
+
+A peer is connected if one of the transports has connected it. Messages take the first one that has.
+The others give up their connection to it, if they can, and make it again when it is needed.
+
+WebRTC also finds members through links of the others. So servers that are linked over TCP introduce
+windows to each other.
+"""
+
+from collections.abc import Callable, Sequence
+from typing import Protocol, runtime_checkable
+
+from wraft.transport.common.events import PeerState, PeerStats
+from wraft.transport.common.link.observer import LinkObserver
+
+
+class PartTransport(Protocol):
+    """What each of the transports must have. See wraft.core's `Transport` and its additions."""
+
+    max_payload: int
+
+    def set_incarnation(
+        self,
+        number: int,
+        nonces: tuple[str, ...],
+        superseded: Callable[[], None],
+        cloned: Callable[[], None],
+    ) -> None:
+        """Set the member's incarnation."""
+
+    def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
+        """Connect to some peers only."""
+
+    async def start(
+        self,
+        node_id: str,
+        deliver: Callable[[str, bytes], None],
+        peers_changed: Callable[[frozenset[str]], None],
+    ) -> None:
+        """Begin to connect."""
+
+    def send(self, peer: str, payload: bytes) -> bool:
+        """Send a message."""
+
+    def stats(self) -> dict[str, PeerStats]:
+        """Return statistics about the peers."""
+
+    async def stop(self) -> None:
+        """Close everything."""
+
+
+@runtime_checkable
+class ExcludingTransport(Protocol):
+    """A transport that can leave peers to another one."""
+
+    def exclude_peers(self, peers: frozenset[str]) -> None:
+        """Connect to all but these, which are connected otherwise. Replaces an earlier call."""
+
+
+@runtime_checkable
+class ObservedTransport(Protocol):
+    """A transport whose links can carry introductions."""
+
+    link_observer: LinkObserver | None
+    """Learns of all links. Set it before `start`."""
+
+
+class CombinedTransport:
+    """Has the methods of wraft.core's `Transport`, `FencingTransport` and `SelectiveTransport`.
+
+    :param parts: the transports, which are not started, the preferred one first
+    """
+
+    def __init__(self, *parts: PartTransport) -> None:
+        self.parts: Sequence[PartTransport] = parts
+        self.max_payload = min(part.max_payload for part in parts)
+        """Bytes of the largest message that `send` takes."""
+        self._connected: list[frozenset[str]] = [frozenset() for _ in parts]
+        """The connected peers of each transport."""
+        self._senders: dict[str, Callable[[str, bytes], bool]] = {}
+        """The `send` of the first transport that has connected each peer."""
+        self._peers_changed: Callable[[frozenset[str]], None]
+        self._is_superseded = False
+        observer = next((part for part in parts if isinstance(part, LinkObserver)), None)
+        for part in parts:
+            if isinstance(part, ObservedTransport):
+                part.link_observer = observer
+
+    def set_incarnation(
+        self,
+        number: int,
+        nonces: tuple[str, ...],
+        superseded: Callable[[], None],
+        cloned: Callable[[], None],
+    ) -> None:
+        """Set the member's incarnation, before `start`. See wraft.core's `FencingTransport`."""
+
+        def superseded_once() -> None:
+            if not self._is_superseded:
+                self._is_superseded = True
+                superseded()
+
+        for part in self.parts:
+            part.set_incarnation(number, nonces, superseded_once, cloned)
+
+    def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
+        """Connect to some peers only. See wraft.core's `SelectiveTransport`."""
+        for part in self.parts:
+            part.choose_peers(needed, accept_others=accept_others)
+
+    async def start(
+        self,
+        node_id: str,
+        deliver: Callable[[str, bytes], None],
+        peers_changed: Callable[[frozenset[str]], None],
+    ) -> None:
+        """Start all transports. If one cannot start, stop the others and raise its error."""
+        self._peers_changed = peers_changed
+        try:
+            for number, part in enumerate(self.parts):
+                await part.start(node_id, deliver, self._make_observer(number))
+        except BaseException:
+            await self.stop()
+            raise
+
+    def send(self, peer: str, payload: bytes) -> bool:
+        """Send a message. False: the peer is not connected, or too much waits already.
+
+        :raises ValueError: the payload has more than `max_payload` bytes.
+        """
+        if len(payload) > self.max_payload:
+            raise ValueError(
+                f"the payload has {len(payload)} bytes, but at most {self.max_payload} are allowed"
+            )
+        send = self._senders.get(peer)
+        return send is not None and send(peer, payload)
+
+    def stats(self) -> dict[str, PeerStats]:
+        """Return statistics about all peers, from the transport that is used for each."""
+        stats: dict[str, PeerStats] = {}
+        for part in self.parts:
+            for peer, found in part.stats().items():
+                if peer not in stats or stats[peer].state is not PeerState.CONNECTED:
+                    stats[peer] = found
+        return dict(sorted(stats.items()))
+
+    async def stop(self) -> None:
+        """Stop all transports. Idempotent."""
+        for part in self.parts:
+            await part.stop()
+
+    def _make_observer(self, number: int) -> Callable[[frozenset[str]], None]:
+        def observe(peers: frozenset[str]) -> None:
+            before = self._senders.keys()
+            self._connected[number] = peers
+            self._senders = {
+                peer: part.send
+                for part, connected in reversed([*zip(self.parts, self._connected, strict=True)])
+                for peer in connected
+            }
+            if before != self._senders.keys():
+                self._peers_changed(frozenset(self._senders))
+            self._exclude(number)
+
+        return observe
+
+    def _exclude(self, number: int) -> None:
+        """Tell the transports after this one which peers they need not connect to."""
+        elsewhere = frozenset[str]().union(*self._connected[: number + 1])
+        for part, connected in zip(
+            self.parts[number + 1 :], self._connected[number + 1 :], strict=True
+        ):
+            if isinstance(part, ExcludingTransport):
+                part.exclude_peers(elsewhere)
+            elsewhere |= connected

@@ -1,0 +1,190 @@
+"""Fencing: when a member runs twice, the older incarnation stops, and the newer one learns of it.
+
+A member that learns of a newer incarnation of a peer sends `Superseded` on the link to the older
+one and ignores all its further messages. Mostly the older incarnation does not exist any more: its
+page was reloaded, or its browser crashed. If it still runs, it answers `Yielded` and stops. That
+answer is forwarded to the newer incarnation, so that its user learns that there was a clone.
+
+A newer incarnation also learns of the older ones that its peers have seen (`Earlier`). If its own
+storage has not recorded one of them, or if one still ran, then its storage is a clone and may lack
+entries that the other incarnation acknowledged.
+"""
+
+from collections.abc import Callable
+from functools import partial
+from typing import Protocol
+
+from wraft.transport.common.authentication import IncarnationAuthenticator
+from wraft.transport.common.callbacks import Callbacks
+from wraft.transport.common.events import OlderIncarnationSeen
+from wraft.transport.common.incarnations import Incarnation, IncarnationHistory, IncarnationsSeen
+from wraft.transport.common.link.framing import (
+    Earlier,
+    FrameError,
+    IncarnationFrame,
+    Superseded,
+    Yielded,
+    decode,
+    encode,
+)
+from wraft.transport.common.link.link import Channel, Link
+
+_ANSWER_TIMEOUT = 3.0
+"""Seconds that an older incarnation has to answer before its connection is closed."""
+
+
+class Connection(Channel, Protocol):
+    """A connection to a peer, with one channel."""
+
+    def close(self) -> None:
+        """Close everything and report nothing any more. Idempotent."""
+
+
+class Peering(Protocol):
+    """A connection to a peer, and the link over it."""
+
+    receive: Callable[[bytes], None]
+    """Takes each frame of the channel."""
+
+    @property
+    def connection(self) -> Connection:
+        """The connection."""
+
+    @property
+    def link(self) -> Link:
+        """The link over it."""
+
+
+class Fence:
+    """The incarnations of all members, and the connections to older ones.
+
+    :param history: the incarnations that the storage of `member` has recorded; None if it does not
+        number them, and then a clone is not detected
+    :param on_superseded: called once with a newer incarnation of `member`, while its links stand
+    """
+
+    def __init__(
+        self,
+        member: str,
+        authenticator: IncarnationAuthenticator,
+        history: IncarnationHistory | None,
+        callbacks: Callbacks[OlderIncarnationSeen],
+        on_superseded: Callable[[Incarnation], None],
+    ) -> None:
+        self.seen = IncarnationsSeen()
+        self.deadline: float | None = None
+        self._member = member
+        self._authenticator = authenticator
+        self._history = history
+        self._callbacks = callbacks
+        self._on_superseded = on_superseded
+        self._is_superseded = False
+        self._has_seen_yielded = False
+        self._unrecorded: set[Incarnation] = set()
+        """Older incarnations of this member that were reported as missing in its storage."""
+        self._closing: dict[Peering, float] = {}
+        """When to close each connection to an older incarnation of a peer."""
+        self._yielded: dict[str, Incarnation] = {}
+        """The incarnation of each peer that yielded, until the newest one learns of it."""
+
+    # ------------------------------------------------------------- the incarnations of this member
+
+    def on_newer(self, incarnation: Incarnation) -> None:
+        """Stop if this is a newer incarnation of this member. Its proof counts, not its sender."""
+        own = self._authenticator.incarnation
+        if self._is_superseded or own is None or not incarnation.is_newer_than(own):
+            return
+        if self._authenticator.verify_incarnation(self._member, incarnation):
+            self._is_superseded = True
+            self._on_superseded(incarnation)
+
+    def on_seen_by_introducer(self, older: Incarnation) -> None:
+        """Report an older incarnation of this member that was connected to the introducer."""
+        if self._is_older_own(older):
+            self._callbacks.emit(OlderIncarnationSeen(older.number, was_running=False))
+            self._check_recorded(older)
+
+    def _check_recorded(self, incarnation: Incarnation) -> None:
+        """Report a clone if the storage has not recorded an older incarnation of this member."""
+        if self._history is None or self._history.has(incarnation):
+            return
+        if incarnation not in self._unrecorded and self._is_older_own(incarnation):
+            self._unrecorded.add(incarnation)
+            self._callbacks.cloned()
+
+    def _is_older_own(self, incarnation: Incarnation) -> bool:
+        own = self._authenticator.incarnation
+        is_older = own is not None and own.is_newer_than(incarnation)
+        return is_older and self._authenticator.verify_incarnation(self._member, incarnation)
+
+    # --------------------------------------------------------------------- frames from and to peers
+
+    def on_frame(self, link: Link, frame: IncarnationFrame) -> None:
+        """Handle a frame of a peer about incarnations."""
+        if isinstance(frame, Superseded):
+            self.on_newer(frame.by)
+        elif isinstance(frame, Earlier):
+            for incarnation in frame.incarnations:
+                self._check_recorded(incarnation)
+        elif link.peer != self._member and self._authenticator.verify_incarnation(
+            link.peer, frame.incarnation
+        ):
+            self._yielded[link.peer] = frame.incarnation
+        elif not self._has_seen_yielded and self._is_older_own(frame.incarnation):
+            self._has_seen_yielded = True
+            number = frame.incarnation.number
+            self._callbacks.emit(OlderIncarnationSeen(number, was_running=True))
+            self._callbacks.cloned()
+
+    def inform(self, link: Link) -> None:
+        """Tell a connected peer which older incarnations of it were seen, and which one yielded."""
+        if earlier := self.seen.earlier(link.peer):
+            link.send_ahead(Earlier(earlier))
+        yielded, newest = self._yielded.get(link.peer), self.seen.newest(link.peer)
+        if yielded is not None and newest is not None and newest.is_newer_than(yielded):
+            del self._yielded[link.peer]
+            link.send_ahead(Yielded(yielded))
+
+    # ------------------------------------------------- connections to older incarnations of peers
+
+    def close_superseded(
+        self, now: float, peering: Peering, newest: Incarnation, on_yielded: Callable[[], None]
+    ) -> None:
+        """Tell an older incarnation of a peer that it is superseded, and close its connection.
+
+        `on_yielded` is called if it answers in time.
+        """
+        peering.link.abandon()
+        peering.connection.transmit(encode(Superseded(newest)))
+        peering.receive = partial(self._on_last_frame, peering, on_yielded)
+        self._closing[peering] = now + _ANSWER_TIMEOUT
+        self._update_deadline()
+
+    def tick(self, now: float) -> None:
+        """Close the connections that are due."""
+        for peering, until in list(self._closing.items()):
+            if until <= now:
+                self._close(peering)
+
+    def stop(self) -> None:
+        """Close all connections to older incarnations."""
+        for peering in list(self._closing):
+            self._close(peering)
+
+    def _on_last_frame(self, peering: Peering, on_yielded: Callable[[], None], data: bytes) -> None:
+        try:
+            frame = decode(data)
+        except FrameError:
+            return
+        if isinstance(frame, Yielded):
+            self.on_frame(peering.link, frame)
+            self._close(peering)
+            on_yielded()
+
+    def _close(self, peering: Peering) -> None:
+        if self._closing.pop(peering, None) is not None:
+            peering.connection.close()
+        self._update_deadline()
+
+    def _update_deadline(self) -> None:
+        self.deadline = min(self._closing.values(), default=None)

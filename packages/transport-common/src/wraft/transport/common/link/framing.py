@@ -1,0 +1,166 @@
+"""The frames of a data channel and their bytes; docs/reference/webrtc.md has the table.
+
+A frame is one binary message of the channel: a byte for its kind, then a body. `chunks.py` cuts
+large messages into frames, and `link.py` decides which frame may come when.
+"""
+
+import struct
+from typing import Annotated
+
+import msgspec
+
+from wraft.transport.common.incarnations import MAX_EARLIER, Incarnation
+
+PROTOCOL = 2
+"""The version of the link protocol."""
+MAX_FRAME = 65_536
+"""Bytes in a frame. Chromium takes 262,144, but small messages wait less behind small frames."""
+MAX_WHOLE = MAX_FRAME - 1
+"""Bytes of the largest message that fits into one frame."""
+
+WHOLE, CHUNK, HELLO, READY, PING, PONG, BYE, SUPERSEDED, YIELDED, EARLIER = range(1, 11)
+INTRODUCTION = 11
+WHOLE_BYTE = bytes([WHOLE])
+CHUNK_BYTE = bytes([CHUNK])
+
+MAX_BYE = 300
+"""Bytes of the reason in a `bye`."""
+CHUNK_HEADER = struct.Struct(">BIII16s")
+_NONCE = struct.Struct(">BI")
+
+
+class FrameError(ValueError):
+    """A frame of the peer breaks the protocol, which ends the link."""
+
+
+class Hello(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The first frame in each direction. Repeated until the handshake is complete."""
+
+    protocol: int
+    member: str
+    max_message: int
+    """Bytes of the largest message that the sender accepts."""
+    introduces: bool = False
+    """The sender understands `Introduction`. Older members end the link at an unknown frame."""
+
+
+class Ready(msgspec.Struct, frozen=True):
+    """The answer to a `Hello`: its sender may send messages."""
+
+
+class Ping(msgspec.Struct, frozen=True):
+    """Requests a `Pong` with the same nonce."""
+
+    nonce: int
+
+
+class Pong(msgspec.Struct, frozen=True):
+    """The answer to a `Ping`."""
+
+    nonce: int
+
+
+class Bye(msgspec.Struct, frozen=True):
+    """The last frame: the sender closes the link."""
+
+    reason: str
+
+
+class Superseded(msgspec.Struct, frozen=True):
+    """Tells the receiver that a newer incarnation of it runs.
+
+    From now on the sender ignores every frame of the receiver but `Yielded`.
+    """
+
+    by: Incarnation
+
+
+class Yielded(msgspec.Struct, frozen=True):
+    """This incarnation was running, and stopped because it learned of a newer one.
+
+    It sends the frame to all its peers, and they forward it to the newer incarnation.
+    """
+
+    incarnation: Incarnation = msgspec.field(name="start")
+
+
+class Earlier(msgspec.Struct, frozen=True):
+    """Tells a newer incarnation which older ones the sender has seen."""
+
+    incarnations: Annotated[tuple[Incarnation, ...], msgspec.Meta(max_length=MAX_EARLIER)] = (
+        msgspec.field(name="starts")
+    )
+
+
+class Chunk(msgspec.Struct, frozen=True):
+    """A part of a large message."""
+
+    message: int
+    """A number that tells the message from the one before."""
+    offset: int
+    length: int
+    """Bytes of the whole message."""
+    digest: bytes
+    """The digest of the whole message."""
+    data: bytes
+
+
+class Introduction(msgspec.Struct, frozen=True):
+    """Text about other members. `wraft.transport.webrtc.introductions` has its meaning."""
+
+    text: bytes
+
+
+IncarnationFrame = Superseded | Yielded | Earlier
+"""Frames about the incarnations of the sender or the receiver."""
+Frame = Hello | Ready | Ping | Pong | Bye | IncarnationFrame | Introduction | Chunk
+
+_KINDS = {Hello: HELLO, Superseded: SUPERSEDED, Yielded: YIELDED, Earlier: EARLIER}
+"""The frames whose body is JSON."""
+_DECODERS = {kind: msgspec.json.Decoder(frame).decode for frame, kind in _KINDS.items()}
+
+
+def encode(frame: Hello | Ready | Ping | Pong | Bye | IncarnationFrame | Introduction) -> bytes:
+    """Encode a frame that carries no message. The reason of a `Bye` is cut to `MAX_BYE` bytes."""
+    match frame:
+        case Ready():
+            return bytes([READY])
+        case Ping(nonce):
+            return _NONCE.pack(PING, nonce)
+        case Pong(nonce):
+            return _NONCE.pack(PONG, nonce)
+        case Introduction(text):
+            return bytes([INTRODUCTION]) + text
+        case Bye(reason):
+            return bytes([BYE]) + reason.encode()[:MAX_BYE]
+        case _:
+            return bytes([_KINDS[type(frame)]]) + msgspec.json.encode(frame)
+
+
+def decode(frame: bytes) -> Frame:
+    """Decode any frame but a whole message, whose payload is simply `frame[1:]`.
+
+    :raises FrameError: it is not a valid frame.
+    """
+    if not frame:
+        raise FrameError("an empty frame")
+    kind = frame[0]
+    try:
+        if kind in {PING, PONG}:
+            nonce: int = _NONCE.unpack(frame)[1]
+            return Ping(nonce) if kind == PING else Pong(nonce)
+        if kind == CHUNK:
+            _, message, offset, length, digest = CHUNK_HEADER.unpack_from(frame)
+            return Chunk(message, offset, length, digest, frame[CHUNK_HEADER.size :])
+        if kind in _DECODERS:
+            with_json: IncarnationFrame | Hello = _DECODERS[kind](frame[1:])
+            return with_json
+    except (struct.error, msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
+        raise FrameError(f"a malformed frame of kind {kind}: {error}") from error
+    if kind == INTRODUCTION:
+        return Introduction(frame[1:])
+    if kind == READY and len(frame) == 1:
+        return Ready()
+    if kind == BYE and len(frame) <= MAX_BYE + 1:
+        return Bye(frame[1:].decode(errors="replace"))
+    raise FrameError(f"an unknown or malformed frame of kind {kind} with {len(frame)} bytes")

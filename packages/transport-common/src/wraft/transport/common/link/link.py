@@ -1,0 +1,341 @@
+"""One link to a peer over a channel: handshake, messages, backpressure and liveness.
+
+    new --on_opened()--> handshake --hello and ready received--> connected --end()--> ended
+
+A fault of the peer ends the link and never raises. The transports make the channels.
+"""
+
+import enum
+from collections.abc import Callable
+from typing import ClassVar, Protocol
+
+from wraft.transport.common.events import LossReason
+from wraft.transport.common.link.chunks import Assembler
+from wraft.transport.common.link.framing import (
+    CHUNK_BYTE,
+    MAX_WHOLE,
+    WHOLE_BYTE,
+    Bye,
+    Chunk,
+    Earlier,
+    FrameError,
+    Hello,
+    IncarnationFrame,
+    Introduction,
+    Ping,
+    Pong,
+    Ready,
+    Superseded,
+    Yielded,
+    decode,
+    encode,
+)
+from wraft.transport.common.link.handshake import Handshake, IncompatibleProtocol
+from wraft.transport.common.link.liveness import Liveness, Verdict
+from wraft.transport.common.link.send_queue import SendQueue
+from wraft.transport.common.settings import Settings
+
+LOW_THRESHOLD = 64 * 2**10
+"""`Link.on_drained` is called when the bytes in the channel fall to this number."""
+
+_ROUNDS_BETWEEN_PINGS = 5
+"""A link that is never silent is pinged now and then, to measure its round trip."""
+
+
+LEAVING = "it left"
+"""The reason for `Link.close` if the member leaves the cluster's room."""
+
+
+class Channel(Protocol):
+    """An ordered, reliable channel of binary messages."""
+
+    def transmit(self, frame: bytes) -> bool:
+        """Send a frame. Never raises. False: the channel is closed and will soon report that."""
+
+    def buffered(self) -> int:
+        """Return the bytes that `transmit` has taken and the network has not."""
+
+
+class LinkSettings(Settings, frozen=True, kw_only=True):
+    """The limits of a link, in bytes and seconds."""
+
+    may_be_zero: ClassVar[frozenset[str]] = frozenset({"overtake_after"})
+
+    max_payload: int = 4 * 2**20
+    """The largest message that this member sends or accepts."""
+    send_limit: int = 2**20
+    """`send` returns False while more than this waits."""
+    channel_limit: int = 256 * 2**10
+    """How much of large messages is in the channel at a time. The rest waits in the link, where
+    small messages can overtake it. `MeshSettings` demands more than `LOW_THRESHOLD`."""
+    overtake_after: float = 0.2
+    """How long a small message waits for large ones before it overtakes them."""
+    ping_interval: float = 1.0
+    """The length of a round; a peer that was silent for one is pinged."""
+    dead_after: float = 6.0
+    """A peer that is silent for this long is dead, but not before two pings."""
+
+
+class _State(enum.Enum):
+    NEW = enum.auto()
+    HANDSHAKE = enum.auto()
+    CONNECTED = enum.auto()
+    ENDED = enum.auto()
+
+
+class Link:
+    """A link between the local `member` and `peer`.
+
+    The owner calls `on_opened` when the channel is open, `receive` for each frame, `on_drained`
+    when the channel has little left to send, `tick` every `ping_interval` seconds, and `close` to
+    end the link.
+
+    The link calls `on_connected` once, `deliver` for each message, `on_incarnation_frame` for
+    frames that `fencing.py` handles, `on_introduction` for those about other members, and
+    `on_ended` once if the link ends for any other reason than `close`. It calls nothing after that.
+
+    `SendQueue` says in which order messages arrive.
+    """
+
+    def __init__(
+        self,
+        member: str,
+        peer: str,
+        channel: Channel,
+        *,
+        settings: LinkSettings,
+        clock: Callable[[], float],
+        deliver: Callable[[str, bytes], None],
+        on_connected: Callable[["Link"], None],
+        on_ended: Callable[["Link", LossReason, str], None],
+        on_incarnation_frame: Callable[["Link", IncarnationFrame], None],
+        on_introduction: Callable[["Link", bytes], None] | None = None,
+    ) -> None:
+        self.peer = peer
+        self.peer_has_left = False
+        """The peer said that it leaves."""
+        self.round_trip: float | None = None
+        """Seconds between the latest ping and its pong."""
+        self._channel = channel
+        self._transmit = channel.transmit
+        self._settings = settings
+        self._clock = clock
+        self._deliver = deliver
+        self._on_connected = on_connected
+        self._on_ended = on_ended
+        self._on_incarnation_frame = on_incarnation_frame
+        self._on_introduction = on_introduction
+        self._state = _State.NEW
+        self._handshake = Handshake(
+            member, peer, settings.max_payload, introduces=on_introduction is not None
+        )
+        self._connected = False
+        self._liveness = Liveness(
+            clock(), interval=settings.ping_interval, dead_after=settings.dead_after
+        )
+        self._assembler = Assembler(settings.max_payload)
+        self._queue = SendQueue(clock, settings.overtake_after)
+        self._credit = -1
+        """Bytes that `send` may hand to the channel before it checks the buffer again. Below 0: it
+        has to check now."""
+        self._nonce = 0
+        self._pinged_at: float | None = None
+        self._rounds = 0
+
+    @property
+    def connected(self) -> bool:
+        """The handshake is complete, and the link has not ended."""
+        return self._connected
+
+    @property
+    def introduces(self) -> bool:
+        """The link is connected, and the peer takes what `introduce` sends."""
+        return self._connected and self._handshake.peer_introduces
+
+    @property
+    def buffered(self) -> int:
+        """Bytes that wait in the link and in the channel."""
+        return self._queue.size + self._channel.buffered()
+
+    # ------------------------------------------------------------------------------------- messages
+
+    def send(self, payload: bytes) -> bool:
+        """Send or queue a message.
+
+        False: not connected, more than `send_limit` waits, or it is too large for the peer.
+        """
+        size = len(payload)
+        credit = self._credit - size
+        if credit < 0 or size > MAX_WHOLE:
+            return self._send_checked(payload)
+        self._credit = credit
+        return self._transmit(WHOLE_BYTE + payload)
+
+    def receive(self, frame: bytes) -> None:
+        """Take a frame from the channel. Its message is delivered before this returns."""
+        self._liveness.received = True
+        if self._connected and frame[:1] == WHOLE_BYTE:
+            self._deliver(self.peer, frame[1:])
+        else:
+            self._receive_other(frame)
+
+    def on_drained(self) -> None:
+        """Take the channel's report that it has little left to send."""
+        # The channel drains only while the peer acknowledges. On a slow network this is the sign of
+        # life of a peer whose pong waits behind everything that was sent before the ping.
+        self._liveness.received = True
+        self._fill_channel()
+
+    def _send_checked(self, payload: bytes) -> bool:
+        size = len(payload)
+        if not self._connected or size > self._handshake.max_message:
+            return False
+        room = self._settings.send_limit - self.buffered
+        if room < 0:
+            return False
+        if size <= MAX_WHOLE and self._queue.is_empty:
+            self._credit = room - size
+            return self._transmit(WHOLE_BYTE + payload)
+        self._credit = -1
+        self._queue.add(payload)
+        self._fill_channel()
+        return True
+
+    def _fill_channel(self) -> None:
+        """Hand frames of the queue to the channel, up to `channel_limit`."""
+        if not self._connected:
+            return
+        room = self._settings.channel_limit - self._channel.buffered()
+        while room > 0:
+            frame = self._queue.next_frame()
+            if frame is None or not self._transmit(frame):
+                return
+            room -= len(frame)
+            if room <= 0:  # The network may have taken all at once. Then nothing will drain.
+                room = self._settings.channel_limit - self._channel.buffered()
+
+    # -------------------------------------------------------------------------- handshake and pings
+
+    def on_opened(self) -> None:
+        """Take the channel's report that it is open. Begins the handshake."""
+        if self._state is _State.NEW:
+            self._state = _State.HANDSHAKE
+            self._liveness.received = True
+            self._transmit(encode(self._handshake.hello))
+
+    def tick(self, now: float) -> None:
+        """End a round: repeat the hello, ping a silent peer, or end the link to a dead one."""
+        if self._state not in {_State.HANDSHAKE, _State.CONNECTED}:
+            return
+        self._fill_channel()
+        verdict = self._liveness.end_round(now)
+        self._rounds += 1
+        if verdict is Verdict.DEAD:
+            silence = f"nothing received for {self._settings.dead_after:g} seconds"
+            self.end(LossReason.SILENT, silence)
+        elif not self._connected:
+            self._transmit(encode(self._handshake.hello))
+        elif verdict is Verdict.PING or self._rounds % _ROUNDS_BETWEEN_PINGS == 1:
+            self._nonce = (self._nonce + 1) % 2**32
+            self._pinged_at = now
+            self._transmit(encode(Ping(self._nonce)))
+
+    def _receive_other(self, frame: bytes) -> None:
+        """Take anything but a whole message on a connected link."""
+        if self._state is _State.ENDED:
+            return
+        if self._state is _State.NEW:
+            self.on_opened()  # the first frame can come before the report that the channel is open
+        try:
+            payload = self._handle(frame)
+        except FrameError as error:
+            self.end(LossReason.PROTOCOL_ERROR, str(error))
+            return
+        except IncompatibleProtocol as error:
+            self.end(LossReason.INCOMPATIBLE, str(error))
+            return
+        if payload is not None and self._connected:
+            self._deliver(self.peer, payload)
+
+    def _handle(self, frame: bytes) -> bytes | None:
+        """Handle a frame. Return the message that it completes, if any."""
+        if not self._connected and frame[:1] in {WHOLE_BYTE, CHUNK_BYTE}:
+            self._handshake.on_message()
+            self._connect_if_complete()
+            if frame[:1] == WHOLE_BYTE:
+                return frame[1:]
+        match decode(frame):
+            case Chunk() as chunk:
+                return self._assembler.add(chunk)
+            case Ping(nonce):
+                self._answer(Pong(nonce))
+            case Pong(nonce):
+                self._measure_round_trip(nonce)
+            case Hello() as hello:
+                self._handshake.on_hello(hello)
+                self._answer(Ready())
+                self._connect_if_complete()
+            case Ready():
+                self._handshake.on_ready()
+                self._connect_if_complete()
+            case Bye(reason):
+                self.peer_has_left = reason == LEAVING
+                self.end(LossReason.BYE, reason)
+            case Introduction(text):
+                if self._on_introduction is not None and self._connected:
+                    self._on_introduction(self, text)
+            case Superseded() | Yielded() | Earlier() as about:
+                self._on_incarnation_frame(self, about)
+        return None
+
+    def _connect_if_complete(self) -> None:
+        if self._handshake.is_complete and not self._connected:
+            self._state = _State.CONNECTED
+            self._connected = True
+            self._on_connected(self)
+
+    def _answer(self, answer: Pong | Ready) -> None:
+        # A peer that sends requests and never reads must not fill the memory with answers.
+        if self._channel.buffered() <= self._settings.send_limit:
+            self._transmit(encode(answer))
+
+    def _measure_round_trip(self, nonce: int) -> None:
+        if nonce == self._nonce and self._pinged_at is not None:
+            self.round_trip = self._clock() - self._pinged_at
+            self._pinged_at = None
+
+    # ------------------------------------------------------------------------------------------ end
+
+    def end(self, reason: LossReason, detail: str) -> None:
+        """End the link because of the peer or the channel, and call `on_ended`."""
+        if self._state is not _State.ENDED:
+            self.close(f"{reason}: {detail}")
+            self._on_ended(self, reason, detail)
+
+    def close(self, reason: str) -> None:
+        """End the link and tell the peer the reason. `on_ended` is not called."""
+        was = self._state
+        self.abandon()
+        if was in {_State.HANDSHAKE, _State.CONNECTED}:
+            self._transmit(encode(Bye(reason)))
+
+    def abandon(self) -> None:
+        """End the link without telling anyone."""
+        self._state = _State.ENDED
+        self._connected = False
+        self._credit = -1
+        self._queue.clear()
+
+    def send_ahead(self, frame: Yielded | Earlier) -> None:
+        """Send a frame ahead of all messages that wait in the link."""
+        if self._connected:
+            self._transmit(encode(frame))
+
+    def introduce(self, text: bytes) -> bool:
+        """Send text about other members, ahead of all messages that wait in the link.
+
+        False: the peer does not understand it, too much waits, or it is too large.
+        """
+        if len(text) > MAX_WHOLE or self._channel.buffered() > self._settings.send_limit:
+            return False
+        return self.introduces and self._transmit(encode(Introduction(text)))

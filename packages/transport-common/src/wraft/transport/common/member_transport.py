@@ -1,0 +1,117 @@
+"""What the transports of all networks share: their arguments, the incarnation, and `send`."""
+
+import re
+from collections.abc import Callable
+from typing import Final, Generic, Protocol, TypeVar
+
+from wraft.transport.common.callbacks import Callbacks
+from wraft.transport.common.cluster_key import key_bytes
+from wraft.transport.common.incarnations import IncarnationHistory
+from wraft.transport.common.member_id import is_member_id
+
+_NONCE: Final = re.compile("[0-9a-f]{16}")
+
+
+class Mesh(Protocol):
+    """The connections to all peers."""
+
+    def send(self, peer: str, payload: bytes, /) -> bool:
+        """See `MemberTransport.send`."""
+
+
+MeshT = TypeVar("MeshT", bound=Mesh)
+EventT = TypeVar("EventT")
+
+
+class MemberTransport(Generic[MeshT, EventT]):
+    """A transport of wraft.core. Subclasses add `start`, which sets `_mesh`, and `stop`.
+
+    :param cluster_key: 32 lower-case hexadecimal digits
+    :param on_event: called with each event; must not raise
+    :param max_payload: bytes of the largest message
+    :raises ValueError: the key is malformed.
+    :raises TypeError: `on_event` is not a function.
+    """
+
+    def __init__(
+        self, cluster_key: str, on_event: Callable[[EventT], None] | None, max_payload: int
+    ) -> None:
+        key_bytes(cluster_key)  # raises if it is malformed
+        if on_event is not None and not callable(on_event):
+            raise TypeError(f"on_event is {on_event!r}, but must be a function")
+        self._cluster_key = cluster_key
+        self._on_event = on_event or _ignore
+        self._mesh: MeshT | None = None
+        self._history: IncarnationHistory | None = None
+        self._superseded = self._cloned = _do_nothing
+        self.max_payload = max_payload
+        """Bytes of the largest message that `send` takes."""
+
+    def set_incarnation(
+        self,
+        number: int,
+        nonces: tuple[str, ...],
+        superseded: Callable[[], None],
+        cloned: Callable[[], None],
+    ) -> None:
+        """Set the member's incarnation, before `start`. Without it a clone is not detected.
+
+        :param number: higher than that of all earlier incarnations in this storage
+        :param nonces: 16 random hexadecimal digits for each of the latest incarnations, this one
+            last
+        :param superseded: called once, when a newer incarnation runs; the transport has stopped
+        :param cloned: called when another incarnation existed that this storage has not recorded,
+            or that still ran: this storage may lack what that one acknowledged
+        :raises ValueError: the number is below 1, or a nonce is malformed.
+        """
+        if number < 1:
+            raise ValueError(f"number is {number!r}, but must be at least 1")
+        if not nonces or not all(map(_NONCE.fullmatch, nonces)):
+            raise ValueError(f"nonces is {nonces!r}, but must have 16 hexadecimal digits each")
+        self._history = IncarnationHistory(number, nonces)
+        self._superseded, self._cloned = superseded, cloned
+
+    def _prepare_start(
+        self,
+        node_id: str,
+        deliver: Callable[[str, bytes], None],
+        peers_changed: Callable[[frozenset[str]], None],
+    ) -> Callbacks[EventT]:
+        """Check that the transport can start, and return what it shall call.
+
+        :raises RuntimeError: it was started before.
+        :raises ValueError: `node_id` is malformed.
+        """
+        if not is_member_id(node_id):
+            raise ValueError(
+                f"node_id is {node_id!r}, but must have 16 lower-case hexadecimal digits, or be a "
+                "name, '-' and 8 of them"
+            )
+        if self._mesh is not None:
+            raise RuntimeError("a transport can be started only once: make a new one")
+        return Callbacks(
+            deliver=deliver,
+            peers_changed=peers_changed,
+            on_event=self._on_event,
+            superseded=self._superseded,
+            cloned=self._cloned,
+        )
+
+    def send(self, peer: str, payload: bytes) -> bool:
+        """Send a message. False: the peer is not connected, or too much waits already.
+
+        :raises ValueError: the payload has more than `max_payload` bytes.
+        """
+        if len(payload) > self.max_payload:
+            raise ValueError(
+                f"the payload has {len(payload)} bytes, but at most {self.max_payload} are allowed"
+            )
+        return self._mesh is not None and self._mesh.send(peer, payload)
+
+
+def _ignore(_event: object) -> None:
+    pass
+
+
+def _do_nothing() -> None:
+    pass

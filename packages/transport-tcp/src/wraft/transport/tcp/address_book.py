@@ -1,0 +1,101 @@
+"""The addresses of all members. Members tell each other, so any known address is enough.
+
+A member alone decides about its own addresses. Of two entries, all members take the one with the
+higher version. If a member finds an old entry about itself, for example after its disk was
+lost, it issues a newer one.
+"""
+
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import suppress
+from typing import Final, Protocol
+
+import msgspec
+
+from wraft.transport.tcp.addresses import Address, parse_address
+from wraft.transport.tcp.control_frames import Addresses, MemberId
+
+_MAX_ENTRIES: Final = 512
+"""Members that are gone for ever are forgotten when newer ones need their place."""
+
+_decode = msgspec.json.Decoder(dict[MemberId, Addresses]).decode
+
+
+class AddressStore(Protocol):
+    """Keeps the addresses while the program does not run, for example in a file."""
+
+    def load(self) -> bytes | None:
+        """Return what was saved last, or None. It may be damaged: then it is ignored."""
+        ...
+
+    def save(self, data: bytes) -> None:
+        """Replace what was saved. Must not raise."""
+        ...
+
+
+class AddressBook:
+    """The addresses of all members, of which `member` is this one.
+
+    :param store: keeps them; None: they are forgotten when the program ends
+    :param on_news: called with each change of the book that peers should learn
+    """
+
+    def __init__(
+        self,
+        member: str,
+        store: AddressStore | None,
+        on_news: Callable[[dict[str, Addresses]], None],
+    ) -> None:
+        self.entries: dict[str, Addresses] = {}
+        self._member = member
+        self._store = store
+        self._on_news = on_news
+        data = None if store is None else store.load()
+        if data is not None:
+            # If it is damaged, the peers still know the addresses.
+            with suppress(msgspec.MsgspecError, UnicodeError, RecursionError):
+                self.entries = _decode(data)
+
+    def addresses_of(self, peer: str) -> Iterator[Address]:
+        """Return the addresses of a peer, as far as they are valid."""
+        entry = self.entries.get(peer)
+        for text in () if entry is None else entry.addresses:
+            try:
+                yield parse_address(text)
+            except ValueError:
+                continue
+
+    def set_own(self, addresses: tuple[str, ...]) -> None:
+        """Set the addresses of this member. Without any, the others need not know of it."""
+        old = self.entries.get(self._member)
+        if addresses if old is None else old.addresses != addresses:
+            self._take({self._member: Addresses(old.version + 1 if old else 1, addresses)})
+
+    def merge(self, entries: Mapping[str, Addresses]) -> None:
+        """Take the newer ones of these entries, which a peer has sent."""
+        news = {}
+        for peer, entry in entries.items():
+            known = self.entries.get(peer)
+            if known is not None and _order(entry) <= _order(known):
+                continue
+            if peer == self._member:
+                own = known.addresses if known is not None else ()
+                news[peer] = Addresses(entry.version + 1, own)
+            else:
+                news[peer] = entry
+        self._take(news)
+
+    def _take(self, news: dict[str, Addresses]) -> None:
+        if news:
+            for peer in news:  # The latest ones come last.
+                self.entries.pop(peer, None)
+            self.entries |= news
+            for peer in list(self.entries)[:-_MAX_ENTRIES]:
+                del self.entries[peer]
+            if self._store is not None:
+                self._store.save(msgspec.json.encode(self.entries))
+            self._on_news(news)
+
+
+def _order(entry: Addresses) -> tuple[int, tuple[str, ...]]:
+    # Two clones of a member can issue the same version. All members must take the same of the two.
+    return entry.version, entry.addresses

@@ -1,0 +1,225 @@
+"""The certificates with which members recognize each other (TLS 1.3, RFC 8446).
+
+All members derive the same certificate authority from the cluster key, and each issues its own
+certificate when it starts. So there is nothing to set up, to renew or to copy. The certificates are
+valid at any time: a wrong clock keeps no member out. Or a program names files with certificates of
+its own.
+
+The certificates name no member. Who connects learns nothing before it has shown a certificate of
+the same authority.
+"""
+
+import datetime as dt
+import hashlib
+import logging
+import os
+import secrets
+import ssl
+import tempfile
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Final, NamedTuple, Protocol
+
+from cryptography import x509
+from cryptography.hazmat.primitives import hashes, serialization
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.kdf.hkdf import HKDF
+from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
+
+from wraft.transport.common.cluster_key import key_bytes
+
+_PURPOSE: Final = b"raft tcp certificate authority 1"
+_ORDER: Final = 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551
+"""The order of the curve P-256. A private key is a number from 1 to below it."""
+_FIRST_DAY: Final = dt.datetime(1970, 1, 1, tzinfo=dt.UTC)
+_NEVER: Final = dt.datetime(9999, 12, 31, 23, 59, 59, tzinfo=dt.UTC)
+"""What RFC 5280, 4.1.2.5 prescribes for a certificate that does not expire."""
+
+_log = logging.getLogger("wraft.transport.tcp")
+
+
+class Tls(NamedTuple):
+    """What a new connection needs for TLS."""
+
+    server: ssl.SSLContext
+    client: ssl.SSLContext
+    fingerprint: bytes
+    """The SHA-256 of this member's certificate."""
+
+
+class Certificates(Protocol):
+    """Where a transport gets its certificates from."""
+
+    def current(self) -> Tls:
+        """Return what to use for a connection that begins now."""
+        ...
+
+
+class DerivedCertificates:
+    """A certificate that this member issues for itself, with an authority from the cluster key.
+
+    :raises ValueError: the cluster key is malformed
+    """
+
+    def __init__(self, cluster_key: str) -> None:
+        derived = HKDF(hashes.SHA256(), length=48, salt=None, info=_PURPOSE).derive(
+            key_bytes(cluster_key)
+        )
+        # 128 bits more than the order has: all keys are equally likely (FIPS 186-5, A.2.1).
+        number = int.from_bytes(derived, "big") % (_ORDER - 1) + 1
+        authority_key = ec.derive_private_key(number, ec.SECP256R1())
+        authority = _issue("raft cluster", authority_key, authority_key, "raft cluster")
+        member_key = ec.generate_private_key(ec.SECP256R1())
+        certificate = _issue("raft member", member_key, authority_key, "raft cluster")
+        self._tls = _load(authority, certificate, member_key)
+
+    def current(self) -> Tls:
+        """See `Certificates`."""
+        return self._tls
+
+
+class CertificateFiles:
+    """Certificates in PEM files, which may be replaced while the transport runs.
+
+    New connections use the new files. If these cannot be read, the old certificates stay in use.
+
+    :param certificate: the member's certificate, followed by intermediate ones
+    :param key: its private key, not encrypted
+    :param authority: the authorities that have issued the certificates of all members
+    :raises OSError: a file cannot be read
+    :raises ssl.SSLError, ValueError: a file is invalid, or the key is that of another certificate
+    """
+
+    def __init__(self, certificate: Path | str, key: Path | str, authority: Path | str) -> None:
+        self._files = (Path(certificate), Path(key), Path(authority))
+        self._version = self._read_version()
+        self._tls = self._load()
+
+    def current(self) -> Tls:
+        """See `Certificates`."""
+        try:
+            version = self._read_version()
+            if version != self._version:
+                self._version = version
+                self._tls = self._load()
+                _log.info("loaded the new certificate in %s", self._files[0])
+        except (OSError, ValueError) as error:  # also an SSLError
+            _log.warning("%s: the old certificate stays in use: %s", self._files[0], error)
+        return self._tls
+
+    def _read_version(self) -> list[tuple[int, ...]]:
+        stats = [file.stat() for file in self._files]
+        # A new owner changes only the ctime. Perhaps the file could not be read before.
+        return [(stat.st_ino, stat.st_mtime_ns, stat.st_ctime_ns, stat.st_size) for stat in stats]
+
+    def _load(self) -> Tls:
+        certificate, key, authority = self._files
+        server, client = _contexts()
+        for context in (server, client):
+            context.load_cert_chain(certificate, key)
+            context.load_verify_locations(authority)
+        first = x509.load_pem_x509_certificates(certificate.read_bytes())[0]
+        return Tls(server, client, first.fingerprint(hashes.SHA256()))
+
+
+def expiry_of_peer(tls: ssl.SSLObject) -> float:
+    """Return the Unix time at which the certificate at the other end expires."""
+    certificate = x509.load_der_x509_certificate(tls.getpeercert(binary_form=True) or b"")
+    return certificate.not_valid_after_utc.timestamp()
+
+
+def fingerprint_of_peer(tls: ssl.SSLObject) -> bytes:
+    """Return the SHA-256 of the certificate at the other end."""
+    return hashlib.sha256(tls.getpeercert(binary_form=True) or b"").digest()
+
+
+def _contexts() -> tuple[ssl.SSLContext, ssl.SSLContext]:
+    contexts = (
+        ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER),
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT),
+    )
+    for context in contexts:
+        context.minimum_version = ssl.TLSVersion.TLSv1_3
+        # The authority counts, not the name: a member can have any address.
+        context.check_hostname = False
+        context.verify_mode = ssl.CERT_REQUIRED
+    contexts[0].num_tickets = 0  # Connections last long: none is resumed.
+    return contexts
+
+
+def _issue(
+    name: str,
+    key: ec.EllipticCurvePrivateKey,
+    issuer_key: ec.EllipticCurvePrivateKey,
+    issuer: str,
+) -> x509.Certificate:
+    """Issue a certificate; one that is signed with its own key is an authority."""
+    is_authority = key is issuer_key
+    usage = [ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]
+    builder = (
+        x509.CertificateBuilder()
+        .subject_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)]))
+        .issuer_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, issuer)]))
+        .public_key(key.public_key())
+        .serial_number(x509.random_serial_number())
+        .not_valid_before(_FIRST_DAY)
+        .not_valid_after(_NEVER)
+        .add_extension(x509.BasicConstraints(is_authority, None), critical=True)
+        .add_extension(_key_usage(is_authority=is_authority), critical=True)
+        .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)
+        .add_extension(
+            x509.AuthorityKeyIdentifier.from_issuer_public_key(issuer_key.public_key()),
+            critical=False,
+        )
+    )
+    if not is_authority:
+        builder = builder.add_extension(x509.ExtendedKeyUsage(usage), critical=False)
+    return builder.sign(issuer_key, hashes.SHA256())
+
+
+def _key_usage(*, is_authority: bool) -> x509.KeyUsage:
+    return x509.KeyUsage(
+        digital_signature=not is_authority,
+        key_cert_sign=is_authority,
+        crl_sign=is_authority,
+        content_commitment=False,
+        key_encipherment=False,
+        data_encipherment=False,
+        key_agreement=False,
+        encipher_only=False,
+        decipher_only=False,
+    )
+
+
+def _load(
+    authority: x509.Certificate, certificate: x509.Certificate, key: ec.EllipticCurvePrivateKey
+) -> Tls:
+    server, client = _contexts()
+    # The ssl module reads certificates and keys from files only, so the key is encrypted.
+    password = secrets.token_hex(16)
+    pem = certificate.public_bytes(serialization.Encoding.PEM) + key.private_bytes(
+        serialization.Encoding.PEM,
+        serialization.PrivateFormat.PKCS8,
+        serialization.BestAvailableEncryption(password.encode()),
+    )
+    with _file_with(pem) as file:
+        for context in (server, client):
+            context.load_cert_chain(file, password=password)
+            context.load_verify_locations(cadata=authority.public_bytes(serialization.Encoding.DER))
+    return Tls(server, client, certificate.fingerprint(hashes.SHA256()))
+
+
+@contextmanager
+def _file_with(content: bytes) -> Iterator[str]:
+    """Make a file for a moment: in memory on Linux, where a server may have nowhere to write."""
+    if hasattr(os, "memfd_create"):
+        with os.fdopen(os.memfd_create("certificate"), "wb") as memory:
+            memory.write(content)
+            memory.flush()
+            yield f"/proc/self/fd/{memory.fileno()}"
+    else:
+        with tempfile.NamedTemporaryFile() as file:
+            file.write(content)
+            file.flush()
+            yield file.name

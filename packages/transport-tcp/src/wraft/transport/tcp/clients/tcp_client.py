@@ -1,0 +1,258 @@
+"""The connection of a program that is not a member to one member of a cluster at a time."""
+
+import asyncio
+import os
+import secrets
+from collections.abc import Callable, Collection, Mapping, Sequence
+from typing import Final
+
+from wraft.transport.common.link.framing import FrameError
+from wraft.transport.tcp.address_book import AddressBook
+from wraft.transport.tcp.addresses import Address, parse_addresses
+from wraft.transport.tcp.certificates import Certificates, DerivedCertificates
+from wraft.transport.tcp.clients.client_link import ClientLink
+from wraft.transport.tcp.connection import Connection
+from wraft.transport.tcp.control_frames import (
+    CLIENT,
+    Addresses,
+    Identity,
+    NotAccepted,
+    Prover,
+    decode_info,
+)
+from wraft.transport.tcp.settings import TcpSettings
+
+_HEAD_START: Final = 1.0
+"""Seconds that an address has to answer before the next one is tried, too."""
+
+
+class NoMemberFound(ConnectionError):
+    """No member was reached at any address. The message says why, for each of them."""
+
+    def __init__(self, problems: Mapping[Address, str], *, is_final: bool) -> None:
+        super().__init__("; ".join(f"{address}: {why}" for address, why in problems.items()))
+        self.is_final = is_final
+        """Another attempt will not help: who answered has another cluster key."""
+
+
+class TcpClient:
+    """Connects to a member at one of the addresses. Members tell it the addresses of the others.
+
+    Use it in one event loop. Parameters that are not described here are those of `TcpTransport`.
+
+    :param addresses: of members. They are tried in this order, the next one after each failure
+    :raises ValueError: an address or the key is malformed
+    """
+
+    def __init__(
+        self,
+        cluster_key: str,
+        addresses: str | Sequence[str],
+        *,
+        certificates: Certificates | None = None,
+        settings: TcpSettings | None = None,
+    ) -> None:
+        self._given = parse_addresses(addresses)
+        if not self._given:
+            raise ValueError("no address: give that of a member, like db1.example:7400")
+        self._certificates = certificates or DerivedCertificates(cluster_key)
+        self._settings = settings or TcpSettings()
+        self._id = secrets.token_hex(8)
+        self._prover = Prover(cluster_key)
+        self._book = AddressBook(self._id, None, _ignore)
+        self._last: Address | None = None
+
+    async def connect(
+        self, on_message: Callable[[bytes], None], on_ended: Callable[[str], None]
+    ) -> ClientLink:
+        """Connect to the next member that answers.
+
+        An address without an answer has a head start of one second before the next one is tried.
+
+        :param on_message: takes each message, perhaps before this returns
+        :param on_ended: called with the reason when the link ends, unless you close it
+        :raises NoMemberFound: none of all known addresses led to a member
+        """
+        addresses = self._next_addresses()
+        waiting = iter(addresses)
+        attempts: dict[asyncio.Task[ClientLink], _Attempt] = {}
+        problems: dict[Address, str] = {}
+        is_refused = False
+        try:
+            while len(problems) < len(addresses):
+                if (address := next(waiting, None)) is not None:
+                    attempt = self._make_attempt(address, on_message, on_ended)
+                    attempts[asyncio.create_task(attempt.connect(self._certificates))] = attempt
+                done, _ = await asyncio.wait(
+                    attempts,
+                    timeout=None if address is None else _HEAD_START,
+                    return_when=asyncio.FIRST_COMPLETED,
+                )
+                for task in done:
+                    attempt = attempts.pop(task)
+                    try:
+                        link = task.result()
+                    except OSError as error:  # also a TimeoutError
+                        problems[attempt.address] = _explain(error)
+                        is_refused = is_refused or attempt.is_refused
+                    else:
+                        self._last = attempt.address
+                        return link
+        finally:
+            await _end(attempts)
+        in_order = {address: problems[address] for address in addresses}
+        raise NoMemberFound(in_order, is_final=is_refused)
+
+    def _make_attempt(
+        self, address: Address, on_message: Callable[[bytes], None], on_ended: Callable[[str], None]
+    ) -> "_Attempt":
+        return _Attempt(
+            address,
+            self._id,
+            self._prover,
+            self._settings,
+            learn=self._book.merge,
+            on_message=on_message,
+            on_ended=on_ended,
+        )
+
+    def _next_addresses(self) -> list[Address]:
+        """Return all known addresses, beginning after the one that was reached last."""
+        book = self._book
+        learned = [address for peer in book.entries for address in book.addresses_of(peer)]
+        known = list(dict.fromkeys([*self._given, *learned]))
+        start = known.index(self._last) + 1 if self._last in known else 0
+        return known[start:] + known[:start]
+
+
+class _Attempt:
+    """One attempt to connect, and the connection that it leads to: a `ConnectionOwner`."""
+
+    def __init__(
+        self,
+        address: Address,
+        own: str,
+        prover: Prover,
+        settings: TcpSettings,
+        *,
+        learn: Callable[[Mapping[str, Addresses]], None],
+        on_message: Callable[[bytes], None],
+        on_ended: Callable[[str], None],
+    ) -> None:
+        self.address = address
+        self.is_refused = False
+        """The member has another cluster key."""
+        self._own = own
+        self._prover = prover
+        self._settings = settings
+        self._learn = learn
+        self._on_message = on_message
+        self._on_ended = on_ended
+        self._loop = asyncio.get_running_loop()
+        self._link: ClientLink | None = None
+        self._is_ready = False
+        self._timer: asyncio.TimerHandle | None = None
+
+    async def connect(self, certificates: Certificates) -> ClientLink:
+        """Connect, and wait until the link is ready.
+
+        :raises OSError: this failed
+        """
+        async with asyncio.timeout(self._settings.connect.timeout):
+            return await self._connect(certificates)
+
+    async def _connect(self, certificates: Certificates) -> ClientLink:
+        _, connection = await self._loop.create_connection(
+            lambda: Connection(
+                self,
+                certificates.current(),
+                server=False,
+                max_unproved=self._settings.connect.max_unproved,
+            ),
+            *self.address,
+        )
+        try:
+            await connection.settled
+        except asyncio.CancelledError:
+            connection.abort()
+            raise
+        self.is_refused = self.is_refused or connection.is_refused
+        if self._link is None or not self._is_ready:
+            raise ConnectionError(connection.problem)
+        return self._link
+
+    def on_accepted(self, connection: Connection) -> None:
+        """See `ConnectionOwner`. A client accepts none."""
+
+    def on_encrypted(self, connection: Connection) -> None:
+        """See `ConnectionOwner`."""
+        identity = Identity(
+            role=CLIENT, member=self._own, process=self._own, connection=secrets.token_hex(8)
+        )
+        connection.send_control(self._prover.encode(identity, *connection.ends))
+
+    def on_control(self, connection: Connection, frame: bytes) -> None:
+        """See `ConnectionOwner`."""
+        if connection.is_proved:
+            self._learn(decode_info(frame).book)
+            return
+        try:
+            identity = self._prover.decode(frame, *connection.ends)
+        except NotAccepted as error:
+            self.is_refused = True
+            raise FrameError(str(error)) from error
+        connection.is_proved = True
+        self._link = ClientLink(
+            connection,
+            own=self._own,
+            peer=identity.member,
+            settings=self._settings.link,
+            clock=self._loop.time,
+            on_connected=self._connected,
+            on_ended=self._ended,
+        )
+        self._link.on_message = self._on_message
+        self._tick()
+
+    def on_lost(self, _connection: Connection, detail: str) -> None:
+        """See `ConnectionOwner`."""
+        if self._link is not None:
+            self._link.lose(detail)
+
+    def on_released(self, _connection: Connection) -> None:
+        """See `ConnectionOwner`."""
+        if self._timer is not None:
+            self._timer.cancel()
+
+    def _connected(self, _link: ClientLink) -> None:
+        self._is_ready = True
+
+    def _ended(self, reason: str) -> None:
+        if self._is_ready:
+            self._on_ended(reason)
+
+    def _tick(self) -> None:
+        if self._link is not None:
+            self._link.tick(self._loop.time())
+        self._timer = self._loop.call_later(self._settings.link.ping_interval, self._tick)
+
+
+async def _end(attempts: Collection[asyncio.Task[ClientLink]]) -> None:
+    """End the attempts that another one has overtaken."""
+    for task in attempts:
+        task.cancel()
+    for result in await asyncio.gather(*attempts, return_exceptions=True):
+        if isinstance(result, ClientLink):
+            result.close("another member was faster")
+
+
+def _explain(error: OSError) -> str:
+    if isinstance(error, TimeoutError):
+        return "no answer"
+    # The texts of asyncio do not say why: "Connect call failed".
+    number = error.errno or 0
+    return os.strerror(number) if number > 0 else error.strerror or str(error)
+
+
+def _ignore(_news: dict[str, Addresses]) -> None:
+    pass

@@ -1,0 +1,300 @@
+"""One TCP connection with TLS, which carries frames.
+
+TLS runs here and not in asyncio's transport, for two reasons: a message passes fewer layers on its
+way, and a connection counts as soon as it is accepted, not only after the handshake.
+"""
+
+import asyncio
+import socket
+import ssl
+from collections.abc import Callable
+from typing import Final, Protocol, cast
+
+from wraft.transport.common.link.framing import MAX_FRAME, FrameError
+from wraft.transport.common.link.link import LOW_THRESHOLD
+from wraft.transport.tcp.certificates import Tls, expiry_of_peer, fingerprint_of_peer
+from wraft.transport.tcp.control_frames import CONTROL, LENGTH, MAX_CONTROL
+
+_TLS_RECORD: Final = 16_384
+_PREFIX: Final = LENGTH.size
+_NOT_SENT: Final = 128 * 2**10
+"""Bytes that the kernel may hold before it sends them. Small messages cannot overtake these."""
+_CLOSE_TIMEOUT: Final = 10.0
+"""Seconds that the other end has to read the rest of a connection that is closed here."""
+
+
+class ConnectionOwner(Protocol):
+    """Is told what happens to a connection."""
+
+    def on_accepted(self, connection: "Connection") -> None:
+        """A client has connected, and has proved nothing yet."""
+
+    def on_encrypted(self, connection: "Connection") -> None:
+        """The TLS handshake is complete."""
+
+    def on_control(self, connection: "Connection", frame: bytes) -> None:
+        """A control frame arrived. May raise `FrameError`."""
+
+    def on_lost(self, connection: "Connection", detail: str) -> None:
+        """The connection ended, and not by `close`."""
+
+    def on_released(self, connection: "Connection") -> None:
+        """The socket is closed. Always the last call."""
+
+
+class Connection(asyncio.Protocol):
+    """A `Channel` for a link. After `close` it reports nothing.
+
+    :param max_unproved: bytes that the other end may send before `is_proved` is set
+    """
+
+    receive: Callable[[bytes], None]
+    """Takes each frame of the link."""
+
+    def __init__(
+        self, owner: ConnectionOwner, tls: Tls, *, server: bool, max_unproved: int
+    ) -> None:
+        self.is_server = server
+        self.is_proved = False
+        """The other end has proved that it knows the cluster key."""
+        self.on_drained: Callable[[], None] = _do_nothing
+        self.settled: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        """Done when the connection has a link that is ready, or is closed."""
+        self.member: str | None = None
+        """The member at the other end, as soon as it is known."""
+        self.ends = (b"", b"")
+        """Names for this end and the other one, which no other connection has. They are known after
+        the TLS handshake."""
+        self.problem = "the peer closed the connection"
+        """Why it ended."""
+        self.is_refused = False
+        """It ended because the other end has another cluster key."""
+        self.receive = _ignore
+        self._owner = owner
+        self._contexts = tls
+        self._unproved = max_unproved
+        self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
+        self._tls: ssl.SSLObject | None = None
+        self._is_encrypted = False
+        self._is_closed = False
+        self._closing: asyncio.TimerHandle | None = None
+        self._rest = b""
+        """The beginning of a frame that has not arrived completely."""
+        self._transport: asyncio.Transport
+
+    # ------------------------------------------------------------------------------- what it is for
+
+    def transmit(self, frame: bytes) -> bool:
+        """Send a frame. False: the connection is closed."""
+        if self._is_closed or self._transport.is_closing():
+            return False
+        self._write(LENGTH.pack(len(frame)) + frame)
+        return True
+
+    def send_control(self, frame: bytes) -> None:
+        """Send a control frame."""
+        if not self._is_closed:
+            self._write(LENGTH.pack(CONTROL | len(frame)) + frame)
+
+    def buffered(self) -> int:
+        """Return the bytes that `transmit` has taken and the kernel has not."""
+        return self._transport.get_write_buffer_size()
+
+    def settle(self) -> None:
+        """Say that the connection has a link that is ready."""
+        if not self.settled.done():
+            self.settled.set_result(None)
+
+    def close(self) -> None:
+        """Close it after everything that was sent, and report nothing any more. Idempotent."""
+        self._end()
+        self._transport.close()
+        if self._closing is None and self.buffered():
+            # The system waits for ever for a program that is suspended.
+            loop = asyncio.get_running_loop()
+            self._closing = loop.call_later(_CLOSE_TIMEOUT, self._transport.abort)
+
+    def abort(self) -> None:
+        """Close it at once, and report nothing any more. Idempotent."""
+        self._end()
+        self._transport.abort()
+
+    def certificate_expires(self) -> float:
+        """Return the Unix time at which the certificate at the other end expires."""
+        return 0.0 if self._tls is None else expiry_of_peer(self._tls)
+
+    def local_host(self) -> str:
+        """Return the IP address of this machine over which the peer was reached."""
+        host: str = self._transport.get_extra_info("sockname")[0]
+        return host
+
+    def peer_host(self) -> str:
+        """Return the IP address of the other end; "" if it is gone already."""
+        name = self._transport.get_extra_info("peername")
+        host: str = name[0] if name else ""
+        return host
+
+    # ------------------------------------------------------------------- reports of the event loop
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        """See `asyncio.Protocol`."""
+        self._transport = cast(asyncio.Transport, transport)
+        self._transport.set_write_buffer_limits(high=LOW_THRESHOLD, low=LOW_THRESHOLD // 2)
+        option = getattr(socket, "TCP_NOTSENT_LOWAT", None)
+        if option is not None:
+            transport.get_extra_info("socket").setsockopt(socket.IPPROTO_TCP, option, _NOT_SENT)
+        if self.is_server:
+            self._owner.on_accepted(self)
+        else:
+            self._shake_hands()
+
+    def data_received(self, data: bytes) -> None:
+        """See `asyncio.Protocol`."""
+        incoming = self._incoming
+        incoming.write(data)
+        if not self.is_proved and not self._may_go_on(len(data)):
+            return
+        read = self._read
+        try:
+            while incoming.pending:
+                plain = read(_TLS_RECORD)
+                if not plain:
+                    self._lose("the peer closed the connection")
+                    return
+                self._split(plain)
+        except ssl.SSLWantReadError:
+            return
+        except ssl.SSLError as error:
+            self._lose(self._explain(error))
+        except FrameError as error:
+            self._lose(str(error))
+
+    def resume_writing(self) -> None:
+        """See `asyncio.Protocol`."""
+        self.on_drained()
+
+    def connection_lost(self, error: Exception | None) -> None:
+        """See `asyncio.Protocol`."""
+        self._lose("the connection was closed" if error is None else str(error))
+        if self._closing is not None:
+            self._closing.cancel()
+        self._owner.on_released(self)
+
+    # ------------------------------------------------------------------------------------------ TLS
+
+    def _may_go_on(self, size: int) -> bool:
+        """Continue the TLS handshake. Return whether there may be frames to read."""
+        self._unproved -= size
+        if self._unproved < 0:
+            self._lose("it sent too much before it proved who it is")
+            return False
+        return self._is_encrypted or self._shake_hands()
+
+    def _shake_hands(self) -> bool:
+        if self._is_closed:
+            return False
+        if self._tls is None:  # An accepted connection takes no memory for TLS until it sends.
+            context = self._contexts.server if self.is_server else self._contexts.client
+            self._tls = context.wrap_bio(self._incoming, self._outgoing, self.is_server)
+        try:
+            self._tls.do_handshake()
+        except ssl.SSLWantReadError:
+            self._flush()
+            return False
+        except ssl.SSLError as error:
+            self._flush()  # The alert tells the other end why.
+            self._lose(self._explain(error))
+            return False
+        self._flush()
+        self._is_encrypted = True
+        self.ends = self._name_ends(self._tls)
+        self._read, self._encrypt = self._tls.read, self._tls.write
+        self._owner.on_encrypted(self)
+        return not self._is_closed
+
+    def _name_ends(self, tls: ssl.SSLObject) -> tuple[bytes, bytes]:
+        """Return the role, the certificate and the handshake of both ends.
+
+        Members can share a certificate, so the certificates alone do not name a connection.
+        """
+        handshake = tls.get_channel_binding("tls-unique") or b""
+        own, other = (b"server", b"client") if self.is_server else (b"client", b"server")
+        return (
+            own + self._contexts.fingerprint + handshake,
+            other + fingerprint_of_peer(tls) + handshake,
+        )
+
+    def _write(self, data: bytes) -> None:
+        sent = self._encrypt(data)
+        while sent < len(data):  # OpenSSL takes one record at a time.
+            data = data[sent:]
+            sent = self._encrypt(data)
+        self._transport.write(self._outgoing.read())
+
+    def _flush(self) -> None:
+        if self._outgoing.pending:
+            self._transport.write(self._outgoing.read())
+
+    def _explain(self, error: ssl.SSLError) -> str:
+        reason = error.reason or str(error)
+        if isinstance(error, ssl.SSLCertVerificationError):
+            reason = error.verify_message
+            if "expired" in reason or "not yet valid" in reason:
+                return f"its {reason}, or the clock of this machine is wrong"
+        elif "CERTIFICATE_EXPIRED" in reason:
+            return (
+                "the certificate used here has expired, or the clock of the other machine is wrong"
+            )
+        if "certificate" in reason.lower() or "UNKNOWN_CA" in reason:
+            self.is_refused = True
+            return f"it has another cluster key, or a certificate of another authority ({reason})"
+        return f"TLS failed ({reason})"
+
+    # --------------------------------------------------------------------------------------- frames
+
+    def _split(self, data: bytes) -> None:
+        """Pass on each complete frame, and keep the rest."""
+        if self._rest:
+            data = self._rest + data
+        start, end = 0, len(data)
+        while end - start >= _PREFIX:
+            size: int = LENGTH.unpack_from(data, start)[0]
+            is_control = size & CONTROL
+            if is_control:
+                size ^= CONTROL
+            if size > (MAX_CONTROL if is_control else MAX_FRAME):
+                raise FrameError(f"a frame of {size} bytes")
+            after = start + _PREFIX + size
+            if after > end:
+                break
+            frame = data[start + _PREFIX : after]
+            start = after
+            if is_control:
+                self._owner.on_control(self, frame)
+            else:
+                self.receive(frame)
+            if self._is_closed:
+                return
+        self._rest = data[start:]
+
+    # ------------------------------------------------------------------------------------------ end
+
+    def _lose(self, detail: str) -> None:
+        if not self._is_closed:
+            self.problem = detail
+            self.close()
+            self._owner.on_lost(self, detail)
+
+    def _end(self) -> None:
+        self._is_closed = True
+        self.receive = _ignore
+        self.on_drained = _do_nothing
+        self.settle()
+
+
+def _ignore(_frame: bytes) -> None:
+    pass
+
+
+def _do_nothing() -> None:
+    pass

@@ -1,0 +1,223 @@
+"""Connects to addresses, and tries again those that fail."""
+
+import asyncio
+import enum
+import os
+from collections.abc import Callable, Mapping
+from math import inf
+from random import Random
+from typing import Final
+
+from wraft.transport.common.backoff import retry_delay
+from wraft.transport.tcp.addresses import Address
+from wraft.transport.tcp.connection import Connection
+from wraft.transport.tcp.resolver import Endpoint, Resolver
+from wraft.transport.tcp.settings import ConnectSettings
+
+_GIVE_WAY: Final = 0.3
+"""Seconds by which one of two members begins later, so that mostly one connection is made."""
+
+_SEARCH_AGAIN: Final = 10.0
+"""Seconds until a member is searched again at an address where another one was found."""
+
+_HINTS: Final = 8
+_HINT_PAUSE: Final = 0.4
+"""So many hints are tried, and then none for so many seconds. Each costs milliseconds, and anybody
+in the local network can announce thousands."""
+
+_MAX_TARGETS: Final = 2048
+"""With more, those are forgotten that are not wanted, and where no member was found."""
+
+
+class Turn(enum.Enum):
+    """When an attempt begins."""
+
+    FIRST = enum.auto()
+    SECOND = enum.auto()
+    """A moment later, because the peer begins."""
+    HINT = enum.auto()
+    """A member may be there, or not. The address waits for its turn among all others of this kind.
+    """
+
+
+class _Target:
+    """An address to connect to."""
+
+    __slots__ = ("failures", "has_ended", "is_complete", "members", "next_at", "problem", "task")
+
+    def __init__(self, next_at: float) -> None:
+        self.next_at = next_at
+        self.failures = 0
+        self.problem = ""
+        self.members: dict[Endpoint, str] = {}
+        """The member that was found at each IP address."""
+        self.has_ended = False
+        """Whether an attempt has ended."""
+        self.is_complete = False
+        """Whether one was found at all of them."""
+        self.task: asyncio.Task[None] | None = None
+
+
+class Dialer:
+    """Connects to the addresses that `dial` gets, one attempt at a time for each.
+
+    A name can have several IP addresses, of one member or of several. All are tried, and the name
+    is looked up again for each attempt.
+
+    :param connect: makes the protocol of a new connection
+    :param is_reached: whether a member is connected, or is this one
+    :param on_failed: called with an address and the reason, if that is new
+    :param on_finished: called after each attempt
+    """
+
+    def __init__(
+        self,
+        *,
+        connect: Callable[[], Connection],
+        is_reached: Callable[[str], bool],
+        on_failed: Callable[[Address, str], None],
+        on_finished: Callable[[], None],
+        rng: Random,
+        settings: ConnectSettings,
+    ) -> None:
+        self._connect = connect
+        self._is_reached = is_reached
+        self._on_failed = on_failed
+        self._on_finished = on_finished
+        self._rng = rng
+        self._settings = settings
+        self._loop = asyncio.get_running_loop()
+        self._resolver = Resolver()
+        self._targets: dict[Address, _Target] = {}
+        self._hints_at = 0.0
+        """When hints are tried again."""
+
+    def has_reached_all(self, address: Address) -> bool:
+        """Whether all members at this address are connected, or are this one."""
+        target = self._targets.get(address)
+        return (
+            target is not None
+            and target.is_complete
+            and all(map(self._is_reached, target.members.values()))
+        )
+
+    def has_found_others(self, address: Address) -> bool:
+        """Whether only others were found lately at the address of a member that is not connected.
+
+        Addresses move from one member to another, for example in container platforms.
+        """
+        if not self.has_reached_all(address):
+            return False
+        return self._loop.time() - self._targets[address].next_at < _SEARCH_AGAIN
+
+    def has_tried(self, address: Address) -> bool:
+        """Whether an attempt to reach this address has ended."""
+        target = self._targets.get(address)
+        return target is not None and target.has_ended
+
+    def dial(self, now: float, wanted: Mapping[Address, Turn]) -> float:
+        """Begin the attempts that are due. Return when the next one is."""
+        next_at = inf
+        hints: list[tuple[Address, _Target]] = []
+        for address, turn in wanted.items():
+            target = self._targets.get(address)
+            if target is None:
+                wait = _GIVE_WAY if turn is Turn.SECOND else 0.0
+                target = self._targets[address] = _Target(now + wait)
+            if target.task is not None:
+                continue
+            if target.next_at > now:
+                next_at = min(next_at, target.next_at)
+            elif turn is Turn.HINT:
+                hints.append((address, target))
+            else:
+                self._begin(address, target)
+        if len(self._targets) > _MAX_TARGETS:
+            self._forget(wanted)
+        return min(next_at, self._dial_hints(now, hints)) if hints else next_at
+
+    def _dial_hints(self, now: float, hints: list[tuple[Address, _Target]]) -> float:
+        """Begin with those that have waited longest. Return when the others are due."""
+        if now < self._hints_at:
+            return self._hints_at
+        self._hints_at = now + _HINT_PAUSE
+        hints.sort(key=lambda hint: hint[1].next_at)
+        for address, target in hints[:_HINTS]:
+            self._begin(address, target)
+        return self._hints_at if len(hints) > _HINTS else inf
+
+    def _begin(self, address: Address, target: _Target) -> None:
+        target.task = self._loop.create_task(self._try(address, target))
+
+    def _forget(self, wanted: Mapping[Address, Turn]) -> None:
+        self._targets = {
+            address: target
+            for address, target in self._targets.items()
+            if address in wanted or target.members or target.task is not None
+        }
+
+    async def stop(self) -> None:
+        """End all attempts."""
+        tasks = [target.task for target in self._targets.values() if target.task is not None]
+        for task in tasks:
+            task.cancel()
+        if tasks:
+            await asyncio.wait(tasks)
+
+    async def _try(self, address: Address, target: _Target) -> None:
+        problem = ""
+        if self.has_reached_all(address):  # Search again: see `has_found_others`.
+            target.members.clear()
+        try:
+            async with asyncio.timeout(self._settings.timeout):
+                endpoints = await self._resolver.resolve(address)
+                target.members = {at: who for at, who in target.members.items() if at in endpoints}
+                problems = await asyncio.gather(
+                    *(self._reach(target, endpoint) for endpoint in endpoints)
+                )
+            problem = next(filter(None, problems), "")
+            target.is_complete = len(target.members) == len(endpoints)
+        except TimeoutError:
+            problem = "no answer"
+        except OSError as error:
+            problem = _describe(error)
+        is_reached = any(map(self._is_reached, target.members.values()))
+        target.task = None
+        target.has_ended = True
+        target.failures = 0 if is_reached else target.failures + 1
+        target.next_at = self._loop.time() + retry_delay(
+            self._rng, max(1, target.failures), self._settings.first_delay, self._settings.max_delay
+        )
+        if problem != target.problem:
+            target.problem = problem
+            if problem:
+                self._on_failed(address, problem)
+        self._on_finished()
+
+    async def _reach(self, target: _Target, endpoint: Endpoint) -> str:
+        """Connect to an IP address. Return the problem, or ""."""
+        known = target.members.get(endpoint)
+        if known is not None and self._is_reached(known):
+            return ""
+        family, host, port = endpoint
+        try:
+            _, connection = await self._loop.create_connection(
+                self._connect, host, port, family=family
+            )
+        except OSError as error:
+            return _describe(error)
+        try:
+            await connection.settled
+        except asyncio.CancelledError:
+            connection.abort()
+            raise
+        if connection.member is None:
+            return connection.problem
+        target.members[endpoint] = connection.member
+        return ""
+
+
+def _describe(error: OSError) -> str:
+    """Return the system's text. That of asyncio repeats the address."""
+    number = error.errno or 0  # below 0 for a name that cannot be resolved
+    return os.strerror(number) if number > 0 else error.strerror or str(error)

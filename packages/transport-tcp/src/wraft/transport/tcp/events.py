@@ -1,0 +1,19 @@
+"""The events of a TCP transport."""
+
+from wraft.transport.common.events import (
+    AddressFailed,
+    ConnectionFailed,
+    OlderIncarnationSeen,
+    PeerConnected,
+    PeerLost,
+    SupersededBy,
+)
+
+TcpEvent = (
+    PeerConnected
+    | PeerLost
+    | ConnectionFailed
+    | SupersededBy
+    | OlderIncarnationSeen
+    | AddressFailed
+)

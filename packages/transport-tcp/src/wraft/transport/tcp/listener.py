@@ -1,0 +1,108 @@
+"""The sockets on which a member waits for others."""
+
+import asyncio
+import errno
+import logging
+import socket
+from collections.abc import Callable
+from typing import Final
+
+from wraft.transport.tcp.addresses import Address
+
+_BACKLOG: Final = 1024
+"""Connections that may wait until they are accepted."""
+_PAUSE: Final = 1.0
+"""Seconds to wait when the process has too many open files."""
+_ANY: Final = frozenset({"", "0.0.0.0", "::"})  # noqa: S104  the user chooses it
+
+_log = logging.getLogger("wraft.transport.tcp")
+
+
+def is_any(address: Address) -> bool:
+    """Whether this stands for all interfaces of the machine."""
+    return address.host in _ANY
+
+
+class Listener:
+    """Accepts connections at an address, from `start` to `stop`.
+
+    It accepts one at a time. So however many strangers connect, they delay no message: what else is
+    due in the event loop comes in between.
+    """
+
+    def __init__(self, address: Address, accept: Callable[[], asyncio.Protocol]) -> None:
+        self.port = address.port
+        """The port; if it was 0, the one that the system has chosen."""
+        self._address = address
+        self._accept = accept
+        self._tasks: list[asyncio.Task[None]] = []
+        self._sockets: list[socket.socket] = []
+
+    async def start(self) -> None:
+        """Begin to accept connections.
+
+        :raises OSError: the address is in use, or is none of this machine; the message names it
+        """
+        opened: list[socket.socket] = []
+        missing: OSError | None = None
+        try:
+            for family, host in await self._places():
+                try:
+                    opened.append(self._open(family, host))
+                except OSError as error:
+                    # "localhost" often stands for ::1, too, on a machine without IPv6.
+                    if error.errno != errno.EADDRNOTAVAIL:
+                        raise
+                    missing = error
+                else:
+                    self.port = opened[0].getsockname()[1]
+            if missing is not None and not opened:
+                raise missing
+        except OSError as error:
+            for each in opened:
+                each.close()
+            reason = "the address is in use" if error.errno == errno.EADDRINUSE else error.strerror
+            raise OSError(error.errno, f"cannot listen on {self._address}: {reason}") from error
+        self._sockets = opened
+        self._tasks = [asyncio.create_task(self._serve(each)) for each in opened]
+
+    async def stop(self) -> None:
+        """Accept no more connections. Idempotent."""
+        opened, self._sockets = self._sockets, []
+        for each in opened:
+            # Otherwise asyncio reports an error if a connection arrives now.
+            asyncio.get_running_loop().remove_reader(each)
+        for task in self._tasks:
+            task.cancel()
+        if self._tasks:
+            await asyncio.wait(self._tasks)
+        for each in opened:
+            each.close()
+
+    def _open(self, family: int, host: str) -> socket.socket:
+        is_dual = family == socket.AF_INET6 and not host
+        return socket.create_server(
+            (host, self.port), family=family, backlog=_BACKLOG, dualstack_ipv6=is_dual
+        )
+
+    async def _places(self) -> list[tuple[int, str]]:
+        """Return the addresses of this machine that the host stands for."""
+        if not self._address.host:
+            # One socket takes IPv4 and IPv6, unless the machine has only the first.
+            return [(socket.AF_INET6 if socket.has_dualstack_ipv6() else socket.AF_INET, "")]
+        found = await asyncio.get_running_loop().getaddrinfo(
+            *self._address, type=socket.SOCK_STREAM
+        )
+        return [(family, str(place[0])) for family, *_, place in found]
+
+    async def _serve(self, listening: socket.socket) -> None:
+        loop = asyncio.get_running_loop()
+        listening.setblocking(False)
+        while True:
+            try:
+                accepted, _ = await loop.sock_accept(listening)
+                await loop.connect_accepted_socket(self._accept, accepted)
+            except OSError as error:
+                if error.errno in {errno.EMFILE, errno.ENFILE, errno.ENOBUFS, errno.ENOMEM}:
+                    _log.warning("cannot accept connections: %s", error.strerror)
+                    await asyncio.sleep(_PAUSE)

@@ -1,0 +1,352 @@
+"""The connections of one member to all others: who is at each end, and what to connect to next."""
+
+import asyncio
+import secrets
+import time
+from collections.abc import Iterable
+from random import SystemRandom
+
+import msgspec
+
+from wraft.transport.common.authentication import IncarnationAuthenticator
+from wraft.transport.common.callbacks import Callbacks
+from wraft.transport.common.events import AddressFailed, SupersededBy
+from wraft.transport.common.fencing import Fence
+from wraft.transport.common.incarnations import Incarnation, IncarnationHistory
+from wraft.transport.common.link.framing import FrameError, Yielded, encode
+from wraft.transport.common.link.observer import LinkObserver
+from wraft.transport.common.member_id import name_of
+from wraft.transport.tcp.address_book import AddressBook, AddressStore
+from wraft.transport.tcp.addresses import Address
+from wraft.transport.tcp.certificates import Certificates
+from wraft.transport.tcp.clients.served_clients import ServedClients
+from wraft.transport.tcp.connection import Connection
+from wraft.transport.tcp.control_frames import (
+    CLIENT,
+    Addresses,
+    Identity,
+    NotAccepted,
+    PeerInfo,
+    Prover,
+    decode_info,
+)
+from wraft.transport.tcp.dialer import Dialer, Turn
+from wraft.transport.tcp.events import TcpEvent
+from wraft.transport.tcp.interest import Interest
+from wraft.transport.tcp.own_addresses import OwnAddresses
+from wraft.transport.tcp.peer_links import Peering, PeerLinks
+from wraft.transport.tcp.pending import PendingConnections
+from wraft.transport.tcp.settings import TcpSettings
+
+
+class Mesh:
+    """The connections of `member`. Runs in the event loop in which it is made.
+
+    :param join: addresses of members to begin with
+    :param history: the incarnations that the member's storage has recorded; None if it does not
+        number them, and then a clone of the member is not detected
+    """
+
+    def __init__(
+        self,
+        member: str,
+        cluster_key: str,
+        callbacks: Callbacks[TcpEvent],
+        *,
+        join: Iterable[Address],
+        certificates: Certificates,
+        store: AddressStore | None,
+        interest: Interest,
+        observer: LinkObserver | None,
+        history: IncarnationHistory | None,
+        settings: TcpSettings,
+    ) -> None:
+        self._member = member
+        self._callbacks = callbacks
+        self._join, self._found = tuple(join), frozenset[Address]()
+        self._certificates = certificates
+        self._interest = interest
+        self._settings = settings
+        self._loop = asyncio.get_running_loop()
+        self._process = secrets.token_hex(8)
+        self._prover = Prover(cluster_key)
+        self._authenticator = IncarnationAuthenticator(member, cluster_key)
+        if history is not None:
+            self._authenticator.set_incarnation(history.number, history.nonces[-1])
+        self._fence = Fence(member, self._authenticator, history, callbacks, self._on_superseded)
+        self._fence.seen.add(member, self._authenticator.incarnation)
+        self.links = PeerLinks(
+            member,
+            fence=self._fence,
+            callbacks=callbacks,
+            clock=self._loop.time,
+            settings=settings.link,
+            wants=self._wants,
+            observer=observer,
+        )
+        self.clients = ServedClients(member, self._loop.time, settings)
+        self.book = AddressBook(member, store, self._on_news)
+        self._own_addresses = OwnAddresses((), 0)
+        self._connected = self.links.connected
+        self._dialer = self._make_dialer()
+        self._pending = PendingConnections(settings.connect.max_pending)
+        self._open: dict[Connection, float] = {}
+        """All connections, and until when each must have a link."""
+        self._peerings: dict[Connection, Peering] = {}
+        """Those whose peer has proved who it is."""
+        self._released = asyncio.Event()
+        self._next_round = 0.0
+        self._timer: asyncio.TimerHandle | None = None
+
+    def _make_dialer(self) -> Dialer:
+        return Dialer(
+            connect=lambda: self.make_connection(server=False),
+            is_reached=lambda peer: peer == self._member or peer in self._connected,
+            on_failed=lambda address, reason: self._callbacks.emit(
+                AddressFailed(str(address), reason)
+            ),
+            on_finished=self._wake,
+            rng=SystemRandom(),
+            settings=self._settings.connect,
+        )
+
+    def make_connection(self, *, server: bool) -> Connection:
+        """Make the protocol of a new connection."""
+        return Connection(
+            self,
+            self._certificates.current(),
+            server=server,
+            max_unproved=self._settings.connect.max_unproved,
+        )
+
+    @property
+    def is_searching(self) -> bool:
+        """An address in `join`, or one that was found, was not tried yet."""
+        return not all(map(self._dialer.has_tried, (*self._join, *self._found)))
+
+    def start(self, own_addresses: OwnAddresses) -> None:
+        """Begin to connect."""
+        self._own_addresses = own_addresses
+        self.book.set_own(own_addresses.known)
+        self.tick()
+
+    def on_found(self, addresses: Iterable[Address]) -> None:
+        """Use the addresses that were found in the local network like those in `join`."""
+        self._found = frozenset(addresses)
+        self._wake()
+
+    def send(self, peer: str, payload: bytes) -> bool:
+        """Send a message. False: the peer is not connected, or too much waits already."""
+        link = self._connected.get(peer)
+        return link is not None and link.send(payload)
+
+    def on_interest_changed(self) -> None:
+        """Tell the peers that `interest` has changed."""
+        for peering in self._peerings.values():
+            self._inform(peering, {})
+        self._wake()
+
+    def stop(self) -> None:
+        """Close everything. No callback is called afterwards."""
+        if self._callbacks.stopped:
+            return
+        self._callbacks.stopped = True
+        if self._timer is not None:
+            self._timer.cancel()
+        self.links.close()
+        self.clients.close()
+        self._fence.stop()
+        for connection in self._open:
+            connection.close()
+
+    async def wait_closed(self, seconds: float) -> None:
+        """Wait after `stop` until everything that was sent has left. Then close what is left."""
+        await self._dialer.stop()
+        try:
+            async with asyncio.timeout(seconds):
+                while self._open:
+                    self._released.clear()
+                    await self._released.wait()
+        except TimeoutError:
+            for connection in self._open:
+                connection.abort()
+
+    # ------------------------------------------------------------------------------ what is due
+
+    def tick(self) -> None:
+        """Do what is due, and set the timer for the next time."""
+        if self._callbacks.stopped:
+            return
+        now = self._loop.time()
+        if self._next_round <= now:
+            self._next_round = now + self._settings.link.ping_interval
+            self.links.tick(now)
+            self.clients.tick(now)
+            for connection, until in list(self._open.items()):
+                if until <= now and not connection.settled.done():
+                    connection.abort()
+        self._fence.tick(now)
+        next_at = min(self._dialer.dial(now, self._wanted(now)), self._next_round)
+        if self._fence.deadline is not None:
+            next_at = min(next_at, self._fence.deadline)
+        self._wake(next_at)
+
+    def _wake(self, when: float = 0.0) -> None:
+        """Set the timer; by default `tick` is called at once."""
+        if not self._callbacks.stopped:
+            if self._timer is not None:
+                self._timer.cancel()
+            self._timer = self._loop.call_at(when, self.tick)
+
+    def _wanted(self, now: float) -> dict[Address, Turn]:
+        """Return the addresses to connect to."""
+        connected, dialer = self._connected, self._dialer
+        wanted: dict[Address, Turn] = {}
+        names = set(map(name_of, connected)) - {""}
+        for peer in self.book.entries.keys() - connected.keys() - {self._member}:
+            # A member that lost its disk has a new id and the old name.
+            if name_of(peer) not in names and self._interest.needs(peer, now, connected):
+                turn = Turn.FIRST if self._member < peer else Turn.SECOND
+                for address in self.book.addresses_of(peer):
+                    if not dialer.has_found_others(address):
+                        wanted[address] = turn
+        if self._interest.needs_all(now, connected):
+            for address in self._join:
+                if not dialer.has_reached_all(address):
+                    wanted[address] = Turn.FIRST
+            for address in self._found:
+                if not dialer.has_reached_all(address):
+                    wanted.setdefault(address, Turn.HINT)
+        return wanted
+
+    # ---------------------------------------------------------------------- reports of connections
+
+    def on_accepted(self, connection: Connection) -> None:
+        """See `ConnectionOwner`."""
+        if self._callbacks.stopped:
+            connection.abort()
+            return
+        self._open[connection] = self._loop.time() + self._settings.connect.timeout
+        self._pending.add(connection)
+
+    def on_encrypted(self, connection: Connection) -> None:
+        """See `ConnectionOwner`."""
+        if not connection.is_server:
+            self._open[connection] = self._loop.time() + self._settings.connect.timeout
+            self._identify(connection, "0" * 16)
+
+    def on_control(self, connection: Connection, frame: bytes) -> None:
+        """See `ConnectionOwner`."""
+        if not connection.is_proved:
+            self._on_identity(connection, frame)
+            return
+        peering = self._peerings.get(connection)
+        if peering is None:
+            return
+        info = decode_info(frame)
+        is_first = peering.info is None
+        self.book.merge(info.book)
+        if is_first:
+            self.links.choose(peering, info)
+        peering.info = info
+
+    def on_lost(self, connection: Connection, detail: str) -> None:
+        """See `ConnectionOwner`."""
+        if connection in self._peerings:
+            self.links.on_lost(connection, detail)
+            self._wake()
+        else:
+            self.clients.on_lost(connection, detail)
+
+    def on_released(self, connection: Connection) -> None:
+        """See `ConnectionOwner`."""
+        self._pending.remove(connection)
+        self.clients.on_released(connection)
+        self._peerings.pop(connection, None)
+        self._open.pop(connection, None)
+        if not self._open:
+            self._released.set()
+
+    # ------------------------------------------------------------------------------- who is there
+
+    def _identify(self, connection: Connection, name: str) -> None:
+        identity = Identity(
+            member=self._member,
+            process=self._process,
+            connection=name,
+            incarnation=self._authenticator.incarnation,
+            clock=time.time(),
+        )
+        connection.send_control(self._prover.encode(identity, *connection.ends))
+
+    def _on_identity(self, connection: Connection, frame: bytes) -> None:
+        try:
+            identity = self._prover.decode(frame, *connection.ends)
+        except NotAccepted as error:
+            raise FrameError(str(error)) from error
+        connection.is_proved = True
+        connection.member = identity.member
+        self._pending.remove(connection)
+        name = identity.connection
+        if connection.is_server:
+            name = secrets.token_hex(8)
+            self._identify(connection, name)
+        if identity.role == CLIENT:
+            self.clients.add(connection, identity.member, self.book.entries)
+            return
+        if identity.member == self._member and not self._is_older_clone(connection, identity):
+            connection.close()
+            return
+        peering = self.links.add(connection, identity, name)
+        if peering is not None:
+            self._own_addresses.on_connected(connection.local_host())
+            self.book.set_own(self._own_addresses.known)
+            self._peerings[connection] = peering
+            self._inform(peering, self.book.entries)
+
+    def _is_older_clone(self, connection: Connection, identity: Identity) -> bool:
+        """Whether an older incarnation of this member is at the other end.
+
+        If a newer one is there, this member stops.
+        """
+        own, other = self._authenticator.incarnation, identity.incarnation
+        if own is None or other is None or identity.process == self._process:
+            return False
+        if other.is_newer_than(own):
+            connection.transmit(encode(Yielded(own)))
+            self._fence.on_newer(other)
+            return False
+        return True
+
+    def _on_superseded(self, newer: Incarnation) -> None:
+        own = self._authenticator.incarnation
+        if own is None or self._callbacks.stopped:
+            return
+        for link in self._connected.values():
+            link.send_ahead(Yielded(own))
+        self._callbacks.emit(SupersededBy(newer.number))
+        self.stop()
+        self._callbacks.superseded()
+
+    def _wants(self, peering: Peering) -> bool:
+        now, connected = self._loop.time(), self._connected
+        is_needed = peering.info is None or peering.info.needed
+        return self._interest.needs(peering.peer, now, connected) or (
+            is_needed and self._interest.accepts(peering.peer, now, connected)
+        )
+
+    # ---------------------------------------------------------------------------------- addresses
+
+    def _inform(self, peering: Peering, book: dict[str, Addresses]) -> None:
+        info = PeerInfo(
+            needed=self._interest.needs(peering.peer, self._loop.time(), self._connected),
+            lost=self.links.last_lost(peering.peer),
+            book=book,
+        )
+        peering.connection.send_control(msgspec.json.encode(info))
+
+    def _on_news(self, news: dict[str, Addresses]) -> None:
+        for peering in self._peerings.values():
+            self._inform(peering, news)
+        self.clients.inform(news)
+        self._wake()

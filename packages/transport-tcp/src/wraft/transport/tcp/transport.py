@@ -1,0 +1,197 @@
+"""The transport of servers: encrypted TCP connections between all members of a cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Sequence
+from typing import TYPE_CHECKING
+
+from wraft.transport.common.events import AddressFailed, AddressReport, PeerStats
+from wraft.transport.common.link.observer import LinkObserver
+from wraft.transport.common.member_transport import MemberTransport
+from wraft.transport.tcp.address_book import AddressBook, AddressStore
+from wraft.transport.tcp.addresses import Address, parse_address, parse_addresses
+from wraft.transport.tcp.certificates import Certificates, DerivedCertificates
+from wraft.transport.tcp.clients.client_link import ClientLink
+from wraft.transport.tcp.clients.probe import probe
+from wraft.transport.tcp.clients.served_clients import Served
+from wraft.transport.tcp.events import TcpEvent
+from wraft.transport.tcp.interest import Interest
+from wraft.transport.tcp.listener import Listener, is_any
+from wraft.transport.tcp.mesh import Mesh
+from wraft.transport.tcp.own_addresses import OwnAddresses
+from wraft.transport.tcp.settings import TcpSettings
+
+if TYPE_CHECKING:
+    from wraft.transport.tcp.discovery.multicast_dns import MulticastDns
+
+_CLOSE_TIMEOUT = 1.0
+"""Seconds that `stop` waits for a peer that does not read."""
+
+
+class TcpTransport(MemberTransport[Mesh, TcpEvent]):
+    """Encrypted TCP connections to all other members that have the cluster key.
+
+    It has the methods of wraft.core's `Transport`, `FencingTransport` and `SelectiveTransport`. Use
+    it in one event loop only, the one that runs in `start`.
+
+    Members tell each other the addresses of all. So one address in `join` is enough, if a member
+    is there; give several, because it may be down.
+
+    :param cluster_key: 32 lower-case hexadecimal digits, the same for all members. It encrypts the
+        connections and proves who is a member. It is never sent
+    :param listen: where to accept connections: "0.0.0.0:7400", "[::1]:7400", or ":7400" for all
+        interfaces. Port 0 is any free one. None: only connect to others
+    :param advertise: the addresses at which others reach this member, if they cannot use those of
+        its network interfaces: behind a router, or in a container
+    :param join: addresses of other members. This member's own may be among them, so that all can
+        have the same list. A name may be unknown at first, and may have several IP addresses
+    :param discover: also find members in the local network by multicast DNS, and let them find this
+        one. Needs the extra `wraft-transport-tcp[mdns]`
+    :param addresses: keeps the addresses of all members for the next start
+    :param certificates: own certificates, see `CertificateFiles`. None: this member issues itself
+        one, with an authority that all members derive from the cluster key
+    :param on_event: called with each event; must not raise
+    :raises ValueError: an address or the key is malformed.
+    :raises TypeError: another argument has the wrong type.
+    :raises ModuleNotFoundError: `discover` needs the extra.
+    """
+
+    def __init__(
+        self,
+        cluster_key: str,
+        *,
+        listen: str | None = ":7400",
+        advertise: str | Sequence[str] = (),
+        join: str | Sequence[str] = (),
+        discover: bool = False,
+        addresses: AddressStore | None = None,
+        certificates: Certificates | None = None,
+        on_event: Callable[[TcpEvent], None] | None = None,
+        settings: TcpSettings | None = None,
+    ) -> None:
+        if settings is not None and not isinstance(settings, TcpSettings):
+            raise TypeError(f"settings is {settings!r}, but must be a TcpSettings")
+        self._settings = settings or TcpSettings()
+        super().__init__(cluster_key, on_event, self._settings.link.max_payload)
+        self._listen = None if listen is None else parse_address(listen, listen=True)
+        self._advertise = parse_addresses(advertise)
+        self._join = parse_addresses(join)
+        self._discovery = self._make_discovery() if discover else None
+        self._addresses = addresses
+        self._certificates = certificates
+        self._interest = Interest(self._settings.connect.patience)
+        self._listener: Listener | None = None
+        self.link_observer: LinkObserver | None = None
+        """Set by a `CombinedTransport`."""
+        self.port = 0 if self._listen is None else self._listen.port
+        """The port that the member listens on. If it was 0, it is known after `start`."""
+
+    async def start(
+        self,
+        node_id: str,
+        deliver: Callable[[str, bytes], None],
+        peers_changed: Callable[[frozenset[str]], None],
+    ) -> None:
+        """Listen, begin to connect, and return.
+
+        :param node_id: this member's id, see `wraft.transport.common.member_id`
+        :param deliver: called with the sender and the payload of each message
+        :param peers_changed: called with the connected peers after each change
+        :raises RuntimeError: it was called before.
+        :raises ValueError: `node_id` is malformed.
+        :raises OSError: this address cannot be listened on; the message says why.
+        """
+        callbacks = self._prepare_start(node_id, deliver, peers_changed)
+        mesh = Mesh(
+            node_id,
+            self._cluster_key,
+            callbacks,
+            join=self._join,
+            certificates=self._certificates or DerivedCertificates(self._cluster_key),
+            store=self._addresses,
+            interest=self._interest,
+            observer=self.link_observer,
+            history=self._history,
+            settings=self._settings,
+        )
+        if self._listen is not None:
+            listener = Listener(self._listen, lambda: mesh.make_connection(server=True))
+            await listener.start()
+            self._listener, self.port = listener, listener.port
+        self._mesh = mesh
+        mesh.start(self._own_addresses())
+        if self._discovery is not None:
+            self._discovery.start(self.port, mesh.on_found)
+
+    def _make_discovery(self) -> MulticastDns:
+        try:
+            from wraft.transport.tcp.discovery.multicast_dns import (  # noqa: PLC0415  an extra
+                SERVICE,
+                MulticastDns,
+            )
+        except ModuleNotFoundError as error:
+            raise ModuleNotFoundError(
+                f"discover needs {error.name}: pip install 'wraft-transport-tcp[mdns]'",
+                name=error.name,
+            ) from error
+        return MulticastDns(
+            self._cluster_key,
+            self._listen,
+            on_failed=lambda reason: self._on_event(AddressFailed(SERVICE, reason)),
+        )
+
+    def _own_addresses(self) -> OwnAddresses:
+        given = self._advertise
+        if not given and self._listen is not None and not is_any(self._listen):
+            given = (Address(self._listen.host, self.port),)
+        return OwnAddresses(tuple(map(str, given)), self.port)
+
+    def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
+        """Connect to some peers only. See wraft.core's `SelectiveTransport`."""
+        self._interest.choose(needed, accept_others=accept_others)
+        if self._mesh is not None:
+            self._mesh.on_interest_changed()
+
+    def serve_clients(self, serve: Callable[[ClientLink], Served]) -> None:
+        """Call `serve` with each `TcpClient` that connects. Call this after `start`."""
+        if self._mesh is None:
+            raise RuntimeError("the transport is not started")
+        self._mesh.clients.serve = serve
+
+    async def probe(self, members: Collection[str] = ()) -> list[AddressReport]:
+        """Connect to each known address once more, also to this member's own. Say who answers.
+
+        This works before `start`, too, and takes a few seconds if an address does not answer.
+
+        :param members: leave out the addresses of all others, which may be gone. Empty: all
+        """
+        key, book = self._cluster_key, AddressBook("", self._addresses, _ignore)
+        certificates = self._certificates or DerivedCertificates(key)
+        known = book if self._mesh is None else self._mesh.book
+        searches = self._discovery if self._mesh is None else None
+        found = () if searches is None else await searches.find()
+        return await probe(key, certificates, (*self._join, *found), known.entries, members)
+
+    async def stop(self) -> None:
+        """Close everything. Idempotent."""
+        if self._discovery is not None:
+            await self._discovery.stop()
+        if self._listener is not None:
+            await self._listener.stop()
+        if self._mesh is not None:
+            self._mesh.stop()
+            await self._mesh.wait_closed(_CLOSE_TIMEOUT)
+
+    @property
+    def is_searching(self) -> bool:
+        """An address of a member was not tried yet, or others may still be found."""
+        is_discovering = self._discovery is not None and self._discovery.is_searching
+        return self._mesh is None or is_discovering or self._mesh.is_searching
+
+    def stats(self) -> dict[str, PeerStats]:
+        """Return statistics about all peers."""
+        return self._mesh.links.stats() if self._mesh is not None else {}
+
+
+def _ignore(_event: object) -> None:
+    pass

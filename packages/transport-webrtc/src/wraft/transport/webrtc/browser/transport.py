@@ -1,0 +1,84 @@
+"""`BrowserTransport`: the transport of a member in a browser window."""
+
+import asyncio
+from collections.abc import Sequence
+
+import js
+
+from wraft.transport.webrtc.browser.connection import BrowserConnection
+from wraft.transport.webrtc.browser.event_handlers import EventHandlers
+from wraft.transport.webrtc.browser.js_types import Window
+from wraft.transport.webrtc.browser.websocket import BrowserSocket
+from wraft.transport.webrtc.connection_codes.transport import CodeTransport
+from wraft.transport.webrtc.errors import WebRTCUnavailable
+from wraft.transport.webrtc.mesh.backend import Peering
+from wraft.transport.webrtc.mesh.network_paths import NetworkPath
+from wraft.transport.webrtc.mesh.transport import AsyncioBackend
+from wraft.transport.webrtc.signalling.broker_address import is_broker_address
+from wraft.transport.webrtc.signalling.introducer_frames import IceServer
+from wraft.transport.webrtc.signalling.introducer_socket import Socket, SocketOwner
+
+_window: Window = js
+
+
+class _Backend(AsyncioBackend):
+    """`mesh.backend.Backend` in a browser."""
+
+    def __init__(self, cluster_key: str) -> None:
+        super().__init__()
+        self._cluster_key = cluster_key
+        self._network = EventHandlers()
+        self._network.on(_window, "ononline", self._on_online)
+
+    def stop(self) -> None:
+        super().stop()
+        self._network.clear()
+
+    def open_socket(self, address: str, owner: SocketOwner) -> Socket:
+        if is_broker_address(address):
+            from wraft.transport.webrtc.browser.mqtt import open_broker_socket  # noqa: PLC0415  few pages
+
+            return open_broker_socket(address, self._cluster_key, owner)
+        return self.open_with_token(address, owner, BrowserSocket)
+
+    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> BrowserConnection:
+        return BrowserConnection(peering, ice_servers)
+
+    def _on_online(self, _event: object) -> None:
+        self.mesh.on_network_changed()
+
+
+class BrowserTransport(CodeTransport[_Backend]):
+    """The transport of a member in a browser window. See `MeshTransport` for its methods.
+
+    It runs in the page's main thread, and calls `deliver` in the event of each message. `start`
+    raises `WebRTCUnavailable` if the browser has no WebRTC.
+    """
+
+    def _make_backend(self) -> _Backend:
+        if not hasattr(_window, "RTCPeerConnection"):
+            raise WebRTCUnavailable(
+                "This browser has no WebRTC, or it is switched off, so this window cannot connect"
+                " to the others. Use a current Chromium, Firefox or Safari, and allow WebRTC."
+            )
+        return _Backend(self._cluster_key)
+
+    async def paths(self) -> dict[str, NetworkPath]:
+        """Return the network path to each connected peer, as far as the browser knows it.
+
+        It asks the browser each time, which takes a millisecond or two.
+        """
+        if self._mesh is None:
+            return {}
+        found = {}
+        for peer, connection in self._mesh.connections().items():
+            if isinstance(connection, BrowserConnection):
+                path = await connection.path()
+                if path is not None:
+                    found[peer] = path
+        return found
+
+    async def stop(self) -> None:
+        """Leave the cluster's room and close everything. No callback is called afterwards."""
+        self.leave()
+        await asyncio.sleep(0)  # the event handlers are destroyed in the next turn of the loop

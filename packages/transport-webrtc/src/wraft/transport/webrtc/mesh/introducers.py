@@ -1,0 +1,216 @@
+"""All introducers of a member. To the mesh they are one.
+
+The member joins its room at each of them, so it meets every peer that reaches at least one.
+"""
+
+from collections.abc import Callable, Sequence
+from random import Random
+from typing import Any, Protocol
+
+from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
+from wraft.transport.webrtc.mesh.backend import Backend
+from wraft.transport.webrtc.mesh.introducer import Introducer
+from wraft.transport.webrtc.mesh.room import Room, Route
+from wraft.transport.webrtc.signalling.client import IntroducerClient, SignallingSettings
+from wraft.transport.webrtc.signalling.introducer_address import address_for_room
+from wraft.transport.webrtc.signalling.introducer_frames import (
+    IceServer,
+    IceServers,
+    Joined,
+    Left,
+    Refusal,
+    ServerFrame,
+    Signal,
+    Welcome,
+)
+
+_BEST_FIRST = (
+    IntroducerState.JOINED,
+    IntroducerState.CONNECTING,
+    IntroducerState.REFUSED,
+    IntroducerState.LOST,
+)
+
+
+class IntroducersOwner(Protocol):
+    """Learns who can be reached, and what arrives."""
+
+    def on_found(self, peers: Sequence[str]) -> None:
+        """These peers were in the room before."""
+
+    def on_rerouted(self, peers: Sequence[str]) -> None:
+        """Signals to these peers take another way now. Earlier ones may be lost."""
+
+    def on_unreachable(self, peers: Sequence[str]) -> None:
+        """No introducer reaches these peers now. They may still be in the room."""
+
+    def on_introducer_frame(self, frame: ServerFrame) -> None:
+        """Take a frame that concerns the mesh."""
+
+    def on_invalid_frame(self, reason: str) -> None:
+        """A frame was ignored."""
+
+    def on_introducer_refusal(self, address: str, refusal: Refusal) -> None:
+        """The introducer at this public address refused a frame."""
+
+    def on_introducer_changed(self, status: IntroducerStatus) -> None:
+        """The state or the problem of an introducer changed."""
+
+    def schedule(self) -> None:
+        """A deadline may have changed."""
+
+
+class Introducers:
+    """The introducers at these addresses. Is an `IntroducerOwner`."""
+
+    def __init__(
+        self,
+        member: str,
+        room: str,
+        addresses: Sequence[str],
+        *,
+        backend: Backend,
+        clock: Callable[[], float],
+        rng: Random,
+        owner: IntroducersOwner,
+        incarnation: Incarnation | None = None,
+        settings: SignallingSettings | None = None,
+    ) -> None:
+        self.state = IntroducerState.CONNECTING
+        """The best state of all of them."""
+        self.problem: str | None = None
+        """What is wrong with the best one, as a sentence for the user of a page. None if one works.
+        """
+        self._owner = owner
+        self._room = Room()
+        self._ice_servers: dict[Route, Sequence[IceServer]] = {}
+        self.other_ice_servers: Sequence[IceServer] = ()
+        """Those that members have named. They are used only if no introducer names any."""
+        self._all = [
+            Introducer(
+                address_for_room(address, room),
+                IntroducerClient(member, room, rng=rng, incarnation=incarnation, settings=settings),
+                backend=backend,
+                clock=clock,
+                owner=self,
+            )
+            for address in addresses
+        ]
+
+    @property
+    def deadline(self) -> float | None:
+        """When to call `tick`; None if nothing is to be done."""
+        deadlines = (one.client.deadline for one in self._all)
+        return min((time for time in deadlines if time is not None), default=None)
+
+    @property
+    def statuses(self) -> tuple[IntroducerStatus, ...]:
+        """The state of each introducer."""
+        return tuple(one.status for one in self._all)
+
+    @property
+    def ice_servers(self) -> tuple[IceServer, ...]:
+        """The STUN and TURN servers that the introducers have named."""
+        servers: list[IceServer] = []
+        for named in self._ice_servers.values():
+            servers += [server for server in named if server not in servers]
+        return tuple(servers or self.other_ice_servers)
+
+    def start(self) -> None:
+        """Begin to connect. Call it once."""
+        for one in self._all:
+            one.start()
+
+    def signal(self, peer: str, body: dict[str, Any]) -> None:
+        """Send a signal to a peer. It is lost if no introducer reaches it."""
+        route = self._room.route(peer)
+        if route is not None:
+            route.signal(peer, body)
+
+    def reaches(self, peer: str) -> bool:
+        """Whether a signal can be sent to this peer."""
+        return self._room.route(peer) is not None
+
+    def can_meet(self, one: str, other: str) -> bool:
+        """Whether both are in the room of one introducer, and meet without help."""
+        return self._room.can_meet(one, other)
+
+    def add_route(self, route: Route, peer: str) -> bool:
+        """Use a way through another member, where the peer was heard. True: another was used."""
+        return self._room.add_member(route, peer)
+
+    def forget_members(self, peer: str) -> None:
+        """Forget the ways to a peer through other members: it is connected."""
+        if self._room.forget_members(peer):
+            self._owner.on_unreachable([peer])
+
+    def remove_route(self, route: Route, peer: str) -> None:
+        """This way does not reach the peer any more."""
+        self._remove_routes(route, [peer])
+
+    def reconnect(self) -> None:
+        """Connect anew at once, because the network changed and the connections may be dead."""
+        for one in self._all:
+            one.reconnect()
+
+    def tick(self, now: float) -> None:
+        """Do what is due."""
+        for one in self._all:
+            one.tick(now)
+
+    def leave(self) -> None:
+        """Leave the room, and report nothing any more. Idempotent."""
+        for one in self._all:
+            one.leave()
+
+    # ------------------------------------------------------------------ reports of the introducers
+
+    def on_frame(self, introducer: Introducer, frame: ServerFrame) -> None:
+        """See `IntroducerOwner`."""
+        match frame:
+            case Welcome(members, ice_servers):
+                self._ice_servers[introducer] = ice_servers
+                self._owner.on_introducer_frame(frame)
+                self._owner.on_found([one for one in members if self._room.add(introducer, one)])
+            case IceServers(ice_servers):
+                self._ice_servers[introducer] = ice_servers
+            case Joined(member):
+                if self._room.add(introducer, member):
+                    self._owner.on_introducer_frame(frame)
+            case Left(member):
+                if self._room.remove(introducer, member):
+                    if self._room.route(member) is None:
+                        self._owner.on_introducer_frame(frame)
+                    else:
+                        self._owner.on_rerouted([member])
+            case Signal(sender):
+                self._room.add(introducer, sender)
+                self._owner.on_introducer_frame(frame)
+            case Refusal():
+                self._owner.on_introducer_refusal(introducer.status.address, frame)
+            case _:
+                self._owner.on_introducer_frame(frame)
+
+    def on_disconnected(self, introducer: Route) -> None:
+        """See `IntroducerOwner`."""
+        self._remove_routes(introducer, self._room.peers_of(introducer))
+
+    def _remove_routes(self, introducer: Route, peers: Sequence[str]) -> None:
+        affected = [peer for peer in peers if self._room.remove(introducer, peer)]
+        self._owner.on_unreachable([one for one in affected if self._room.route(one) is None])
+        self._owner.on_rerouted([one for one in affected if self._room.route(one) is not None])
+
+    def on_invalid_frame(self, reason: str) -> None:
+        """See `IntroducerOwner`."""
+        self._owner.on_invalid_frame(reason)
+
+    def on_state_changed(self, introducer: Introducer) -> None:
+        """See `IntroducerOwner`."""
+        best = min((one.client for one in self._all), key=lambda one: _BEST_FIRST.index(one.state))
+        self.state, self.problem = best.state, best.problem
+        self._owner.on_introducer_changed(introducer.status)
+
+    def schedule(self) -> None:
+        """See `IntroducerOwner`."""
+        self._owner.schedule()

@@ -1,0 +1,292 @@
+"""The negotiations with all members of the room: who is there, and whose signals count.
+
+`peer_negotiation.py` has the rules for two members. The rules here are:
+
+- The introducer's word ends no connection. A member that lost its introducer is still a good peer,
+  and one that leaves or restarts tells its peers itself.
+- A newer incarnation of a peer has no connection, so a connection to an older one is dropped. Every
+  signal of an older incarnation has one answer, `Superseded`, which names the newest one.
+
+No I/O, no clock and no randomness of its own. Methods return what is to be done, and whatever a
+peer sends, none raises.
+"""
+
+from collections.abc import Iterable
+from math import inf
+from random import Random
+
+from wraft.transport.common.incarnations import Comparison, IncarnationsSeen
+from wraft.transport.webrtc.mesh.negotiation_actions import Action, Ignored, SendBody
+from wraft.transport.webrtc.mesh.offer_ids import OfferIds
+from wraft.transport.webrtc.mesh.peer_negotiation import NegotiationSettings, PeerNegotiation, Stage
+from wraft.transport.webrtc.signalling.signal_bodies import (
+    Answer,
+    Body,
+    Candidate,
+    Check,
+    Gone,
+    Offer,
+    Superseded,
+    Wanted,
+)
+
+_MAX_PEERS = 256
+"""Twice as many as an introducer allows by default: a wrong one could name any number."""
+_ADMITTED_FOR = 20.0
+"""Seconds in which a newcomer finds the peers that it needs, through the one that admits it."""
+
+
+class Negotiator:
+    """The negotiations of `member` with all others.
+
+    The owner executes the returned actions in order, and calls `tick` at `deadline`. It reports
+    what the introducer and the connections report. A report about a connection that has been
+    replaced has no effect.
+
+    :param incarnations: the newest incarnations of all members; updated here
+    """
+
+    def __init__(
+        self,
+        member: str,
+        *,
+        rng: Random,
+        settings: NegotiationSettings | None = None,
+        incarnations: IncarnationsSeen | None = None,
+    ) -> None:
+        self._member = member
+        self._incarnations = incarnations or IncarnationsSeen()
+        self._rng = rng
+        self._settings = settings or NegotiationSettings()
+        self._ids = OfferIds(rng)
+        self._peers: dict[str, PeerNegotiation] = {}
+        self.needed: frozenset[str] | None = None
+        """The peers that the member needs, also those that another transport connects; None: all.
+        """
+        self._accepts_others = True
+        self._connects_to_all = True
+        self._excluded: frozenset[str] = frozenset()
+        """Peers that another transport has connected."""
+        self._guests: dict[str, float] = {}
+        """Peers that may know nobody else yet, and until when the member keeps their connection. It
+        ends in any case at the next choice."""
+        self._check_at: float | None = None
+        """When to see whether a needed peer is connected."""
+
+    def stage(self, peer: str) -> Stage:
+        """Return how far the connection to a peer is."""
+        known = self._peers.get(peer)
+        return known.stage if known else Stage.IDLE
+
+    @property
+    def present(self) -> frozenset[str]:
+        """The others in the room, as far as known."""
+        return frozenset(peer for peer, known in self._peers.items() if known.present)
+
+    @property
+    def deadline(self) -> float | None:
+        """When to call `tick`; None if nothing is to be done."""
+        deadlines = (self._check_at, *(known.deadline for known in self._peers.values()))
+        return min((time for time in deadlines if time is not None), default=None)
+
+    def choose(
+        self, now: float, needed: frozenset[str] | None, *, accept_others: bool
+    ) -> list[Action]:
+        """Connect to these peers only; None: to all. See `MeshTransport.choose_peers`."""
+        self.needed, self._accepts_others = needed, accept_others
+        self._guests.clear()
+        self._connects_to_all = needed is None
+        self._check_at = None if needed is None else now + self._settings.patience
+        return self._choose_all(now) + self.tick(now)
+
+    def exclude(self, now: float, peers: frozenset[str]) -> list[Action]:
+        """Connect to none of these. See `MeshTransport.exclude_peers`."""
+        self._excluded = peers
+        return self._choose_all(now) + self.tick(now)
+
+    def _choose_all(self, now: float) -> list[Action]:
+        return [action for known in self._peers.values() for action in self._choose(now, known)]
+
+    def needs(self, peer: str) -> bool:
+        """Whether the member connects to this peer by itself."""
+        is_needed = self._connects_to_all or peer in (self.needed or ())
+        return is_needed and peer not in self._excluded
+
+    def accepts(self, peer: str) -> bool:
+        """Whether it also does if only the peer needs the connection."""
+        accepts_others = self._accepts_others or peer in self._guests
+        return self.needs(peer) or (accepts_others and peer not in self._excluded)
+
+    def admit(self, now: float, peer: str) -> None:
+        """Accept a connection to this peer for some seconds."""
+        known = self._find_or_add(peer)
+        if known is not None:
+            self._guests[peer] = now + _ADMITTED_FOR
+            known.is_accepted = True
+
+    def _choose(self, now: float, known: PeerNegotiation) -> list[Action]:
+        peer = known.peer
+        return known.choose(now, is_needed=self.needs(peer), is_accepted=self.accepts(peer))
+
+    def _check_needed(self, now: float) -> list[Action]:
+        """If no needed peer is connected, connect to all: one of them may know better."""
+        self._check_at = now + self._settings.patience
+        self._guests = {peer: end for peer, end in self._guests.items() if end > now}
+        connected = {peer for peer, known in self._peers.items() if known.stage is Stage.CONNECTED}
+        connected |= self._excluded
+        self._connects_to_all = not (connected & self.needed if self.needed else connected)
+        return self._choose_all(now)
+
+    def tick(self, now: float) -> list[Action]:
+        """Do what is due."""
+        actions: list[Action] = []
+        if self._check_at is not None and self._check_at <= now:
+            actions += self._check_needed(now)
+        for known in list(self._peers.values()):
+            if known.deadline is not None and known.deadline <= now:
+                actions += known.tick(now)
+                self._forget_if_over(known)
+        return actions
+
+    # ------------------------------------------------------------------------------------- the room
+
+    def on_found(self, now: float, peers: Iterable[str]) -> list[Action]:
+        """Take peers that were in the room before, or that are reached in another way now.
+
+        Connections continue.
+        """
+        actions: list[Action] = []
+        for peer in sorted(set(peers) - {self._member}):
+            member = self._find_or_add(peer)
+            actions += [] if member is None else member.on_joined(now)
+        return actions + self.tick(now)
+
+    def on_joined(self, now: float, peer: str) -> list[Action]:
+        """A peer joined the room."""
+        known = self._find_or_add(peer)
+        return [] if known is None else known.on_joined(now, is_new=True) + self.tick(now)
+
+    def on_left(self, peer: str, reason: str) -> list[Action]:
+        """A peer left the room."""
+        known = self._peers.get(peer)
+        if known is None:
+            return []
+        actions = known.on_left(reason)
+        self._forget_if_over(known)
+        return actions
+
+    def on_unreachable(self, peers: Iterable[str]) -> None:
+        """Begin no attempts with these peers until an introducer reaches them again."""
+        for peer in peers:
+            known = self._peers.get(peer)
+            if known is not None:
+                known.set_absent()
+                self._forget_if_over(known)
+
+    def retry_soon(self, now: float) -> list[Action]:
+        """Forget all failures, because the network changed."""
+        for known in self._peers.values():
+            known.retry_soon(now)
+        return self.tick(now)
+
+    # ---------------------------------------------------------------------------------- the signals
+
+    def on_signal(self, now: float, sender: str, body: Body) -> list[Action]:
+        """Handle a signal of a peer. The owner has verified it."""
+        known = None if sender == self._member else self._find_or_add(sender)
+        if known is None:
+            return [
+                Ignored(sender, "it has this member's own id, or the room has too many members")
+            ]
+        comparison = self._incarnations.add(sender, body.incarnation)
+        if comparison is Comparison.OLDER:
+            newest = self._incarnations.newest(sender)
+            return [] if newest is None else [SendBody(sender, Superseded(newest))]
+        actions = [] if known.present else self.on_joined(now, sender)
+        if comparison is Comparison.NEWER:
+            actions += known.restart(now)
+            actions += self.tick(now)
+        match body:
+            case Offer():
+                actions += known.on_offer(now, body)
+            case Answer():
+                actions += known.on_answer(body)
+            case Candidate():
+                actions += known.on_candidate(body)
+            case Wanted():
+                actions += known.on_wanted(now)
+                actions += self.tick(now)
+            case Check():
+                actions += known.on_check(body)
+            case Gone():
+                actions += known.on_gone(now, body)
+                actions += self.tick(now)
+            case Superseded():
+                pass  # concerns the local member's incarnation: see `fencing.py`
+        return actions
+
+    # ------------------------------------------------------------------------------ the connections
+
+    def new_offer_id(self) -> str:
+        """Make the id of an offer to a peer that is not known yet."""
+        return self._ids.next()
+
+    def adopt(
+        self, now: float, peer: str, body: Offer | Answer, *, within: float
+    ) -> list[Action] | None:
+        """Take a connection that was negotiated with this body, but without signals.
+
+        None: the peer is connected already, or there is a newer incarnation of it.
+
+        :param within: seconds until it must be connected
+        """
+        known = self._find_or_add(peer)
+        comparison = self._incarnations.add(peer, body.incarnation)
+        if known is None or comparison is Comparison.OLDER:
+            return None
+        restarted = known.restart(now) if comparison is Comparison.NEWER else []
+        if known.stage is Stage.CONNECTED:
+            return None
+        self._guests[peer] = inf  # people have made the connection
+        return [*restarted, *known.adopt(now, body.offer, within)]
+
+    def on_local_description(self, peer: str, offer: str, sdp: str) -> list[Action]:
+        """Send a connection's offer or answer."""
+        known = self._peers.get(peer)
+        return [] if known is None else known.on_local_description(offer, sdp)
+
+    def on_local_candidate(self, peer: str, candidate: Candidate) -> list[Action]:
+        """Send a candidate of a connection."""
+        known = self._peers.get(peer)
+        return [] if known is None else known.on_local_candidate(candidate)
+
+    def on_connected(self, now: float, peer: str, offer: str) -> None:
+        """The link of this offer is connected."""
+        known = self._peers.get(peer)
+        if known is not None:
+            known.on_connected(now, offer)
+
+    def on_lost(self, now: float, peer: str, offer: str) -> None:
+        """A connection ended, connected or not. The owner has closed it."""
+        self._guests.pop(peer, None)
+        known = self._peers.get(peer)
+        if known is not None:
+            known.on_lost(now, offer)
+            self._forget_if_over(known)
+
+    def _find_or_add(self, peer: str) -> PeerNegotiation | None:
+        known = self._peers.get(peer)
+        if known is None and len(self._peers) < _MAX_PEERS:
+            known = self._peers[peer] = PeerNegotiation(
+                peer,
+                is_offerer=self._member < peer,
+                ids=self._ids,
+                rng=self._rng,
+                settings=self._settings,
+            )
+            self._choose(0.0, known)  # It is not present yet, so this does nothing more.
+        return known
+
+    def _forget_if_over(self, known: PeerNegotiation) -> None:
+        if known.is_over:
+            self._peers.pop(known.peer, None)

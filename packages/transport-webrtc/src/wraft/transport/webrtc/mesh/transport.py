@@ -1,0 +1,236 @@
+"""What the transports of all platforms share: the asyncio event loop, and the public interface."""
+
+import asyncio
+import re
+import time
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Sequence
+from random import SystemRandom
+from typing import Generic, TypeVar
+
+from wraft.transport.common.events import PeerStats
+from wraft.transport.common.link.link import Link
+from wraft.transport.common.member_transport import MemberTransport
+from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus, TransportEvent
+from wraft.transport.webrtc.mesh.backend import Connection, Peering
+from wraft.transport.webrtc.mesh.mesh import Mesh
+from wraft.transport.webrtc.mesh.mesh_settings import MeshSettings
+from wraft.transport.webrtc.mesh.token_socket import AccessToken, OpenSocket, TokenSocket
+from wraft.transport.webrtc.signalling.introducer_address import (
+    ADDRESS_DESCRIPTION,
+    is_introducer_address,
+)
+from wraft.transport.webrtc.signalling.introducer_frames import IceServer
+from wraft.transport.webrtc.signalling.introducer_socket import Socket, SocketOwner
+
+
+class AsyncioBackend(ABC):
+    """A `Backend` whose timer is the running event loop's. Subclasses add the rest."""
+
+    mesh: Mesh
+    access_token: AccessToken | None = None
+
+    def __init__(self) -> None:
+        self._loop = asyncio.get_running_loop()
+        self._timer: asyncio.TimerHandle | None = None
+        self._wakes_at = 0.0
+
+    @abstractmethod
+    def open_socket(self, address: str, owner: SocketOwner) -> Socket:
+        """See `Backend`."""
+
+    @abstractmethod
+    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> Connection:
+        """See `Backend`."""
+
+    def open_with_token(self, address: str, owner: SocketOwner, open_socket: OpenSocket) -> Socket:
+        """Open a WebSocket, with a token if there is a function that gets one."""
+        if self.access_token is None:
+            return open_socket(address, owner)
+        return TokenSocket(address, owner, self.access_token, open_socket)
+
+    def wake_at(self, when: float) -> None:
+        """See `Backend`."""
+        if self._timer is not None:
+            if self._wakes_at <= when:
+                return  # waking too early does no harm, and costs less than a new timer
+            self._timer.cancel()
+        self._wakes_at = when
+        self._timer = self._loop.call_later(max(0.0, when - time.monotonic()), self._wake)
+
+    def stop(self) -> None:
+        """Cancel the timer."""
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+
+    def _wake(self) -> None:
+        self._timer = None
+        self.mesh.tick()
+
+
+_ICE_URL = re.compile("(stun|turn)s?:.")
+
+BackendT = TypeVar("BackendT", bound=AsyncioBackend)
+
+
+class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT]):
+    """A mesh of data channels with all other members of a cluster.
+
+    It has the methods of wraft.core's `Transport`, `FencingTransport` and `SelectiveTransport`. Use
+    it in one event loop only, the one that runs in `start`.
+
+    :param introducers: the address of an introducer, `wss://host:port/v1`, or several. The member
+        joins its room at all of them, and needs one that works. `mqtts://host:port/mqtt` is that of
+        an MQTT broker: see `signalling/broker_address.py`
+    :param cluster_key: 32 lower-case hexadecimal digits; the introducer sees only a hash of it
+    :param ice_servers: STUN and TURN servers beside those that the introducer names
+    :param access_token: gets a token for introducers that need one, before each connection; see
+        docs/how_to/protect_the_introducer.md
+    :param on_event: called with each event; must not raise
+    :raises ValueError: the address, the key or the URL of a STUN or TURN server is malformed.
+    :raises TypeError: another argument has the wrong type.
+    """
+
+    def __init__(
+        self,
+        introducers: str | Sequence[str],
+        cluster_key: str,
+        *,
+        ice_servers: Sequence[IceServer] = (),
+        access_token: AccessToken | None = None,
+        on_event: Callable[[TransportEvent], None] | None = None,
+        settings: MeshSettings | None = None,
+    ) -> None:
+        self._introducers = (introducers,) if isinstance(introducers, str) else tuple(introducers)
+        if not self._introducers:
+            raise ValueError("introducers is empty, but must have an address")
+        for address in self._introducers:
+            if not is_introducer_address(address):
+                raise ValueError(f"introducers has {address!r}, not {ADDRESS_DESCRIPTION}")
+        for server in ice_servers:
+            _check_ice_server(server)
+        if settings is not None and not isinstance(settings, MeshSettings):
+            raise TypeError(f"settings is {settings!r}, but must be a MeshSettings")
+        self._settings = settings or MeshSettings()
+        super().__init__(cluster_key, on_event, self._settings.link.max_payload)
+        self._ice_servers = tuple(ice_servers)
+        self._access_token = access_token
+        self._backend: BackendT | None = None
+        self._needed: frozenset[str] | None = None
+        self._accepts_others = True
+        self._excluded: frozenset[str] = frozenset()
+
+    @abstractmethod
+    def _make_backend(self) -> BackendT:
+        """Make the backend of this platform."""
+
+    async def start(
+        self,
+        node_id: str,
+        deliver: Callable[[str, bytes], None],
+        peers_changed: Callable[[frozenset[str]], None],
+    ) -> None:
+        """Begin to connect, and return at once.
+
+        :param node_id: this member's id, see `signalling.member_id`
+        :param deliver: called with the sender and the payload of each message
+        :param peers_changed: called with the connected peers after each change
+        :raises RuntimeError: it was called before.
+        :raises ValueError: `node_id` is malformed.
+        """
+        callbacks = self._prepare_start(node_id, deliver, peers_changed)
+        backend = self._backend = self._make_backend()
+        backend.access_token = self._access_token
+        self._mesh = backend.mesh = Mesh(
+            node_id,
+            self._cluster_key,
+            self._introducers,
+            backend,
+            callbacks,
+            clock=time.monotonic,
+            rng=SystemRandom(),
+            history=self._history,
+            ice_servers=self._ice_servers,
+            settings=self._settings,
+        )
+        self.choose_peers(self._needed, accept_others=self._accepts_others)
+        self.exclude_peers(self._excluded)
+        self._mesh.start()
+
+    def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
+        """Connect to some peers only. Two members are connected if one needs it and both accept it.
+
+        A member that is connected to none of these for a few seconds connects to all.
+
+        :param needed: the peers that this member needs; None: all
+        :param accept_others: also accept connections of others
+        """
+        self._needed, self._accepts_others = needed, accept_others
+        if self._mesh is not None:
+            self._mesh.choose_peers(needed, accept_others=accept_others)
+
+    def exclude_peers(self, peers: frozenset[str]) -> None:
+        """Connect to none of these peers: another transport has connected them."""
+        self._excluded = peers
+        if self._mesh is not None:
+            self._mesh.exclude_peers(peers)
+
+    def on_linked(self, link: Link) -> None:
+        """Find members through a link of another transport: see `LinkObserver`."""
+        if self._mesh is not None:
+            self._mesh.introductions.on_linked(link)
+
+    def on_unlinked(self, link: Link) -> None:
+        """See `LinkObserver`."""
+        if self._mesh is not None:
+            self._mesh.introductions.on_unlinked(link)
+
+    def on_introduction(self, link: Link, text: bytes) -> None:
+        """See `LinkObserver`."""
+        if self._mesh is not None:
+            self._mesh.introductions.on_introduction(link, text)
+
+    def drop(self, peer: str) -> bool:
+        """End the link to a peer as if it had failed; it is made again. False: there is none."""
+        return self._mesh is not None and self._mesh.drop(peer)
+
+    @abstractmethod
+    async def stop(self) -> None:
+        """Leave the cluster's room and close everything. Idempotent."""
+
+    def leave(self) -> None:
+        """Stop without waiting, for example in a page's `pagehide` event. Idempotent.
+
+        What takes longer is done by the event loop, if it continues to run.
+        """
+        if self._mesh is not None and self._backend is not None:
+            self._mesh.stop()
+            self._backend.stop()
+
+    @property
+    def introducer_state(self) -> IntroducerState:
+        """The state of the best connection to an introducer. Links do not depend on it."""
+        return self._mesh.introducers.state if self._mesh else IntroducerState.CONNECTING
+
+    @property
+    def introducers(self) -> tuple[IntroducerStatus, ...]:
+        """The state of each introducer; none before `start`."""
+        return self._mesh.introducers.statuses if self._mesh else ()
+
+    @property
+    def problem(self) -> str | None:
+        """Why no introducer works, as a sentence for a user; None if one does."""
+        return self._mesh.introducers.problem if self._mesh else None
+
+    def stats(self) -> dict[str, PeerStats]:
+        """Return statistics about everyone in the room and everyone connected."""
+        return self._mesh.stats() if self._mesh else {}
+
+
+def _check_ice_server(server: IceServer) -> None:
+    if not isinstance(server, IceServer):
+        raise TypeError(f"ice_servers has {server!r}, but must have IceServer objects")
+    urls = server.urls if isinstance(server.urls, list | tuple) else [server.urls]
+    if not urls or not all(_ICE_URL.match(str(url)) for url in urls):
+        raise ValueError(f"ice_servers has {urls!r}, but must have URLs like stun:host")

@@ -1,0 +1,158 @@
+"""The connection to an MQTT broker, which its owner uses like the WebSocket to an introducer."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import secrets
+import time
+from collections.abc import Callable, Iterable
+
+import msgspec
+
+from wraft.transport.webrtc.mqtt.client import BrokerRefusal, Cipher, Connection, Platform, Received
+from wraft.transport.webrtc.mqtt.room import Action, BrokerRoom, Publish
+from wraft.transport.webrtc.mqtt.room_keys import RoomKeys
+from wraft.transport.webrtc.signalling.broker_address import parse_broker_address
+from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
+
+_CLOSE_TIMEOUT = 1.0
+"""Seconds for the last messages."""
+
+_MAX_WAITING = 1000
+"""Messages of the broker. Others are dropped, so that a hostile one cannot fill the memory."""
+_MAX_BYTES = 262_144
+"""Of a message. Signals are smaller."""
+
+_logger = logging.getLogger("wraft.transport.webrtc.mqtt")
+
+
+class BrokerSocket:
+    """A connection that opens by itself, in a task. Is a `Socket`.
+
+    One task does everything, so messages keep their order although encryption is asynchronous.
+
+    :param address: see `signalling/broker_address.py`
+    :param on_closing: called with a task that ends when the connection is closed, after `close`
+    """
+
+    def __init__(
+        self,
+        address: str,
+        cluster_key: str,
+        owner: SocketOwner,
+        platform: Platform,
+        *,
+        on_closing: Callable[[asyncio.Task[None]], None],
+    ) -> None:
+        self._address = parse_broker_address(address)
+        self._keys = RoomKeys(cluster_key, self._address.prefix)
+        self._owner = owner
+        self._platform = platform
+        self._on_closing = on_closing
+        self._is_closing = False
+        self._events: asyncio.Queue[str | Received | None] = asyncio.Queue()
+        """Frames of the owner, and messages of the broker. None ends the connection."""
+        self._task = asyncio.get_running_loop().create_task(self._run())
+
+    def send(self, text: str) -> None:
+        """See `Socket`."""
+        self._events.put_nowait(text)
+
+    def close(self) -> None:
+        """See `Socket`."""
+        if not self._is_closing:
+            self._is_closing = True
+            self._events.put_nowait(None)
+            self._on_closing(asyncio.get_running_loop().create_task(self._finish()))
+
+    async def _finish(self) -> None:
+        await asyncio.wait({self._task}, timeout=_CLOSE_TIMEOUT)
+        self._task.cancel()
+        await asyncio.wait({self._task})
+
+    async def _run(self) -> None:
+        # The broker must know the last will at once, and that depends on the first frame.
+        self._owner.on_opened()
+        try:
+            join = await self._events.get()
+            if isinstance(join, str):
+                await self._use_broker(join)
+        except BrokerRefusal as refusal:
+            self._report(_refused(str(refusal)))
+        except OSError:
+            pass  # it closed, or could not be opened
+        except Exception:
+            # Report the end in any case: the mesh tries again only then.
+            _logger.exception("the connection to the MQTT broker failed")
+        if not self._is_closing:
+            self._owner.on_closed()
+
+    async def _use_broker(self, join: str) -> None:
+        cipher = await self._platform.make_cipher(self._keys.message_key)
+        connection_name = secrets.token_hex(8)
+        servers = self._address.ice_servers
+        room = BrokerRoom(join, self._keys, connection_name, ice_servers=servers)
+        last_will = room.last_will
+        async with self._platform.connect(self._address, last_will, self._receive) as connection:
+            await connection.subscribe(room.subscriptions)
+            await self._execute(room.on_subscribed(time.monotonic()), connection, cipher)
+            while True:
+                try:
+                    event = await self._next_event(room.deadline)
+                except TimeoutError:
+                    actions = room.tick(time.monotonic())
+                else:
+                    if event is None:
+                        break
+                    actions = await self._handle(event, room, cipher)
+                    if room.deadline is not None and room.deadline <= time.monotonic():
+                        actions += room.tick(time.monotonic())  # there may be no pause
+                await self._execute(actions, connection, cipher)
+            if self._is_closing:
+                await self._execute(room.on_leaving(), connection, cipher)
+
+    def _receive(self, message: Received | None) -> None:
+        if message is None or (
+            len(message.payload) <= _MAX_BYTES and self._events.qsize() < _MAX_WAITING
+        ):
+            self._events.put_nowait(message)
+
+    async def _next_event(self, deadline: float | None) -> str | Received | None:
+        delay = None if deadline is None else max(0.0, deadline - time.monotonic())
+        async with asyncio.timeout(delay):
+            return await self._events.get()
+
+    async def _handle(
+        self, event: str | Received, room: BrokerRoom, cipher: Cipher
+    ) -> list[Action]:
+        if isinstance(event, str):
+            return room.on_frame(time.monotonic(), event)
+        data: bytes | None = event.payload
+        if data:
+            data = await cipher.decrypt(data, event.topic.encode())
+        now = time.monotonic()
+        if data is None:
+            return room.on_forged(now, event.topic, retained=event.retained)
+        return room.on_message(now, event.topic, data, retained=event.retained)
+
+    async def _execute(
+        self, actions: Iterable[Action], connection: Connection, cipher: Cipher
+    ) -> None:
+        for action in actions:
+            if not isinstance(action, Publish):
+                self._report(action.text)
+            elif action.payload:
+                sealed = await cipher.encrypt(action.payload, action.topic.encode())
+                await connection.publish(msgspec.structs.replace(action, payload=sealed))
+            else:
+                await connection.publish(action)
+
+    def _report(self, frame: str) -> None:
+        if not self._is_closing:
+            self._owner.on_received(frame)
+
+
+def _refused(message: str) -> str:
+    refusal = {"type": "refused", "code": "broker", "message": message, "fatal": True}
+    return msgspec.json.encode(refusal).decode()

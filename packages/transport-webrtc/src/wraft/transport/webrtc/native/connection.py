@@ -1,0 +1,181 @@
+"""`mesh.backend.Connection` in a process: an aiortc connection with one data channel.
+
+The channel is negotiated, with id 0, as in a browser.
+"""
+
+import asyncio
+from collections import deque
+from collections.abc import Awaitable, Callable, Sequence
+
+from aiortc import RTCConfiguration, RTCPeerConnection, RTCSessionDescription
+
+from wraft.transport.webrtc.mesh.backend import Peering
+from wraft.transport.webrtc.native.datagrams import Datagrams
+from wraft.transport.webrtc.native.ice_checks import IceChecks
+from wraft.transport.webrtc.native.ice_servers import select_ice_servers
+from wraft.transport.webrtc.native.sctp import Association
+from wraft.transport.webrtc.native.sdp import clean_description, read_candidate
+from wraft.transport.webrtc.native.sockets import close_connection, enlarge_buffers
+from wraft.transport.webrtc.signalling.introducer_frames import IceServer
+from wraft.transport.webrtc.signalling.signal_bodies import Candidate
+
+_LABEL = "raft"
+
+
+class NativeConnection:
+    """See `mesh.backend.Connection`.
+
+    :param on_closing: gets a task when the connection is closed. Wait for it before the event loop
+        ends, and do not cancel it: otherwise tasks and sockets are left behind.
+    """
+
+    def __init__(
+        self,
+        peering: Peering,
+        ice_servers: Sequence[IceServer],
+        *,
+        on_closing: Callable[["asyncio.Task[None]"], None],
+    ) -> None:
+        self._peering = peering
+        self._steps: deque[Callable[[], Awaitable[None]]] = deque()
+        self._task: asyncio.Task[None] | None = None
+        self._on_closing = on_closing
+        self._closed = False
+        self._loop = asyncio.get_running_loop()
+        servers = select_ice_servers(ice_servers)
+        self._relay = next((it.urls for it in servers if str(it.urls).startswith("turn")), None)
+        self._connection = RTCPeerConnection(RTCConfiguration(servers))
+        self._channel = self._connection.createDataChannel(_LABEL, negotiated=True, id=0)
+        self._association = Association.of(self._connection, self._channel)
+        self._datagrams = Datagrams(self._association)
+        self._checks = IceChecks.of(self._association)
+        self._association.received = self._on_frame
+        self._association.drained = self._on_drained
+        self._send = self._association.send
+        self._in_flight = self._association.in_flight
+        self._connection.on("connectionstatechange", self._on_state)
+        self._channel.on("open", self._on_open)
+        self._channel.on("close", self._on_close)
+
+    # ---------------------------------------------------------------------------------- the channel
+
+    def transmit(self, frame: bytes) -> bool:
+        """See `link.Channel`. A frame that is sent before the channel is open waits for that."""
+        if self._channel.readyState in {"closing", "closed"}:
+            # Report it later: the caller is not prepared for the end of the link.
+            self._loop.call_soon(self._end, "the channel was closed")
+            return False
+        self._send(frame)
+        return True
+
+    def buffered(self) -> int:
+        """See `link.Channel`. Bytes count until the peer has acknowledged them."""
+        return self._in_flight.size
+
+    def _on_frame(self, frame: bytes) -> None:
+        if not self._closed:
+            self._peering.receive(frame)
+
+    def _on_open(self) -> None:
+        if not self._closed:
+            self._peering.on_opened()
+
+    def _on_drained(self) -> None:
+        if not self._closed:
+            self._peering.on_drained()
+
+    def _on_close(self) -> None:
+        self._end("the channel was closed")
+
+    # ------------------------------------------------------------------------------- the connection
+
+    def _on_state(self) -> None:
+        if self._connection.connectionState in {"failed", "closed"}:
+            self._end(f"the connection is {self._connection.connectionState}")
+
+    def make_offer(self) -> None:
+        """See `mesh.backend.Connection`. All candidates are in the offer."""
+        self._run_later(self._describe)
+
+    def make_answer(self, sdp: str) -> None:
+        """See `mesh.backend.Connection`. All candidates are in the answer."""
+        self._run_later(lambda: self._take_description("offer", sdp))
+        self._run_later(self._describe)
+
+    def take_answer(self, sdp: str) -> None:
+        """See `mesh.backend.Connection`."""
+        self._run_later(lambda: self._take_description("answer", sdp))
+
+    def take_candidate(self, candidate: Candidate) -> None:
+        """See `mesh.backend.Connection`."""
+        self._run_later(lambda: self._add_candidate(candidate))
+
+    def close(self) -> None:
+        """See `mesh.backend.Connection`. A task does it."""
+        if self._closed:
+            return
+        self._closed = True
+        self._checks.stop()
+        self._steps.clear()
+        self._on_closing(self._loop.create_task(self._finish()))
+
+    async def _finish(self) -> None:
+        # Wait for the current step: cancelled, it would leave sockets behind. It takes up to five
+        # seconds if a STUN or TURN server does not answer.
+        if self._task is not None:
+            await asyncio.wait({self._task})
+        self._association.sender.close()
+        self._datagrams.close()
+        await close_connection(self._connection, self._association)
+
+    def _run_later(self, step: Callable[[], Awaitable[None]]) -> None:
+        """Run a step after the ones before it: a candidate needs the description to be set."""
+        if self._closed:
+            return
+        self._steps.append(step)
+        if self._task is None:
+            self._task = self._loop.create_task(self._run())
+
+    async def _run(self) -> None:
+        try:
+            while self._steps:
+                await self._steps.popleft()()
+        except Exception as error:  # noqa: BLE001 - aiortc raises anything for a malformed SDP
+            self._end(f"aiortc reports an error: {str(error) or type(error).__name__}")
+        finally:
+            self._task = None
+
+    async def _describe(self) -> None:
+        await self._connection.setLocalDescription()
+        enlarge_buffers(self._association)
+        self._datagrams.attach()
+        if self._closed:
+            return
+        self._checks.start()
+        sdp = self._connection.localDescription.sdp
+        if "\na=candidate:" not in sdp:
+            raise OSError("this machine has no network address beside the loopback address")
+        if self._relay is not None and " typ relay" not in sdp:
+            # aiortc does not report which of the two it was.
+            self._peering.hint = (
+                f"The TURN server {self._relay} gives no relay: it does not answer, or it rejects"
+                " the credentials."
+            )
+        self._peering.on_local_description(sdp)
+        self._peering.on_gathered()
+
+    async def _take_description(self, kind: str, sdp: str) -> None:
+        description = RTCSessionDescription(clean_description(sdp), kind)
+        await self._connection.setRemoteDescription(description)
+
+    async def _add_candidate(self, candidate: Candidate) -> None:
+        try:
+            address = read_candidate(candidate)
+            if address is not None:
+                await self._connection.addIceCandidate(address)
+        except ValueError:
+            return  # another candidate may work, and the attempt has a timeout
+
+    def _end(self, detail: str) -> None:
+        if not self._closed:
+            self._peering.on_ended(detail)

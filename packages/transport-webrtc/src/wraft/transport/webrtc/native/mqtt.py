@@ -1,0 +1,130 @@
+"""MQTT in a process without a browser: aiomqtt, and AES-GCM of `cryptography`."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import secrets
+from collections.abc import AsyncIterator, Callable, Sequence
+from contextlib import asynccontextmanager
+
+import aiomqtt
+from aiomqtt.exceptions import MqttConnectError
+from cryptography.exceptions import InvalidTag
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+
+from wraft.transport.webrtc.mqtt.client import BrokerRefusal, Received
+from wraft.transport.webrtc.mqtt.room import Publish
+from wraft.transport.webrtc.native.websocket import loopback_address
+from wraft.transport.webrtc.signalling.broker_address import BrokerAddress
+
+_KEEP_ALIVE = 20
+"""Seconds between two pings. After one and a half of them the broker publishes the last will."""
+_TIMEOUT = 5.0
+"""Seconds for each answer of the broker."""
+_MAX_WAITING = 1000
+"""Messages of the broker that are not read yet. The library drops others."""
+_NONCE = 12
+_FAILED = 128
+"""From this code on, a subscription was refused."""
+
+# The library warns of each message that it drops, and a hostile broker can send any number.
+_logger = logging.getLogger("wraft.transport.webrtc.aiomqtt")
+_logger.setLevel(logging.ERROR)
+
+
+class NativeCipher:
+    """Is a `Cipher`."""
+
+    def __init__(self, key: bytes) -> None:
+        self._aes = AESGCM(key)
+
+    async def encrypt(self, data: bytes, context: bytes) -> bytes:
+        """See `Cipher`."""
+        nonce = secrets.token_bytes(_NONCE)
+        return nonce + self._aes.encrypt(nonce, data, context)
+
+    async def decrypt(self, data: bytes, context: bytes) -> bytes | None:
+        """See `Cipher`."""
+        try:
+            return self._aes.decrypt(data[:_NONCE], data[_NONCE:], context)
+        except (InvalidTag, ValueError):
+            return None
+
+
+class _Connection:
+    def __init__(self, client: aiomqtt.Client) -> None:
+        self._client = client
+
+    async def subscribe(self, topics: Sequence[str]) -> None:
+        codes = await self._client.subscribe([(topic, 0) for topic in topics])
+        if any(getattr(code, "value", code) >= _FAILED for code in codes):
+            raise BrokerRefusal("The MQTT broker does not allow this user to subscribe to topics.")
+
+    async def publish(self, message: Publish) -> None:
+        await self._client.publish(message.topic, message.payload, retain=message.retain)
+
+
+class NativePlatform:
+    """Is a `Platform`."""
+
+    async def make_cipher(self, key: bytes) -> NativeCipher:
+        """See `Platform`."""
+        return NativeCipher(key)
+
+    @asynccontextmanager
+    async def connect(
+        self,
+        address: BrokerAddress,
+        last_will: Publish,
+        receive: Callable[[Received | None], None],
+    ) -> AsyncIterator[_Connection]:
+        """See `Platform`."""
+        # A certificate is for a name.
+        loopback = None if address.uses_tls else loopback_address(address.url)
+        client = aiomqtt.Client(
+            loopback or address.host,
+            address.port,
+            username=address.user,
+            password=address.password,
+            will=aiomqtt.Will(last_will.topic, last_will.payload, retain=last_will.retain),
+            keepalive=_KEEP_ALIVE,
+            max_queued_incoming_messages=_MAX_WAITING,
+            logger=_logger,
+            timeout=_TIMEOUT,
+            transport="websockets",
+            websocket_path=address.path,
+            tls_params=aiomqtt.TLSParameters() if address.uses_tls else None,
+        )
+        opening = asyncio.create_task(client.__aenter__())
+        try:
+            # A thread opens the connection, and cannot be cancelled.
+            await asyncio.shield(opening)
+            reader = asyncio.create_task(_read(client, receive))
+            try:
+                yield _Connection(client)
+                await client.__aexit__(None, None, None)
+            finally:
+                reader.cancel()
+                await asyncio.wait({reader})
+        except MqttConnectError as error:
+            raise BrokerRefusal(
+                f"The MQTT broker does not admit this member. Connection refused: {error.rc}"
+            ) from error
+        except aiomqtt.MqttError as error:
+            raise ConnectionError(str(error)) from error
+        finally:
+            opening.add_done_callback(lambda _: _close(client))
+
+
+def _close(client: aiomqtt.Client) -> None:
+    """Close the socket. aiomqtt leaves it open if it was cancelled, or the broker is silent."""
+    client._client._sock_close()
+
+
+async def _read(client: aiomqtt.Client, receive: Callable[[Received | None], None]) -> None:
+    try:
+        async for message in client.messages:
+            receive(Received(str(message.topic), bytes(message.payload), message.retain))
+    except aiomqtt.MqttError:
+        receive(None)

@@ -1,0 +1,120 @@
+"""The WebSocket to the introducer in a process without a browser."""
+
+import asyncio
+import logging
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Any
+from urllib.parse import urlsplit
+
+from websockets.asyncio.client import ClientConnection, connect
+from websockets.exceptions import ConnectionClosed, WebSocketException
+
+from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
+
+_CLOSE_TIMEOUT = 1.0
+"""Seconds for the last frames and the closing handshake."""
+
+_PING_INTERVAL = 5.0
+"""Seconds between two pings, and for the answer. Without pings a broken connection stays unnoticed
+for minutes, until TCP gives up on the last data."""
+
+# At level DEBUG the library logs every frame, and the content of signals must not get into a log.
+_logger = logging.getLogger("wraft.transport.webrtc.websockets")
+_logger.setLevel(logging.WARNING)
+
+
+class NativeSocket:
+    """A WebSocket that opens by itself, in a task. Is a `Socket`.
+
+    :param on_closing: called with a task that ends when the WebSocket is closed, after `close`
+    """
+
+    def __init__(
+        self,
+        url: str,
+        owner: SocketOwner,
+        *,
+        on_closing: Callable[["asyncio.Task[None]"], None],
+    ) -> None:
+        self._url = url
+        self._owner = owner
+        self._on_closing = on_closing
+        self._is_closing = False
+        self._outgoing: asyncio.Queue[str | None] = asyncio.Queue()
+        """Texts to send; None closes the WebSocket."""
+        self._websocket: ClientConnection | None = None
+        self._task = asyncio.get_running_loop().create_task(self._run())
+
+    def send(self, text: str) -> None:
+        """See `Socket`."""
+        self._outgoing.put_nowait(text)
+
+    def close(self) -> None:
+        """See `Socket`."""
+        if not self._is_closing:
+            self._is_closing = True
+            self._outgoing.put_nowait(None)
+            self._on_closing(asyncio.get_running_loop().create_task(self._finish()))
+
+    async def _finish(self) -> None:
+        if self._websocket is not None:
+            await asyncio.wait({self._task}, timeout=_CLOSE_TIMEOUT)
+            self._websocket.transport.abort()
+        else:
+            self._task.cancel()
+        await asyncio.wait({self._task})
+
+    async def _run(self) -> None:
+        host = loopback_address(self._url)
+        # The library takes `host=None` for this machine, whatever the URL says.
+        options: dict[str, Any] = {} if host is None else {"host": host, "proxy": None}
+        try:
+            async with connect(
+                self._url,
+                **options,
+                compression=None,
+                close_timeout=_CLOSE_TIMEOUT,
+                ping_interval=_PING_INTERVAL,
+                ping_timeout=_PING_INTERVAL,
+                logger=_logger,
+            ) as websocket:
+                self._websocket = websocket
+                await self._use(websocket)
+        except (OSError, ValueError, WebSocketException):
+            pass  # it closed, or could not be opened
+        except Exception:
+            # Report the end in any case: the mesh tries again only then.
+            _logger.exception("the WebSocket to the introducer failed")
+        if not self._is_closing:
+            self._owner.on_closed()
+
+    async def _use(self, websocket: ClientConnection) -> None:
+        if not self._is_closing:
+            self._owner.on_opened()
+        writer = asyncio.create_task(self._write(websocket))
+        try:
+            async for text in websocket:
+                if isinstance(text, str) and not self._is_closing:
+                    self._owner.on_received(text)
+        finally:
+            writer.cancel()
+            await asyncio.wait({writer})
+
+    async def _write(self, websocket: ClientConnection) -> None:
+        with suppress(ConnectionClosed):
+            while (text := await self._outgoing.get()) is not None:
+                await websocket.send(text)
+            await websocket.close()
+
+
+def loopback_address(url: str) -> str | None:
+    """Return the address for a URL of this machine; None for other URLs.
+
+    Browsers resolve every `*.localhost` to this machine (RFC 6761, section 6.3), but many resolvers
+    do not. Such a URL also needs no proxy.
+    """
+    host = urlsplit(url).hostname or ""
+    if host in {"127.0.0.1", "::1"}:
+        return host
+    return "127.0.0.1" if f".{host}".endswith(".localhost") else None

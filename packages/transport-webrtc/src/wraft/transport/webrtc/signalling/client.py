@@ -1,0 +1,275 @@
+"""The client of the introducer: joins the room, sends signals, and reconnects.
+
+It has no I/O. A backend opens the WebSocket and reports what happens to it. Every method returns
+what to do next, and which frames the introducer has sent.
+"""
+
+import enum
+from collections.abc import Sequence
+from random import Random
+from typing import Any
+
+import msgspec
+
+from wraft.transport.common.backoff import retry_delay
+from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.common.settings import Settings
+from wraft.transport.webrtc.events import IntroducerState
+from wraft.transport.webrtc.signalling.introducer_frames import (
+    PROTOCOL,
+    IceServers,
+    Reconnect,
+    Refusal,
+    ServerFrame,
+    Welcome,
+    decode,
+)
+
+_NO_RETRY = frozenset(
+    {"bad_frame", "bad_protocol", "bad_room", "bad_member", "replaced", "superseded"}
+)
+"""Refusals that a new attempt cannot change. After `replaced` it would replace the newer page,
+which would then replace this one, and so on."""
+RETRY_SOON = frozenset({"already_joined", "not_joined", "slow_reader", "too_fast", "too_large"})
+"""Refusals that concern one connection only."""
+_UNREACHABLE = "The introducer cannot be reached; trying again. Existing links are not affected."
+
+
+class SignallingSettings(Settings, frozen=True, kw_only=True):
+    """The times of the introducer's client, in seconds."""
+
+    first_delay: float = 0.5
+    """Before the first new attempt; doubled for each further one."""
+    lost_delay: float = 5.0
+    """After the member was in the room, most likely all clients of the introducer try again. So
+    the first attempts are spread evenly over this time, and half of it replaces `first_delay`. The
+    links continue, so only newcomers wait."""
+    max_delay: float = 10.0
+    slow_delay: float = 60.0
+    """Before a new attempt after a refusal that may change, for example of a full room."""
+    join_timeout: float = 10.0
+    """From opening the WebSocket to the welcome."""
+    reset_backoff_after: float = 10.0
+    """After this time in the room, the next delay is `first_delay` again."""
+
+
+class OpenSocket(msgspec.Struct, frozen=True):
+    """Open a WebSocket. Close an older one, and report nothing about it any more."""
+
+    is_planned: bool = False
+    """The introducer asked for it, so the member stays in the room meanwhile."""
+
+
+class SendText(msgspec.Struct, frozen=True):
+    """Send this text frame."""
+
+    text: str
+
+
+class CloseSocket(msgspec.Struct, frozen=True):
+    """Close the WebSocket, and do not report that it closed."""
+
+
+class StateChanged(msgspec.Struct, frozen=True):
+    """`state` or `problem` changed."""
+
+    state: IntroducerState
+    problem: str | None
+
+
+class InvalidFrame(msgspec.Struct, frozen=True):
+    """A frame of the introducer was ignored."""
+
+    reason: str
+
+
+Action = OpenSocket | SendText | CloseSocket | StateChanged | InvalidFrame | ServerFrame
+
+
+class _Phase(enum.Enum):
+    CLOSED = enum.auto()
+    """No WebSocket. The next attempt is at `deadline`, or never."""
+    OPENING = enum.auto()
+    JOINING = enum.auto()
+    JOINED = enum.auto()
+
+
+class IntroducerClient:
+    """The membership of `member` in one room.
+
+    The owner executes the returned actions in order, and calls `tick` at `deadline`. `on_opened`,
+    `on_received` and `on_closed` report on the newest WebSocket only.
+
+    :param incarnation: the member's incarnation, or None if it has no number
+    """
+
+    def __init__(
+        self,
+        member: str,
+        room: str,
+        *,
+        rng: Random,
+        incarnation: Incarnation | None = None,
+        settings: SignallingSettings | None = None,
+    ) -> None:
+        self.state = IntroducerState.CONNECTING
+        self.problem: str | None = None
+        """What is wrong, as a sentence for the user of a page."""
+        self.code: str | None = None
+        """The code of the refusal that `problem` describes."""
+        self.deadline: float | None = None
+        self._member = member
+        self._room = room
+        self._incarnation = incarnation
+        self._rng = rng
+        self._settings = settings or SignallingSettings()
+        self._phase = _Phase.CLOSED
+        self._failures = 0
+        self._first_delay = self._settings.first_delay
+        self._joined_at = 0.0
+        self._unsent: list[Action] | None = None
+        """Signals that wait for a planned new connection; None if there is none."""
+
+    def start(self, now: float) -> list[Action]:
+        """Begin to connect. Call it once."""
+        return self._open(now)
+
+    def on_opened(self) -> list[Action]:
+        """The WebSocket is open."""
+        if self._phase is not _Phase.OPENING:
+            return []
+        self._phase = _Phase.JOINING
+        join = {"type": "join", "protocol": PROTOCOL, "room": self._room, "member": self._member}
+        if self._incarnation is not None:
+            join["start"] = msgspec.to_builtins(self._incarnation)
+        return [_send(join)]
+
+    def on_received(self, now: float, text: str) -> Sequence[Action]:
+        """Take a text frame. An invalid one is ignored."""
+        try:
+            frame = decode(text)
+        except (msgspec.MsgspecError, UnicodeError, RecursionError) as error:
+            return [InvalidFrame(str(error))]
+        if isinstance(frame, Refusal):
+            return self._refused(now, frame)
+        if isinstance(frame, Welcome):
+            if self._phase is not _Phase.JOINING:
+                return [InvalidFrame("a second welcome")]
+            return self._joined(now, frame)
+        if self._phase is not _Phase.JOINED:
+            return [InvalidFrame("a frame before the welcome")]
+        if isinstance(frame, Reconnect):
+            actions = self._open(now, is_planned=True)
+            self._unsent = []
+            return actions
+        return [frame]
+
+    def on_closed(self, now: float) -> list[Action]:
+        """The WebSocket closed, or could not be opened."""
+        if self._phase is _Phase.CLOSED:
+            return []
+        return self._retry_later(now)
+
+    def reconnect(self, now: float) -> list[Action]:
+        """Connect anew at once, because the network changed and the WebSocket may be dead.
+
+        Without this a dead WebSocket stays unnoticed for minutes: connected members send nothing on
+        it. After a refusal the client still waits.
+        """
+        is_closed = self._phase is _Phase.CLOSED
+        if is_closed and (self.deadline is None or self.state is IntroducerState.REFUSED):
+            return []
+        self._failures = 0
+        self._first_delay = self._settings.first_delay
+        return [*([] if is_closed else [CloseSocket()]), *self._open(now)]
+
+    def signal(self, to: str, body: dict[str, Any]) -> list[Action]:
+        """Send a signal to another member. It is dropped if the client is not in the room."""
+        signal = _send({"type": "signal", "to": to, "body": body})
+        if self._unsent is not None:
+            self._unsent.append(signal)
+            return []
+        return [signal] if self._phase is _Phase.JOINED else []
+
+    def leave(self) -> list[Action]:
+        """Leave the room and stop for good."""
+        phase = self._phase
+        self._phase = _Phase.CLOSED
+        self.deadline = None
+        if phase is _Phase.CLOSED:
+            return []
+        leave = [_send({"type": "leave"})] if phase is _Phase.JOINED else []
+        return [*leave, CloseSocket()]
+
+    def tick(self, now: float) -> list[Action]:
+        """Begin the next attempt, or give up one that takes too long."""
+        if self.deadline is None or now < self.deadline:
+            return []
+        if self._phase is _Phase.CLOSED:
+            return self._open(now)
+        return [CloseSocket(), *self._retry_later(now)]
+
+    def _open(self, now: float, *, is_planned: bool = False) -> list[Action]:
+        self._phase = _Phase.OPENING
+        self._unsent = None
+        self.deadline = now + self._settings.join_timeout
+        return [OpenSocket(is_planned)]
+
+    def _joined(self, now: float, welcome: Welcome) -> list[Action]:
+        self._phase = _Phase.JOINED
+        self._joined_at = now
+        self.deadline = None
+        unsent, self._unsent = self._unsent, None
+        if unsent is not None and welcome.resumed:
+            return [IceServers(welcome.ice_servers), *unsent]
+        return [*self._set_state(IntroducerState.JOINED, None), welcome]
+
+    def _retry_later(self, now: float) -> list[Action]:
+        settings = self._settings
+        was_in_room = self._phase is _Phase.JOINED or self._unsent is not None
+        self._unsent = None
+        if self._phase is _Phase.JOINED and now - self._joined_at >= settings.reset_backoff_after:
+            self._failures = 0
+        self._phase = _Phase.CLOSED
+        self._failures += 1
+        if self.state is IntroducerState.REFUSED:
+            # `problem` keeps the reason of the refusal: it is still the best explanation.
+            self.deadline = now + retry_delay(
+                self._rng, 1, settings.slow_delay, settings.slow_delay
+            )
+            return []
+        if was_in_room:
+            self._first_delay = settings.lost_delay / 2
+        if was_in_room and self._failures == 1:
+            delay = self._rng.uniform(0.0, settings.lost_delay)
+        else:
+            delay = retry_delay(self._rng, self._failures, self._first_delay, settings.max_delay)
+        self.deadline = now + delay
+        if was_in_room:  # nothing is wrong yet, for example if the introducer starts again
+            return self._set_state(IntroducerState.CONNECTING, None)
+        return self._set_state(IntroducerState.LOST, _UNREACHABLE)
+
+    def _refused(self, now: float, refusal: Refusal) -> list[Action]:
+        if not refusal.fatal or self._phase is _Phase.CLOSED:
+            return [refusal]
+        if refusal.code in RETRY_SOON:
+            return [refusal, CloseSocket(), *self._retry_later(now)]
+        changed = self._set_state(IntroducerState.REFUSED, refusal.message, refusal.code)
+        self._retry_later(now)
+        if refusal.code in _NO_RETRY:
+            self.deadline = None
+        return [refusal, CloseSocket(), *changed]
+
+    def _set_state(
+        self, state: IntroducerState, problem: str | None, code: str | None = None
+    ) -> list[Action]:
+        if (state, problem) == (self.state, self.problem):
+            return []
+        self.state = state
+        self.problem = problem
+        self.code = code
+        return [StateChanged(state, problem)]
+
+
+def _send(frame: dict[str, Any]) -> SendText:
+    return SendText(msgspec.json.encode(frame).decode())

@@ -1,0 +1,91 @@
+"""The frames that the introducer sends; docs/reference/introducer.md has the table."""
+
+from typing import Annotated, Any
+
+import msgspec
+
+from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.common.member_id import MEMBER_ID
+
+PROTOCOL = 1
+"""The version of the introducer's protocol."""
+MemberId = Annotated[str, msgspec.Meta(pattern=f"^{MEMBER_ID}$")]
+
+
+class IceServer(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A STUN or TURN server, with the fields of WebRTC's RTCIceServer."""
+
+    urls: str | list[str]
+    username: str | None = None
+    credential: str | None = None
+
+    def is_relay(self) -> bool:
+        """Whether it is a TURN server."""
+        urls = [self.urls] if isinstance(self.urls, str) else self.urls
+        return any(url.startswith("turn") for url in urls)
+
+
+class Welcome(msgspec.Struct, frozen=True, tag_field="type", tag="welcome"):
+    """This member has joined the room."""
+
+    members: Annotated[list[MemberId], msgspec.Meta(max_length=1024)]
+    """The others in the room."""
+    ice_servers: list[IceServer] = []
+    replaced: Incarnation | None = None
+    """An older incarnation of this member that was connected until now."""
+    resumed: bool = False
+    """The member's place in the room was kept since `Reconnect`, and no signal was lost."""
+
+
+class IceServers(msgspec.Struct, frozen=True, tag_field="type", tag="ice_servers"):
+    """The STUN and TURN servers for new connections. The credentials of the old ones expire."""
+
+    ice_servers: list[IceServer]
+
+
+class Joined(msgspec.Struct, frozen=True, tag_field="type", tag="joined"):
+    """Another member joined the room."""
+
+    member: MemberId
+
+
+class Left(msgspec.Struct, frozen=True, tag_field="type", tag="left"):
+    """Another member left the room, because it `left`, was `lost` or was `replaced`."""
+
+    member: MemberId
+    reason: str
+
+
+class Signal(msgspec.Struct, frozen=True, tag_field="type", tag="signal"):
+    """A signal of another member."""
+
+    sender: MemberId
+    body: Any
+
+
+class OlderIncarnationRefused(msgspec.Struct, frozen=True, tag_field="type", tag="elsewhere"):
+    """An older incarnation of this member tried to join, and was refused."""
+
+    incarnation: Incarnation = msgspec.field(name="start")
+
+
+class Reconnect(msgspec.Struct, frozen=True, tag_field="type", tag="reconnect"):
+    """Connect again now. The introducer keeps this member's place in the room for some seconds."""
+
+
+class Refusal(msgspec.Struct, frozen=True, tag_field="type", tag="refused"):
+    """The introducer refused a frame. If `fatal`, it closes the connection."""
+
+    code: Annotated[str, msgspec.Meta(max_length=64)]
+    message: Annotated[str, msgspec.Meta(max_length=1000)]
+    fatal: bool
+    by: Incarnation | None = None
+    """The newer incarnation of this member that is the reason."""
+
+
+ServerFrame = (
+    Welcome | IceServers | Joined | Left | Signal | OlderIncarnationRefused | Reconnect | Refusal
+)
+
+decode = msgspec.json.Decoder(ServerFrame).decode
+"""Decode a text frame. Unknown fields are ignored: a newer introducer may send more."""

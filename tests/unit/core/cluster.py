@@ -1,0 +1,87 @@
+"""Nodes on the event loop, connected by a ``MemoryNetwork``."""
+
+from collections.abc import AsyncIterator, Callable, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager
+from typing import TypeAlias
+
+import anyio
+
+from wraft.core.config import Config
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.node import Node
+from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand
+from wraft.core.types import NodeId, Role
+
+Member: TypeAlias = Node[KeyValueCommand, str | None]
+
+A, B, C = (letter * 16 for letter in "abc")
+QUICK = Config(heartbeat_interval=0.05, election_timeout=0.3, election_timeout_max=0.6)
+PATIENCE = 60.0
+"""A test fails if a condition takes longer than these seconds."""
+
+
+async def eventually(condition: Callable[[], bool]) -> None:
+    """Wait for a condition."""
+    with anyio.fail_after(PATIENCE):
+        while not condition():  # noqa: ASYNC110 - not every condition has an event
+            await anyio.sleep(0.001)
+
+
+def member(
+    node_id: NodeId = A,
+    *,
+    storage: MemoryStorage | None = None,
+    network: MemoryNetwork | None = None,
+    bootstrap: bool = False,
+    config: Config = QUICK,
+    queue: dict[int, bytes] | None = None,
+) -> Member:
+    """Make a node with a key/value store. It is not started."""
+    return Node(
+        KeyValue(),
+        node_id=node_id,
+        storage=storage or MemoryStorage(),
+        transport=(network or MemoryNetwork()).transport(),
+        config=config,
+        bootstrap=bootstrap,
+        queue=queue,
+    )
+
+
+@asynccontextmanager
+async def three(
+    storages: Sequence[MemoryStorage] = (),
+    network: MemoryNetwork | None = None,
+    config: Config = QUICK,
+) -> AsyncIterator[list[Member]]:
+    """Start three voters. All know a leader."""
+    network = network or MemoryNetwork()
+    stored = list(storages) or [MemoryStorage() for _ in range(3)]
+    async with AsyncExitStack() as stack:
+        members = [
+            await stack.enter_async_context(
+                member(name, storage=storage, network=network, bootstrap=name == A, config=config)
+            )
+            for name, storage in zip((A, B, C), stored, strict=True)
+        ]
+        await eventually(lambda: all(len(one.status().voters) == 3 for one in members))
+        await eventually(lambda: not any(one.status().outgoing for one in members))
+        await eventually(lambda: all(one.status().leader is not None for one in members))
+        yield members
+
+
+def items(node: Member) -> dict[str, str]:
+    """Return the content of a node's replica."""
+    assert isinstance(node.state, KeyValue)
+    return node.state.items
+
+
+def leader_of(members: Sequence[Member]) -> Member:
+    """Return the leader of the newest term."""
+    leaders = [one for one in members if one.status().role is Role.LEADER]
+    return max(leaders, key=lambda one: one.status().term)
+
+
+def follower_of(members: Sequence[Member]) -> Member:
+    """Return a follower."""
+    return next(one for one in members if one.status().role is Role.FOLLOWER)

@@ -1,0 +1,98 @@
+"""Changes of the members that a client requests."""
+
+from typing import Any
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from msgspec.structs import replace
+
+from wraft.core.configuration.change import apply_change, why_impossible
+from wraft.core.configuration.configuration import MAX_CHOSEN, Configuration
+from wraft.core.wire.operations import MembersChange
+
+of = Configuration.of
+KINDS = ("add", "promote", "demote", "learn", "remove")
+
+
+def change(*, target_size: int | None = None, **named: str) -> MembersChange:
+    members: dict[str, Any] = {kind: tuple(names) for kind, names in named.items()}
+    return MembersChange(target_size=target_size, **members)
+
+
+@pytest.mark.parametrize(
+    "before,request_,after",
+    [
+        (of("abc"), {"add": "de"}, of("abcde")),
+        (of("abc", "d"), {"promote": "d"}, of("abcd")),
+        (of("abc"), {"learn": "d"}, of("abc", "d")),
+        (of("abc"), {"learn": "c"}, of("abc")),
+        (of("abc"), {"add": "d", "remove": "c"}, replace(of("abd"), tombstones=("c",))),
+        (of("abc", "d"), {"remove": "d"}, replace(of("abc"), tombstones=("d",))),
+        (of("abc"), {"demote": "c"}, replace(of("ab", "c"), target_size=2)),
+        (of("abc"), {"target_size": 5}, replace(of("abc"), target_size=5)),
+        (replace(of("ab"), target_size=2), {"target_size": 0}, of("ab")),
+        (replace(of("abc"), target_size=5), {"add": "d"}, replace(of("abcd"), target_size=5)),
+    ],
+)
+def test_apply_change(before: Configuration, request_: Any, after: Configuration) -> None:
+    assert why_impossible(before, change(**request_)) is None
+    changed = apply_change(before, change(**request_), "me.1")
+    assert replace(changed, chosen=()) == replace(after, change="me.1")
+
+
+def test_the_roles_that_clients_choose_are_remembered_until_they_set_a_target_size() -> None:
+    configuration = of("abc", "d")
+    for request_, chosen in (
+        ({"promote": "d", "demote": "c"}, "cd"),
+        ({"learn": "e"}, "cde"),
+        ({"add": "c", "remove": "d"}, "ec"),
+        ({"target_size": 3}, ""),
+    ):
+        configuration = apply_change(configuration, change(**request_), "")
+        assert configuration.chosen == tuple(chosen)
+
+
+def test_only_the_newest_choices_are_kept() -> None:
+    many = tuple(f"m{number:03}" for number in range(MAX_CHOSEN))
+    configuration = apply_change(of("abc"), MembersChange(learn=many), "")
+    assert configuration.chosen == many
+    configuration = apply_change(configuration, change(learn="x"), "")
+    assert configuration.chosen == (*many[1:], "x")
+
+
+names = st.sampled_from("abcdef")
+
+
+@given(st.sets(names, min_size=1), st.sets(names), st.dictionaries(names, st.sampled_from(KINDS)))
+def test_a_change_can_be_finished_after_any_of_its_steps(
+    voters: set[str], learners: set[str], kinds: dict[str, str]
+) -> None:
+    before = of(voters, learners)
+    named = {kind: "".join(m for m in kinds if kinds[m] == kind) for kind in KINDS}
+    request = change(target_size=None, **named)
+    if why_impossible(before, request) is not None:
+        return
+    after = apply_change(before, request, "me.1")
+    for step in (after, before.first_step_to(after).leave_joint()):
+        assert why_impossible(step, request) is None
+        assert apply_change(step, request, "me.1") == after
+
+
+@pytest.mark.parametrize(
+    "request_,reason",
+    [
+        ({}, "the change is empty"),
+        ({"target_size": -1}, "the target size must not be negative: -1"),
+        ({"add": "de", "demote": "be"}, "e: named more than once"),
+        ({"add": "x"}, "x: removed members cannot return; start again with empty storage"),
+        ({"promote": "de", "demote": "f"}, "d, e, f: not a member of this cluster"),
+        ({"remove": "abc"}, "a cluster needs at least one voter"),
+        ({"demote": "ac", "remove": "b"}, "a cluster needs at least one voter"),
+        ({"remove": "x"}, ""),  # It is already removed.
+    ],
+)
+def test_why_impossible(request_: Any, reason: str) -> None:
+    found = why_impossible(replace(of("abc"), tombstones=("x",)), change(**request_))
+    assert (found or "").startswith(reason)
+    assert bool(found) == bool(reason)

@@ -1,0 +1,105 @@
+"""Configurations, and the joint one between two of them."""
+
+from itertools import combinations
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from msgspec.structs import replace
+
+from tests.unit.core.strategies import configurations, members
+from wraft.core.configuration.configuration import (
+    MAX_REPLACED_CLUSTERS,
+    MAX_TOMBSTONES,
+    Configuration,
+    decode_configuration,
+    encode_configuration,
+    is_configuration,
+)
+from wraft.core.configuration.quorum import is_quorum
+from wraft.core.errors import InvariantBroken
+
+of = Configuration.of
+
+
+def test_members_are_sorted_and_have_one_role() -> None:
+    assert of("cab", "zy", "ba") == of("abc", "yz", "ab")
+    assert of("ab", "abcd", "c") == Configuration(("a", "b"), ("d",), ("c",))
+
+
+def test_outgoing_voters_are_members_that_vote() -> None:
+    configuration = of("ab", "l", "bc")
+    assert configuration.all_voters == {"a", "b", "c"}
+    assert configuration.members == {"a", "b", "c", "l"}
+    assert configuration.is_joint
+    assert not of("ab", "l").is_joint
+
+
+def test_the_newest_replaced_clusters_are_kept() -> None:
+    configuration = replace(of("a"), replaced_clusters=("c1", "c2"))
+    assert configuration.replaced_clusters_with(["c2", "c3"]) == ("c1", "c2", "c3")
+    many = [f"new{number}" for number in range(MAX_REPLACED_CLUSTERS - 1)]
+    assert configuration.replaced_clusters_with(many) == ("c2", *many)
+
+
+@pytest.mark.parametrize(
+    "before,target,first_step",
+    [
+        (of("a", "bcd"), of("abc", "d"), of("abc", "d", "a")),
+        (of("abc", "d"), of("ad", "c"), of("ad", "", "abc", "c")),  # c is demoted
+        (of("abc", "d"), of("abc", "e"), of("abc", "e")),
+    ],
+)
+def test_only_a_change_of_voters_needs_a_joint_configuration(
+    before: Configuration, target: Configuration, first_step: Configuration
+) -> None:
+    chosen = {"tombstones": ("x",), "target_size": 5, "change": "me.1"}
+    target = replace(target, **chosen)
+    assert before.first_step_to(target) == replace(first_step, **chosen)
+    assert before.first_step_to(target).leave_joint() == target
+
+
+@given(st.sets(members, min_size=1), st.sets(members, min_size=1))
+def test_quorums_before_and_after_each_step_share_a_member(old: set[str], new: set[str]) -> None:
+    def quorums(configuration: Configuration) -> list[set[str]]:
+        voters = sorted(configuration.all_voters)
+        groups = (group for size in range(1, 6) for group in combinations(voters, size))
+        return [set(group) for group in groups if is_quorum(configuration, group)]
+
+    joint = of(old).first_step_to(of(new))
+    for before, after in ((of(old), joint), (joint, joint.leave_joint())):
+        for quorum in quorums(before):
+            assert all(quorum & other for other in quorums(after))
+
+
+def test_the_newest_tombstones_are_kept() -> None:
+    configuration = of("abc")
+    names = [f"removed {number:03}" for number in range(MAX_TOMBSTONES + 10)]
+    for name in names:
+        configuration = replace(configuration, tombstones=configuration.tombstones_with([name]))
+    assert configuration.tombstones == tuple(names[10:])
+
+
+def test_all_tombstones_of_one_change_are_kept() -> None:
+    old = tuple(f"old {number:03}" for number in range(MAX_TOMBSTONES))
+    configuration = replace(of("abc"), tombstones=old)
+    removed = [old[0], *(f"removed {number:03}" for number in range(MAX_TOMBSTONES + 5))]
+    tombstones = configuration.tombstones_with(removed)
+    assert tombstones == tuple(removed)
+    assert replace(configuration, tombstones=tombstones).tombstones_with(removed) == tombstones
+
+
+@given(configurations)
+def test_a_configuration_can_be_decoded(configuration: Configuration) -> None:
+    data = encode_configuration(configuration)
+    assert is_configuration(data)
+    assert decode_configuration(data) == configuration
+
+
+@pytest.mark.parametrize(
+    "data", [b"", b"x", b"\x91\x91\x07", b"\x91\x91\xa1\xff", b"\x91" * 100_000]
+)
+def test_invalid_data_breaks_an_invariant(data: bytes) -> None:
+    assert not is_configuration(data)
+    with pytest.raises(InvariantBroken, match="configuration entry cannot be read"):
+        decode_configuration(data)

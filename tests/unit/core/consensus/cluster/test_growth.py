@@ -1,0 +1,103 @@
+"""Changes of the members that the leader makes itself."""
+
+import pytest
+
+from tests.unit.core.changes import (
+    HEARTBEAT,
+    appended,
+    change,
+    connect,
+    members_of,
+    of,
+    settled,
+    single_voter,
+)
+from tests.unit.core.support import Member, only
+from wraft.core.config import Config
+from wraft.core.consensus.effects import OperationRequested
+from wraft.core.wire.messages import AppendEntries, AppendReply
+from wraft.core.wire.operations import TransferRequest
+
+
+def test_a_cluster_grows_from_one_to_three_voters() -> None:
+    member = single_voter()
+    assert appended(connect(member, "bc")) == [of("a", "bc")]
+    member.accept("b")
+    assert appended(member.step(after=HEARTBEAT)) == [], "two voters would tolerate no failure"
+    member.accept("c")
+    assert appended(member.step(after=HEARTBEAT)) == [of("abc", "", "a")]
+    assert appended(member.step(after=HEARTBEAT)) == []
+    assert member.raft.commit_index == 3, "the joint configuration needs two of three"
+    assert appended(member.accept("b")) == [of("abc")]
+    member.accept("b")
+    assert member.raft.commit_index == 5
+
+
+def test_a_new_member_is_asked_for_all_entries_before_the_last() -> None:
+    message = only(connect(single_voter(), "b"), AppendEntries)
+    assert (message.prev_log_index, len(message.entries)) == (2, 1)
+
+
+@pytest.mark.parametrize("caught_up, voters", [("bcd", "abc"), ("bcde", "abcde")])
+def test_the_target_size_limits_the_voters(caught_up: str, voters: str) -> None:
+    member = single_voter("bcdef", Config(target_size=5))
+    for peer in caught_up:
+        member.accept(peer)
+    out = member.step(after=HEARTBEAT)
+    assert appended(out) == [of(voters, set("bcdef") - set(voters), "a")]
+
+
+def test_a_learner_that_is_behind_silent_or_recovering_does_not_become_a_voter() -> None:
+    member = single_voter("bc")
+    member.accept("b")
+    member.accept("c", 1)
+    assert appended(member.step(after=HEARTBEAT)) == []
+    member.step(after=Config().election_timeout)
+    member.accept("c")
+    assert appended(member.step(after=HEARTBEAT)) == [], "b is silent"
+    member.accept("b")
+    term, last = member.raft.term, member.raft.log.last_index
+    member.receive("c", AppendReply(term, True, last, memory_epoch=1, recovering=True))
+    assert appended(member.step(after=HEARTBEAT)) == []
+    member.receive("c", AppendReply(term, True, last, memory_epoch=1))
+    assert appended(member.step(after=HEARTBEAT)) == [of("abc", "", "a")]
+
+
+def test_a_change_waits_until_the_last_one_is_committed() -> None:
+    member = Member([1]).lead()
+    assert appended(connect(member, "bcd")) == []
+    assert appended(member.accept("b")) == [of("abc", "d")]
+    assert appended(connect(member, "bcde")) == []
+    assert appended(member.accept("b")) == [of("abc", "de")]
+
+
+def test_a_cluster_does_not_grow_during_a_leadership_transfer() -> None:
+    member = settled(of("abc"))
+    member.step(OperationRequested(TransferRequest("me.1", 1, "b")))
+    assert appended(connect(member, "bcd")) == []
+
+
+def test_a_learner_that_is_disconnected_for_long_is_dropped() -> None:
+    member = single_voter("b", Config(learner_timeout=5.0))
+    member.step(after=100.0)
+    assert member.raft.configuration == of("a", "b"), "it is silent, but connected"
+    member.accept("b")
+    connect(member, "")
+    member.step(after=4.9)
+    assert member.raft.configuration == of("a", "b")
+    assert member.step(after=0.2).configuration == of("a")
+    assert member.raft.progress == {}
+    assert connect(member, "b").configuration == of("a", "b")
+
+
+def test_a_cluster_does_not_undo_a_requested_change() -> None:
+    member = settled(of("abc", "d"))
+    connect(member, "bcd")
+    change(member, demote="c", remove="d")
+    for _ in range(5):
+        member.settle()
+        member.step(after=HEARTBEAT)
+    assert members_of(member.raft.configuration) == of("ab", "c")
+    change(member, target_size=3, name="me.2", after="me.1")
+    member.settle()
+    assert members_of(member.raft.configuration) == of("abc")

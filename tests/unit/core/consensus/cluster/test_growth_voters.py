@@ -1,0 +1,165 @@
+"""Which members a leader makes voters, and when one takes the place of another."""
+
+from collections.abc import Iterable
+
+from tests.unit.core.changes import (
+    HEARTBEAT,
+    change,
+    connect,
+    members_of,
+    of,
+    settled,
+    single_voter,
+)
+from tests.unit.core.support import Member
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.effects import HeaderReceived
+from wraft.core.types import NodeId, Role
+from wraft.core.wire.header import Header
+from wraft.core.wire.messages import AppendReply
+
+CONFIG = Config(replacement_timeout=5.0, learner_timeout=1000.0, voter_priority=1)
+WINDOW, PROCESS = Header(voter_priority=1), Header(voter_priority=2)
+
+
+def windows(configuration: Configuration) -> Member:
+    """Return the leader of a cluster of windows. All are connected."""
+    member = settled(configuration, CONFIG)
+    others = sorted(configuration.members - {"a"})
+    member.step(*(HeaderReceived(peer, WINDOW) for peer in others))
+    connect(member, others)
+    return member
+
+
+def run(member: Member, seconds: float, heard: Iterable[NodeId]) -> Configuration:
+    """Let the time pass while these peers acknowledge everything. Return the members then."""
+    for _ in range(round(seconds / HEARTBEAT)):
+        for peer in heard:
+            if member.raft.role is Role.LEADER and peer in member.raft.progress:
+                member.accept(peer)
+        if member.raft.role is Role.LEADER:
+            member.step(after=HEARTBEAT)
+    return members_of(member.raft.configuration)
+
+
+def test_the_cluster_grows_by_the_members_with_the_highest_priority() -> None:
+    member = single_voter("bcdef", CONFIG)
+    priorities = {"b": 0, "c": 1, "d": 1, "e": 2, "f": 0}
+    member.step(
+        *(HeaderReceived(peer, Header(voter_priority=priorities[peer])) for peer in "bcdef")
+    )
+    assert run(member, 1.0, "bcdef").voters == ("a", "c", "e")
+
+
+def test_of_these_the_ones_become_voters_that_have_been_there_longest() -> None:
+    member = single_voter("bcde", CONFIG)
+    member.step(after=1.0)
+    connect(member, "de")
+    member.step(after=1.0)
+    connect(member, "bcde")
+    assert run(member, 1.0, "bcde").voters == ("a", "d", "e")
+
+
+def test_a_process_that_is_gone_is_replaced_until_it_returns() -> None:
+    member = windows(of("abc", "de"))
+    member.step(HeaderReceived("c", PROCESS))
+    connect(member, "bde")
+    assert run(member, 4.8, "bde") == of("abc", "de"), "it may restart"
+    assert run(member, 0.5, "bde") == of("abd", "ce")
+    assert not member.raft.tombstones
+    connect(member, "bcde")
+    assert run(member, 20.0, "bcde") == of("abc", "de")
+
+
+def test_windows_can_be_closed_one_after_the_other() -> None:
+    member = windows(of("abc", "def"))
+    connect(member, "bdef")
+    assert run(member, 3 * HEARTBEAT, "bdef") == of("abd", "cef")
+    connect(member, "def")
+    assert run(member, 3 * HEARTBEAT, "def") == of("ade", "bcf")
+    connect(member, "bcdef")
+    assert run(member, 20.0, "bcdef") == of("ade", "bcf"), "they return as learners"
+
+
+def test_a_window_that_a_client_has_made_a_voter_may_return() -> None:
+    member = windows(of("abc", "de"))
+    change(member, promote="d", demote="c")
+    assert run(member, 1.0, "bcde") == of("abd", "ce")
+    connect(member, "bce")
+    assert run(member, 4.8, "bce") == of("abd", "ce")
+    assert run(member, 0.5, "bce") == of("abe", "cd")
+
+
+def test_without_a_learner_that_is_here_a_voter_keeps_its_place() -> None:
+    member = windows(of("abc", "d"))
+    connect(member, "b")
+    assert run(member, 20.0, "b") == of("abc", "d")
+
+
+def test_a_process_votes_alone_while_too_few_windows_are_open() -> None:
+    member = windows(of("abc"))
+    member.step(HeaderReceived("b", PROCESS))
+    connect(member, "b")
+    assert run(member, 3 * HEARTBEAT, "b") == of("b", "ac")
+
+
+def test_a_process_does_not_vote_alone_while_a_window_more_may_leave() -> None:
+    member = windows(of("abcde"))
+    member.step(HeaderReceived("b", PROCESS))
+    connect(member, "bcd")
+    assert run(member, 20.0, "bcd") == of("abcde")
+
+
+def test_a_process_takes_the_place_of_the_newest_window_once_it_has_been_here_for_a_while() -> None:
+    member = windows(of("abc"))
+    connect(member, "c")
+    member.step(after=HEARTBEAT)
+    member.step(HeaderReceived("x", PROCESS))
+    connect(member, "bcx")
+    assert run(member, 4.8, "bcx") == of("abc", "x")
+    connect(member, "bc")
+    connect(member, "bcx")
+    assert run(member, 4.8, "bcx") == of("abc", "x"), "it was gone meanwhile"
+    assert run(member, 0.5, "bcx") == of("acx", "b")
+
+
+def with_process() -> Member:
+    """Return the leader of two windows and "b". A process has been connected for long enough."""
+    member = windows(of("abc"))
+    member.step(HeaderReceived("b", PROCESS), HeaderReceived("x", PROCESS))
+    connect(member, "cx")
+    assert run(member, 4.8, "cx") == of("abc", "x")
+    connect(member, "bcx")
+    return member
+
+
+def test_a_voter_gives_its_place_when_all_voters_are_connected() -> None:
+    assert run(with_process(), 0.5, "bcx") == of("abx", "c")
+
+
+def test_a_voter_gives_its_place_only_while_all_voters_reply() -> None:
+    assert run(with_process(), 20.0, "cx") == of("abc", "x")
+
+
+def test_a_voter_gives_its_place_only_while_no_voter_recovers() -> None:
+    member = with_process()
+    for _ in range(20):
+        reply = AppendReply(member.raft.term, True, 1, memory_epoch=1, recovering=True)
+        member.receive("b", reply)
+        assert run(member, HEARTBEAT, "cx") == of("abc", "x")
+
+
+def test_a_single_window_hands_over_to_a_process() -> None:
+    member = single_voter("x", CONFIG)
+    member.step(HeaderReceived("x", PROCESS))
+    assert run(member, 5.5, "x") == of("x", "a")
+
+
+def test_the_leader_keeps_the_roles_that_a_client_has_chosen() -> None:
+    member = windows(of("abc", "x"))
+    member.step(HeaderReceived("x", PROCESS))
+    change(member, learn="x")
+    assert run(member, 20.0, "bcx") == of("abc", "x")
+    change(member, target_size=0, name="me.2", after="me.1")
+    assert run(member, 1.0, "bcx") == of("abx", "c")

@@ -1,0 +1,239 @@
+"""Changes of the members that a client requests."""
+
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.changes import (
+    HEARTBEAT,
+    appended,
+    change,
+    connect,
+    members_of,
+    of,
+    reply,
+    settled,
+    single_voter,
+)
+from tests.unit.core.support import Member, sent
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.effects import ApplyFailed, OperationRequested, Proposed
+from wraft.core.types import Role
+from wraft.core.wire.entries import HOLD
+from wraft.core.wire.messages import AppendReply
+from wraft.core.wire.operations import (
+    DONE,
+    REFUSED,
+    STALE,
+    TRY_AGAIN,
+    OperationReply,
+    TransferRequest,
+)
+
+# --- steps --------------------------------------------------------------------------------------
+
+
+def test_new_learners_need_one_entry() -> None:
+    member = settled()
+    out = change(member, learn="e")
+    assert (appended(out), out.replies) == ([of("abc", "de")], ())
+    assert member.accept("b").replies == [OperationReply("me.1", 1, DONE, "", 4, "me.1")]
+
+
+def test_new_voters_need_a_joint_configuration() -> None:
+    member = settled()
+    assert appended(change(member, promote="d", remove="c")) == [of("abd", "", "abc")]
+    out = member.accept("b")
+    assert (appended(out), out.replies) == ([of("abd")], ())
+    assert reply(member.accept("b")).status == DONE
+    assert member.raft.configuration.tombstones == ("c",)
+    assert member.raft.progress.keys() == {"b", "d"}
+
+
+@pytest.mark.parametrize(
+    "before, request_, after",
+    [
+        (of("abc", "de"), {"promote": "de", "demote": "b", "remove": "c"}, of("ade", "b")),
+        (of("abc"), {"demote": "c"}, of("ab", "c")),
+        (of("abc"), {"target_size": 5}, of("abc")),
+    ],
+)
+def test_a_change_can_contain_several_operations(
+    before: Configuration, request_: dict[str, Any], after: Configuration
+) -> None:
+    member = settled(before)
+    change(member, **request_)
+    member.settle()
+    assert members_of(member.raft.configuration) == after
+    assert member.raft.change is None
+
+
+def test_a_new_voter_is_a_learner_until_it_has_caught_up() -> None:
+    member = settled(of("abc"))
+    assert appended(change(member, add="d")) == [of("abc", "d")]
+    member.accept("b")
+    assert appended(member.step(after=HEARTBEAT)) == []
+    member.accept("d")
+    assert appended(member.step(after=HEARTBEAT)) == [of("abcd", "", "abc")]
+
+
+def test_a_learner_that_keeps_up_with_writes_has_caught_up() -> None:
+    """Thesis, 4.2.1: it may never have the whole log."""
+    member = settled(of("abc", "d"))
+    change(member, promote="d", add="e")
+    member.settle()
+    for _ in range(4):
+        previous = member.raft.log.last_index
+        member.step(Proposed(1, b"x"))
+        for peer, match_index in (("b", None), ("c", None), ("d", previous), ("e", previous)):
+            member.accept(peer, match_index)
+        member.step(after=HEARTBEAT)
+    assert member.raft.progress["d"].match_index < member.raft.commit_index
+    assert "d" in member.raft.configuration.voters
+
+
+def test_a_learner_that_needs_longer_than_an_election_timeout_does_not_keep_up() -> None:
+    member = settled(config=Config(election_timeout=0.3, election_timeout_max=0.6))
+    behind = member.raft.log.last_index - 1
+    for _ in range(5):
+        member.step(Proposed(1, b"x"), after=HEARTBEAT)
+        for peer, match_index in (("b", None), ("c", None), ("d", behind)):
+            member.accept(peer, match_index)
+    assert appended(change(member, promote="d")) == []
+    member.accept("d")
+    assert appended(member.step(after=HEARTBEAT)) == [of("abcd", "", "abc")]
+
+
+def test_a_leader_leads_until_its_removal_is_committed_by_the_others() -> None:
+    member = settled()
+    change(member, promote="d", remove="a")
+    member.accept("b")
+    assert appended(member.accept("d")) == [of("bcd")]
+    assert member.accept("b").role is None, "it is one of three without this leader"
+    assert member.accept("c").role is Role.FOLLOWER
+    assert member.raft.removed
+
+
+# --- refusals -----------------------------------------------------------------------------------
+
+
+def test_a_new_voter_must_catch_up_in_time() -> None:
+    member = settled(of("abc"), Config(catch_up_timeout=1.0))
+    out = change(member, add="d", remove="c")
+    for _ in range(20):
+        if not out.replies:
+            member.accept("b")
+            out = member.step(after=HEARTBEAT)
+    assert reply(out).status == REFUSED
+    assert reply(out).sentence == "d did not catch up within 1 s; the voters are unchanged"
+    assert members_of(member.raft.configuration) == of("abc", "d")
+
+
+def test_a_majority_of_the_new_voters_must_be_connected() -> None:
+    member = settled(of("abc"))
+    for _ in range(12):
+        member.accept("b")
+        member.step(after=HEARTBEAT)
+    refused = "the new voters would have no majority: c cannot be reached"
+    assert reply(change(member, remove="b")).sentence == refused
+    assert appended(change(member, remove="c", name="me.2")) == [of("ab", "", "abc")]
+
+
+def test_a_recovering_member_does_not_count_in_that_majority() -> None:
+    member = settled(of("abc"))
+    term, last = member.raft.term, member.raft.log.last_index
+    member.receive("c", AppendReply(term, True, last, memory_epoch=1, recovering=True))
+    assert reply(change(member, remove="b")).status == REFUSED
+    member.receive("c", AppendReply(term, True, last, memory_epoch=1))
+    assert change(member, remove="b", name="me.2").replies == ()
+
+
+def test_an_impossible_change_is_refused() -> None:
+    member = settled()
+    assert reply(change(member, remove="x")) == OperationReply(
+        "me.1", 1, REFUSED, "x: not a member of this cluster", 1, ""
+    )
+
+
+def test_there_is_one_change_at_a_time() -> None:
+    member = settled()
+    change(member, promote="d", name="you.1")
+    for _ in range(2):
+        out = change(member, remove="c", after="you.1")
+        assert reply(out).status == TRY_AGAIN
+        assert "another change or a transfer is in progress" in reply(out).sentence
+        member.accept("b")
+        member.accept("d")
+    member.settle()
+    assert change(member, remove="c", after="you.1").replies == ()
+
+
+def test_a_change_waits_for_a_committed_entry_of_the_term_and_for_a_transfer() -> None:
+    member = Member([1]).lead()
+    assert reply(change(member, remove="c")).status == TRY_AGAIN
+    member.settle()
+    member.step(OperationRequested(TransferRequest("me.2", 1, "b")))
+    assert reply(change(member, remove="c")).status == TRY_AGAIN
+
+
+# --- repeated and delayed requests --------------------------------------------------------------
+
+
+def test_a_repeated_request_gets_a_reply_but_changes_nothing() -> None:
+    member = settled()
+    change(member, learn="e")
+    assert change(member, learn="e", attempt=2, by="b").replies == ()
+    expected = OperationReply("me.1", 2, DONE, "", 4, "me.1")
+    assert sent(member.accept("b"), OperationReply) == [expected]
+    assert reply(change(member, learn="e", attempt=3)).status == DONE
+    assert member.raft.log.last_index == 4
+
+
+def test_the_next_leader_finishes_a_change_when_it_is_requested_again() -> None:
+    member = settled(replace(of("abc", "d"), change="me.1"))
+    assert appended(change(member, add="d", remove="c", attempt=2)) == [of("abd", "", "abc")]
+
+
+def test_a_client_must_know_the_last_change() -> None:
+    member = settled()
+    change(member, learn="e", name="you.1")
+    member.settle()
+    refused = reply(change(member, remove="c"))
+    assert (refused.status, refused.change) == (STALE, "you.1")
+    assert refused.sentence == "another client has changed the members, in entry 4"
+    assert change(member, remove="c", after="you.1").replies == ()
+
+
+def test_a_delayed_request_does_not_undo_a_later_change() -> None:
+    member = settled()
+    change(member, learn="e")
+    member.settle()
+    change(member, remove="e", name="you.1", after="me.1")
+    member.settle()
+    refused = reply(change(member, learn="e"))
+    assert (refused.status, refused.change) == (STALE, "me.1"), "it was made before"
+
+
+def test_a_client_can_name_the_expected_configuration() -> None:
+    member = settled()
+    refused = reply(change(member, remove="c", expected=7))
+    assert refused.status == STALE
+    assert refused.sentence == "the members have changed: expected index 7, current index 1"
+    assert change(member, remove="c", expected=1).replies == ()
+
+
+def test_members_stay_during_a_transfer_of_leadership() -> None:
+    member = settled()
+    connect(member, "bcd")
+    member.step(OperationRequested(TransferRequest("me.1", 1, "b")))
+    connect(member, "bcde")
+    assert member.raft.configuration_index == 1
+
+
+def test_a_leader_that_cannot_apply_an_entry_skips_it_if_all_voters_do() -> None:
+    member = single_voter()
+    member.step(Proposed(1, b"deep"))
+    member.step(ApplyFailed(2, exhausted=True))
+    assert [entry.kind for entry in member.raft.skip_entries] == [HOLD]

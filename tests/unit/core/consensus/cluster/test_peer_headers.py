@@ -1,0 +1,103 @@
+"""Which members of other clusters, or with other settings, are ignored."""
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.changes import HEARTBEAT, appended, connect, members_of, of, single_voter
+from tests.unit.core.support import Member, append
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.cluster.peer_headers import (
+    are_separate,
+    is_welcome,
+    own_header,
+    why_refused,
+)
+from wraft.core.consensus.effects import HeaderReceived
+from wraft.core.types import next_generation
+from wraft.core.wire.header import UNNAMED, Header
+
+IN_CLUSTER = replace(Configuration.of("a"), cluster="c1")
+
+
+def test_a_member_says_which_cluster_and_settings_it_has() -> None:
+    config = Config(read_lease=0.5, election_timeout=1.0)
+    member = Member(configuration=IN_CLUSTER, config=config)
+    member.raft.state_version = 3
+    assert own_header(member.raft) == Header("c1", 0, "", 500, 1000, 3)
+    assert own_header(Member().raft) == Header(UNNAMED), "its cluster is older than ids"
+    assert own_header(Member(configuration=None).raft) == Header()
+
+
+def test_members_are_separate_only_if_both_have_a_cluster() -> None:
+    assert are_separate(Header("c1"), Header("c2"))
+    assert not are_separate(Header("c1"), Header("c1"))
+    assert not are_separate(Header("c1"), Header())
+    assert not are_separate(Header(), Header("c1"))
+
+
+def test_clusters_recovered_from_two_survivors_are_separate() -> None:
+    assert are_separate(Header("c1", 1, "a"), Header("c1", 1, "b"))
+    assert not are_separate(Header("c1", 1, "a"), Header("c1", 1)), "it is behind"
+    assert not are_separate(Header("c1", 1, "a"), Header("c1", 2, "b")), "the terms decide"
+    assert Header("c1", 1, "a").cluster_id == "c1/a"
+
+
+@pytest.mark.parametrize(
+    "one, other, refused",
+    [
+        ((0, 0), (0, 0), False),
+        ((500, 1000), (500, 1000), False),
+        ((900, 1000), (500, 1000), False),
+        ((500, 1000), (0, 0), True),
+        ((500, 1000), (300, 500), True),
+        ((0, 1000), (0, 0), False),  # a lease of a microsecond, which prepares a longer one
+        ((0, 1000), (500, 1000), False),
+    ],
+)
+def test_a_peer_that_could_break_a_read_lease_is_refused(
+    one: tuple[int, int], other: tuple[int, int], refused: bool
+) -> None:
+    headers = Header("", 0, "", *one), Header("", 0, "", *other)
+    assert (why_refused(*headers) is not None) == refused
+    assert (why_refused(*headers[::-1]) is not None) == refused
+
+
+def test_the_refusal_names_both_values() -> None:
+    own, other = Header("", 0, "", 500, 1000), Header("", 0, "", 0, 0)
+    assert "read_lease is 500 ms here, but there a member may vote 0 ms" in (
+        why_refused(own, other) or ""
+    )
+    assert "500 ms there, but here a member" in (why_refused(other, own) or "")
+
+
+def test_a_leader_adds_no_member_of_another_cluster() -> None:
+    member = single_voter(cluster="c1")
+    member.step(HeaderReceived("b", Header("c2")), HeaderReceived("c", Header("")))
+    assert [members_of(one) for one in appended(connect(member, "bc"))] == [of("a", "c")]
+    assert not is_welcome(member.raft, "b", own_header(member.raft))
+
+
+def test_a_leader_drops_a_learner_that_turns_out_to_be_of_another_cluster() -> None:
+    member = single_voter("bc", cluster="c1")
+    member.accept("b")
+    out = member.step(HeaderReceived("b", Header("c2")), after=HEARTBEAT)
+    assert [members_of(one) for one in appended(out)] == [of("a", "c")]
+
+
+def test_headers_of_peers_that_are_gone_are_forgotten_unless_they_are_members() -> None:
+    member = single_voter("b", cluster="c1")
+    member.step(HeaderReceived("b", Header("c1")), HeaderReceived("d", Header("c2")))
+    connect(member, "bd")
+    connect(member, "")
+    assert member.raft.headers == {"b": Header("c1")}
+
+
+def test_a_new_member_is_in_the_cluster_of_its_leader() -> None:
+    member = Member(configuration=None)
+    member.step(HeaderReceived("b", Header("c1")), HeaderReceived("c", Header("c2", 1, "d")))
+    assert own_header(member.raft).cluster_id == ""
+    member.receive("b", append(1))
+    assert own_header(member.raft).cluster_id == "c1"
+    member.receive("c", append(next_generation(0)))
+    assert own_header(member.raft).cluster_id == ""

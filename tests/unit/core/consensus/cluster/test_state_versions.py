@@ -1,0 +1,142 @@
+"""The leader raises the version of the state; members that cannot apply an entry do not lead."""
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.changes import HEARTBEAT, connect
+from tests.unit.core.support import ABC, Member, append, entry, only, request_vote, sent
+from wraft.core.config import Config
+from wraft.core.consensus.cluster.state_versions import outdated_members, why_no_upgrade
+from wraft.core.consensus.effects import (
+    ApplyFailed,
+    HeaderReceived,
+    Output,
+    Proposed,
+)
+from wraft.core.types import Role
+from wraft.core.wire.header import Header
+from wraft.core.wire.messages import AppendEntries, RequestVote, TimeoutNow, VoteReply
+from wraft.core.wire.proposals import TOO_NEW, StateVersions, decode_versions
+
+BLOCKED = Header(can_apply=False)
+
+
+def leader(version: int = 2, config: Config | None = None, peers: str = "bc") -> Member:
+    """Return the leader of "b" and "c", which can apply this version. The cluster uses 1."""
+    configuration = replace(ABC, state_version=1)
+    member = Member([1], configuration=configuration, config=config)
+    member.raft.state_version = version
+    member.lead().settle()
+    connect(member, peers)
+    return member
+
+
+def hear(member: Member, **versions: int) -> Output:
+    """The peers say what they can apply."""
+    return member.step(
+        *(HeaderReceived(peer, Header(state_version=of)) for peer, of in versions.items())
+    )
+
+
+# --- the version of the cluster -----------------------------------------------------------------
+
+
+def test_a_command_that_a_member_cannot_apply_is_refused() -> None:
+    member = leader()
+    hear(member, b=2)
+    (answer,) = member.step(Proposed(7, b"x", 2)).answers
+    assert (answer.request, answer.status) == (7, TOO_NEW)
+    assert decode_versions(answer.data) == StateVersions(1, {"a": 2, "b": 2, "c": 0})
+    assert member.step(Proposed(8, b"x", 1)).answers == ()
+    hear(member, c=2)
+    assert member.step(Proposed(9, b"x", 2)).answers == ()
+
+
+# --- members that cannot apply an entry ---------------------------------------------------------
+
+
+def blocked(log: tuple[int, ...] = (1, 1)) -> Member:
+    """Return a follower that can apply only its first entry."""
+    member = Member(log)
+    member.follow(commit=3)
+    member.step(ApplyFailed(1))
+    return member
+
+
+def test_a_member_may_lead_if_it_can_apply_all_entries() -> None:
+    member = leader()
+    assert outdated_members(member.raft) == set(), "as long as it says nothing else"
+    member.step(HeaderReceived("b", BLOCKED), HeaderReceived("c", Header(state_version=1)))
+    assert outdated_members(member.raft) == {"b"}
+    member.step(HeaderReceived("c", Header(state_version=0)), ApplyFailed(1))
+    assert outdated_members(member.raft) == {"a", "b", "c"}
+
+
+def test_a_blocked_member_stores_entries_and_votes() -> None:
+    member = blocked()
+    out = member.receive("b", append(1, 3, 1, [1], commit=4))
+    assert (out.apply, member.raft.applied_index, member.raft.commit_index) == ((), 1, 4)
+    assert member.raft.log.last_index == member.raft.durable_index == 4
+    member.wait()
+    assert only(member.receive("c", request_vote(member.raft)), VoteReply).granted
+
+
+def test_a_blocked_member_does_not_campaign() -> None:
+    member = blocked()
+    member.wait()
+    member.step(after=100.0)
+    assert (member.raft.role, member.raft.leader) == (Role.FOLLOWER, None)
+    member.follow()
+    assert sent(member.receive("b", TimeoutNow(1)), RequestVote) == []
+
+
+def test_a_blocked_member_campaigns_for_another_one_that_does_not_win() -> None:
+    """It may lack entries, and then nobody could win although a majority runs."""
+    member = blocked()
+    member.step(HeaderReceived("b", BLOCKED), HeaderReceived("c", Header()))
+    connect(member, "bc")
+    assert sent(member.wait(), RequestVote) == [], "the other one can win now"
+    assert sent(member.wait(), RequestVote)
+    member.follow()
+    assert not member.raft.has_waited
+
+
+def test_a_blocked_leader_hands_over_to_a_member_that_can_apply_the_log() -> None:
+    member = leader()
+    member.step(HeaderReceived("c", BLOCKED), HeaderReceived("b", Header(state_version=1)))
+    assert member.raft.transfer is None
+    out = member.step(ApplyFailed(1))
+    assert [send.to for send in out.sends if isinstance(send.message, TimeoutNow)] == [("b",)]
+
+
+@pytest.mark.parametrize("header", [BLOCKED, Header(state_version=0)])
+def test_a_blocked_leader_steps_down_if_no_other_voter_can_lead(header: Header) -> None:
+    member = leader(peers="b")
+    member.step(HeaderReceived("b", header))
+    assert member.step(ApplyFailed(1), after=HEARTBEAT).role is Role.FOLLOWER
+
+
+def test_a_blocked_leader_steps_down_if_its_successor_is_not_elected() -> None:
+    member = leader()
+    hear(member, b=1, c=1)
+    member.step(ApplyFailed(1))
+    for _ in range(9):
+        member.accept("b")
+        member.step(after=HEARTBEAT)
+    assert member.raft.transfer is not None
+    member.accept("b")
+    assert member.step(after=2 * HEARTBEAT).role is Role.FOLLOWER
+
+
+def test_entries_after_a_snapshot_wait_as_well() -> None:
+    member = blocked()
+    message = AppendEntries(1, 3, 1, 5, (entry(4, 1), entry(5, 1)))
+    assert member.receive("b", message).apply == ()
+
+
+def test_an_upgrade_needs_a_newer_version_that_all_members_can_apply() -> None:
+    member = leader()
+    assert why_no_upgrade(member.raft) is not None
+    hear(member, b=2, c=1)
+    assert "first update c (version 1)" in (why_no_upgrade(member.raft) or "")
+    assert why_no_upgrade(leader(version=1).raft) is None, "there is nothing newer"

@@ -1,0 +1,183 @@
+"""The state of one member: its start, roles, log and messages."""
+
+from math import inf
+from random import Random
+
+import pytest
+
+from tests.unit.core.roles import follower
+from tests.unit.core.support import ABC, Member, configured, entries, entry, terms
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.effects import Proposed
+from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.errors import InvariantBroken
+from wraft.core.log.restored import Restored
+from wraft.core.log.snapshot import Snapshot
+from wraft.core.types import Role
+from wraft.core.wire.header import Header
+from wraft.core.wire.operations import DONE, OperationReply
+from wraft.core.wire.proposals import NOT_LEADER, UNKNOWN, Answer, ForwardReply
+
+of = Configuration.of
+SNAPSHOT = Snapshot(9, 3, 8, of("abcd"), b"state")
+
+
+def test_a_member_starts_with_the_contents_of_its_journal() -> None:
+    kept = [*entries([3] * 2, 6), configured(8, 3, of("abcde")), *entries([3] * 2, 9)]
+    restored = Restored("a", 4, "b", kept, commit_index=10, base_index=5, base_term=3)
+    restored.snapshot = SNAPSHOT
+    raft = RaftState(Config(), restored, rng=Random(0), now=0.0)
+    assert (raft.term, raft.voted_for, raft.role, raft.leader) == (4, "b", Role.FOLLOWER, None)
+    assert (raft.commit_index, raft.applied_index, raft.log.last_index) == (10, 0, 10)
+    assert (raft.configuration, raft.configuration_index) == (of("abcd"), 8)
+
+
+# --- roles --------------------------------------------------------------------------------------
+
+
+def test_a_leader_that_steps_down_does_not_know_the_results_of_its_proposals() -> None:
+    member = Member([1, 1]).lead()
+    member.step(Proposed(7, b"x"))
+    raft = member.raft
+    raft.become_follower(raft.term, None)
+    assert raft.answers == [Answer(7, UNKNOWN)]
+    assert (raft.progress, raft.pending, raft.proposed, raft.votes) == ({}, {}, set(), {})
+    assert raft.heartbeat_deadline == inf
+
+
+def test_a_candidate_that_steps_down_keeps_its_vote() -> None:
+    raft = Member(term=3).become_candidate().raft
+    raft.become_follower(4, "b")
+    assert (raft.role, raft.voted_for, raft.answers) == (Role.FOLLOWER, "a", [])
+
+
+def test_a_vote_counts_in_one_term_only() -> None:
+    raft = Member(term=3, voted_for="b").raft
+    votes = []
+    for term in (3, 4):
+        raft.become_follower(term, None)
+        votes.append((raft.voted_for, raft.pending_writes.hard_state))
+    assert votes == [("b", False), (None, True)]
+
+
+def test_a_vote_is_written() -> None:
+    raft = Member(term=3).raft
+    raft.vote_for("b")
+    assert (raft.voted_for, raft.pending_writes.hard_state) == ("b", True)
+
+
+def test_only_a_candidate_can_become_leader() -> None:
+    with pytest.raises(InvariantBroken, match="a follower cannot become leader"):
+        follower().raft.become_leader()
+
+
+@pytest.mark.parametrize(
+    "configurations, commit, campaigns",
+    [
+        ([of("ab")], 1, True),
+        ([of("bc", "a")], 1, False),
+        ([of("abc"), of("bc")], 1, True),
+        ([of("abc"), of("bc")], 2, False),
+        ([of("bc"), of("b")], 1, False),
+    ],
+    ids=["a voter", "a learner", "its removal is not committed", "it is removed", "a non-member"],
+)
+def test_voters_campaign_until_their_removal_is_committed(
+    configurations: list[Configuration], commit: int, campaigns: bool
+) -> None:
+    raft = Member(configuration=None).raft
+    raft.append([configured(index, 1, each) for index, each in enumerate(configurations, 1)])
+    raft.commit_index = commit
+    assert raft.campaigns() is campaigns
+
+
+def test_a_new_member_campaigns_only_to_start_a_cluster() -> None:
+    raft = Member(configuration=None).raft
+    assert not raft.campaigns()
+    raft.expected_bootstrap = ExpectedBootstrap(3, "c1")
+    assert raft.campaigns()
+    raft.connected, raft.headers = frozenset("b"), {"b": Header("c2"), "c": Header()}
+    assert not raft.campaigns(), "the leader of c2 will add it"
+
+
+@pytest.mark.parametrize("attribute", ["removed", "recovering"])
+def test_a_removed_or_recovering_member_does_not_campaign(attribute: str) -> None:
+    raft = Member().raft
+    setattr(raft, attribute, True)
+    assert not raft.campaigns()
+
+
+# --- log ----------------------------------------------------------------------------------------
+
+
+def test_truncating_entries_restores_the_previous_configuration() -> None:
+    raft = Member([1]).raft
+    raft.append([configured(3, 1, of("ab")), entry(4, 1)])
+    assert raft.configuration == of("ab")
+    raft.truncate_from(3)
+    assert (raft.configuration, terms(raft)) == (ABC, [1, 1])
+
+
+def test_a_committed_entry_cannot_be_truncated() -> None:
+    raft = Member([1, 1]).raft
+    raft.commit_index = 2
+    with pytest.raises(InvariantBroken, match="entry 2 would be truncated, but all up to 2"):
+        raft.truncate_from(2)
+
+
+def test_a_leaders_snapshot_replaces_the_log() -> None:
+    raft = Member([1, 1]).raft
+    raft.install(SNAPSHOT)
+    assert (raft.log.base_index, raft.log.last_index, raft.commit_index) == (9, 9, 9)
+    assert (raft.configuration, raft.configuration_index) == (of("abcd"), 8)
+    assert raft.durable_index == 0
+
+
+# --- messages -----------------------------------------------------------------------------------
+
+
+def test_answers_and_replies_go_to_the_member_that_asked() -> None:
+    raft = Member(term=3).raft
+    answer, reply = Answer(7, NOT_LEADER), OperationReply("me.1", 1, DONE)
+    raft.answer("", [answer])
+    raft.reply("", reply)
+    assert (raft.answers, raft.replies, raft.sends) == ([answer], [reply], [])
+    raft.answer("b", [answer])
+    raft.reply("b", reply)
+    assert raft.sends == [(("b",), ForwardReply(3, 0, (answer,)), True), (("b",), reply, False)]
+
+
+def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() -> None:
+    raft = Member().raft
+    raft.can_apply = False
+    raft.connected = frozenset("bx")
+    raft.headers = {"b": Header(can_apply=False), "x": Header()}
+    assert not raft.campaigns()
+    raft.headers["b"] = Header()
+    assert raft.campaigns()
+    assert raft.may_lead("c"), "it has said nothing else"
+
+
+def test_voters_that_are_all_exhausted_campaign() -> None:
+    """One of them must lead to skip the entry."""
+    raft = Member().raft
+    raft.can_apply = False
+    assert raft.exhausted_voters() == {}
+    raft.exhausted_at = 3
+    raft.connected = frozenset("bc")
+    raft.headers = {"b": Header(can_apply=False, exhausted_at=2), "c": Header(can_apply=False)}
+    assert not raft.campaigns()
+    raft.headers["c"] = Header(can_apply=False, exhausted_at=3)
+    assert raft.exhausted_voters() == {"a": 3, "b": 2, "c": 3}
+    assert raft.campaigns()
+    raft.connected = frozenset("b")
+    assert not raft.campaigns()
+
+
+def test_a_leaders_snapshot_can_replace_what_a_member_cannot_apply() -> None:
+    raft = Member().raft
+    raft.can_apply, raft.exhausted_at = False, 2
+    raft.install(SNAPSHOT)
+    assert (raft.can_apply, raft.exhausted_at) == (True, 0)

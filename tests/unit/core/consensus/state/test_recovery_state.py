@@ -1,0 +1,76 @@
+"""What a member knows about lost records, its own and those of its peers."""
+
+import pytest
+
+from tests.unit.core.support import ABC, Member
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.wire.records import Incarnation
+
+of = Configuration.of
+CLONED = Incarnation(2, True, 1, start=6, cloned=True)
+
+
+@pytest.mark.parametrize(
+    "configuration, incarnation",
+    [
+        (of("a"), Incarnation(1, True, 4)),
+        (of("a", "b"), Incarnation(1, True, 1)),
+        (ABC, Incarnation(1, True, 1)),
+        (Configuration(), Incarnation(1, True, 1)),
+        (of("a"), CLONED),
+    ],
+    ids=["a configuration is lost", "a learner", "other voters", "a new member", "a clone"],
+)
+def test_a_member_recovers_if_others_may_have_its_lost_records(
+    configuration: Configuration, incarnation: Incarnation
+) -> None:
+    raft = Member([1], configuration=configuration, incarnation=incarnation).raft
+    assert (raft.recovering, raft.recovered_alone) == (True, False)
+    assert "it does not vote until a leader" in raft.recovery_warning
+    assert raft.incarnation() == incarnation
+
+
+def test_the_only_member_of_a_cluster_recovers_alone() -> None:
+    raft = Member([1], configuration=of("a"), incarnation=Incarnation(2, True, 1)).raft
+    assert (raft.recovering, raft.recovered_alone) == (False, True)
+    assert "continues with what is stored" in raft.recovery_warning
+    assert raft.incarnation() == Incarnation(2, False, 1)
+
+
+def test_a_member_that_never_had_a_cluster_has_lost_nothing() -> None:
+    raft = Member(configuration=None, incarnation=Incarnation(1, True)).raft
+    assert (raft.recovering, raft.recovered_alone) == (False, False)
+    assert Member(configuration=None, incarnation=CLONED).raft.recovering
+
+
+def test_a_clone_that_restarts_is_still_a_clone() -> None:
+    raft = Member([1], incarnation=CLONED).raft
+    assert raft.recovery_fields == (2, True, True)
+
+
+def test_a_follower_only_knows_whether_it_recovers_itself() -> None:
+    raft = Member([1], incarnation=CLONED).raft
+    raft.note_recovering("b", recovering=True)
+    raft.note_recovering("x", recovering=True)
+    assert raft.known_recovering == {"a", "b"}, "x is not a member"
+    raft.leader = "c"
+    assert raft.known_recovering == {"a"}
+    raft.leader = None
+    raft.forget_recovering()
+    assert raft.known_recovering == {"a"}
+
+
+def test_a_reply_without_details_does_not_end_the_recovery_of_a_clone() -> None:
+    """Replies to requests for votes do not distinguish clones."""
+    raft = Member().raft
+    raft.clones.add("b")
+    raft.note_recovering("b", recovering=True)
+    assert (raft.recovering_members, raft.clones) == ({"b"}, {"b"})
+
+
+def test_a_recovered_clone_is_a_normal_member() -> None:
+    raft = Member().raft
+    raft.clones.add("b")
+    raft.note_recovering("b", recovering=True)
+    raft.note_recovering("b", recovering=False)
+    assert (raft.recovering_members, raft.clones) == (set(), set())

@@ -1,0 +1,153 @@
+"""Members that may have lost entries, and the leader that helps them to recover.
+
+``state/test_recovery_state.py`` has the start of such a member, ``test_election.py`` its votes.
+"""
+
+import pytest
+
+from tests.unit.core.support import Member, append, sent
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.amnesia import set_goal, was_alone
+from wraft.core.consensus.effects import PeersChanged, Proposed, Write
+from wraft.core.log.progress import PROBE, REPLICATE, PeerProgress
+from wraft.core.types import NodeId
+from wraft.core.wire.messages import AppendReply, Recovered
+from wraft.core.wire.records import Incarnation
+
+RECOVERING = Incarnation(2, recovering=True, configuration_index=1)
+
+
+# --- the recovering member ----------------------------------------------------------------------
+
+
+def test_a_new_memory_epoch_is_durable_before_the_first_reply() -> None:
+    member = Member([1, 1], incarnation=RECOVERING, slow=True)
+    out = member.receive("b", append(1, 3, 1))
+    assert isinstance(out.write, Write)
+    assert (out.write.sync, out.write.incarnation) == (True, RECOVERING)
+    (send,) = out.sends
+    assert send.after == out.write.id
+    assert send.message == AppendReply(1, True, 3, memory_epoch=2, recovering=True)
+
+
+@pytest.mark.parametrize("memory_epoch, recovering", [(2, False), (1, True), (3, True)])
+def test_a_member_recovers_when_the_leader_says_so(memory_epoch: int, recovering: bool) -> None:
+    member = Member([1, 1], incarnation=RECOVERING)
+    member.follow("b", term=3)
+    out = member.receive("b", Recovered(3, memory_epoch))
+    assert (member.raft.recovering, member.raft.voted_for) == (recovering, None)
+    if not recovering:
+        assert isinstance(out.write, Write)
+        assert out.write.incarnation == Incarnation(2, False, 1)
+
+
+def test_a_recovered_member_ignores_further_messages() -> None:
+    member = Member([1], incarnation=Incarnation(2, False, 1))
+    member.follow("b", term=1)
+    assert member.receive("b", Recovered(1, 2)).write is None
+
+
+def test_a_recovered_clone_has_voted_for_the_leader() -> None:
+    """The original may have voted for it, and must not vote for another candidate."""
+    for voted_for, vote in ((None, "b"), ("c", "c")):
+        incarnation = Incarnation(2, True, 1, cloned=True)
+        member = Member([1, 1], term=3, voted_for=voted_for, incarnation=incarnation)
+        member.follow("b")
+        member.receive("b", Recovered(3, 2))
+        assert member.raft.incarnation() == Incarnation(2, False, 1)
+        assert member.raft.voted_for == vote
+
+
+# --- the leader ---------------------------------------------------------------------------------
+
+
+def leader() -> Member:
+    """Return a leader whose peers have acknowledged its four entries."""
+    return Member([1, 1]).lead().settle()
+
+
+def reply(
+    member: Member,
+    match_index: int,
+    epoch: int = 1,
+    *,
+    peer: NodeId = "b",
+    accepted: bool = True,
+    recovering: bool = True,
+) -> list[Recovered]:
+    """Receive the reply of a recovering peer, and return the ``Recovered`` messages."""
+    term = member.raft.term
+    message = AppendReply(term, accepted, match_index, memory_epoch=epoch, recovering=recovering)
+    return sent(member.receive(peer, message), Recovered)
+
+
+def test_a_new_memory_epoch_invalidates_what_was_acknowledged_before() -> None:
+    member = leader()
+    progress = member.raft.progress["b"]
+    assert (progress.match_index, progress.state) == (4, REPLICATE)
+    reply(member, 4, accepted=False)
+    assert (progress.memory_epoch, progress.match_index, progress.state) == (1, 0, PROBE)
+    assert member.raft.known_recovering == {"b"}
+
+
+def test_replies_of_an_earlier_memory_epoch_are_ignored() -> None:
+    member = leader()
+    reply(member, 4, epoch=2, accepted=False)
+    progress = member.raft.progress["b"]
+    heard = progress.last_heard
+    member.now += 0.01
+    reply(member, 4, epoch=1, recovering=False)
+    assert (progress.memory_epoch, progress.match_index, progress.last_heard) == (2, 0, heard)
+    assert member.raft.recovering_members == {"b"}
+
+
+def test_a_peer_recovers_when_it_has_all_that_was_committed() -> None:
+    member = leader()
+    member.step(Proposed(1, b"x"))
+    member.accept("b", 5)
+    recovered = [Recovered(member.raft.term, 1)]
+    assert reply(member, 5, accepted=False) == []
+    assert reply(member, 4) == []
+    assert reply(member, 5) == recovered
+    assert reply(member, 5) == recovered, "the first message may be lost"
+    assert reply(member, 5, recovering=False) == []
+    assert member.raft.recovering_members == set()
+
+
+def test_a_peer_recovers_after_the_first_entry_of_the_leaders_term() -> None:
+    member = Member([1, 1]).lead()
+    assert (member.raft.commit_index, member.raft.term_start) == (0, 4)
+    assert reply(member, 3) == []
+    assert reply(member, 4) != []
+    assert member.raft.commit_index == 4, "what a recovering peer acknowledges counts"
+
+
+def test_the_memory_epoch_of_a_peer_is_known_when_it_joins_again() -> None:
+    member = leader()
+    reply(member, 4, epoch=3)
+    progress = member.raft.progress["b"] = PeerProgress(5, member.now)
+    set_goal(member.raft, "b", progress)
+    reply(member, 4, epoch=2, recovering=False)
+    assert (progress.memory_epoch, progress.match_index) == (3, 0)
+
+
+def test_a_clone_recovers_after_a_new_entry() -> None:
+    member = leader()
+    message = AppendReply(member.raft.term, True, 4, memory_epoch=1, recovering=True, cloned=True)
+    assert sent(member.receive("b", message), Recovered) == []
+    assert (member.raft.clones, member.raft.progress["b"].goal) == ({"b"}, 5)
+
+
+def test_a_single_member_stores_that_there_are_others_before_it_replicates() -> None:
+    """After a crash it would otherwise recover alone, without the entries that others have."""
+    member = Member([1], configuration=Configuration.of("a"))
+    member.step()
+    assert not was_alone(member.raft)
+    member.slow = True
+    out = member.step(PeersChanged(frozenset("b")))
+    assert was_alone(member.raft)
+    assert out.write is not None
+    for each in (out, member.step(after=0.1)):
+        assert [send.after for send in each.sends] == [out.write.id]
+    member.persist()
+    assert not was_alone(member.raft)

@@ -1,0 +1,290 @@
+"""Elections: candidates collect votes, and voters grant them."""
+
+from collections.abc import Callable
+
+import pytest
+
+from tests.unit.core.roles import ROLES, follower, learner, whole_state
+from tests.unit.core.support import ABC, Member, append, only, request_vote, sent
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.effects import PeersChanged, Persisted, Write
+from wraft.core.types import Role
+from wraft.core.wire.entries import NOOP
+from wraft.core.wire.messages import AppendEntries, RequestVote, TimeoutNow, VoteReply
+from wraft.core.wire.records import Incarnation
+
+GRANTED = VoteReply(4, granted=True, pre=False)
+REFUSED = VoteReply(4, granted=False, pre=False)
+PRE_GRANTED = VoteReply(4, granted=True, pre=True)
+PRE_REFUSED = VoteReply(3, granted=False, pre=True)
+RECOVERING = Incarnation(1, recovering=True, configuration_index=1)
+
+
+def voter(configuration: Configuration = ABC, *, slow: bool = False) -> Member:
+    """Return a member in term 3, whose log has three entries."""
+    return Member([1, 2], term=3, configuration=configuration, slow=slow)
+
+
+# --- candidates ---------------------------------------------------------------------------------
+
+
+def test_pre_votes_do_not_change_the_term() -> None:
+    member = voter()
+    for _ in range(3):
+        out = member.wait()
+        assert only(out, RequestVote) == RequestVote(4, 3, 2, pre=True)
+        assert out.sends[0].to == ("b", "c")
+    assert (member.raft.role, member.raft.term, member.writes) == (Role.PRE_CANDIDATE, 3, [])
+
+
+def test_a_majority_of_pre_votes_starts_an_election() -> None:
+    out = voter().become_pre_candidate().receive("b", PRE_GRANTED)
+    assert out.role is Role.CANDIDATE
+    assert isinstance(out.write, Write)
+    assert (out.write.term, out.write.voted_for, out.write.sync) == (4, "a", True)
+    assert only(out, RequestVote) == RequestVote(4, 3, 2, pre=False)
+    assert out.sends[0].after == out.write.id, "its own vote is durable first"
+
+
+def test_a_majority_of_votes_makes_a_leader_which_appends_a_noop() -> None:
+    out = voter().become_candidate().receive("b", GRANTED)
+    assert out.role is Role.LEADER
+    (message,) = sent(out, AppendEntries)
+    assert (message.prev_log_index, message.prev_log_term) == (3, 2)
+    (noop,) = message.entries
+    assert (noop.index, noop.term, noop.kind) == (4, 4, NOOP)
+
+
+@pytest.mark.parametrize(
+    "become, refusal, term",
+    [(Member.become_pre_candidate, PRE_REFUSED, 3), (Member.become_candidate, REFUSED, 4)],
+    ids=["pre-votes", "votes"],
+)
+def test_a_majority_of_refusals_ends_an_election(
+    become: Callable[[Member], Member], refusal: VoteReply, term: int
+) -> None:
+    member = become(voter())
+    assert member.receive("b", refusal).role is None
+    assert member.receive("c", refusal).role is Role.FOLLOWER
+    assert member.raft.term == term
+    assert member.wait().role is Role.PRE_CANDIDATE
+
+
+def test_an_election_without_a_result_is_repeated_with_pre_votes() -> None:
+    member = voter().become_candidate()
+    assert only(member.wait(), RequestVote) == RequestVote(5, 3, 2, pre=True)
+    assert (member.raft.role, member.raft.term) == (Role.PRE_CANDIDATE, 4)
+
+
+def test_a_candidates_own_vote_counts_once_it_is_durable() -> None:
+    member = voter(slow=True)
+    member.receive("b", append(3, 3, 2, [3]))
+    member.become_candidate()
+    member.receive("b", GRANTED)
+    member.step(Persisted(1))
+    assert member.raft.role is Role.CANDIDATE, "that was the write before its vote"
+    assert member.step(Persisted(2)).role is Role.LEADER
+    member = voter(slow=True).become_candidate()
+    member.receive("b", GRANTED)
+    assert member.receive("c", GRANTED).role is Role.LEADER, "two of three are others"
+
+
+def test_the_only_voter_elects_itself_once_its_vote_is_durable() -> None:
+    member = voter(Configuration.of("a", "l"), slow=True)
+    for _ in range(3):
+        assert member.wait().sends == []
+        assert (member.raft.role, member.raft.term) == (Role.CANDIDATE, 4)
+    assert member.persist().role is Role.LEADER
+
+
+@pytest.mark.parametrize(
+    "role, reply",
+    [
+        ("follower", VoteReply(3, granted=True, pre=True)),
+        ("pre-candidate", VoteReply(3, granted=True, pre=False)),
+        ("pre-candidate", VoteReply(5, granted=True, pre=True)),
+        ("pre-candidate", VoteReply(3, granted=True, pre=True)),
+        ("candidate", PRE_GRANTED),
+        ("leader", GRANTED),
+        ("leader", REFUSED),
+    ],
+)
+def test_replies_to_other_elections_are_ignored(role: str, reply: VoteReply) -> None:
+    member = ROLES[role]()
+    before = whole_state(member.raft)
+    member.receive("b", reply)
+    assert whole_state(member.raft) == before
+
+
+@pytest.mark.parametrize("pre", [True, False], ids=["pre-votes", "votes"])
+def test_the_first_reply_of_each_voter_counts(pre: bool) -> None:
+    member = voter(Configuration.of("abcde"))
+    member = member.become_pre_candidate() if pre else member.become_candidate()
+    granted, refused = (PRE_GRANTED, PRE_REFUSED) if pre else (GRANTED, REFUSED)
+    for peer, reply in (("b", refused), ("b", granted), ("c", granted), ("c", granted)):
+        assert member.receive(peer, reply).role is None
+    assert member.receive("d", granted).role is not None
+
+
+def test_only_voters_are_asked_and_only_their_votes_count() -> None:
+    member = voter(Configuration.of("abc", "l"))
+    assert member.wait().sends[0].to == ("b", "c")
+    member.become_candidate()
+    for peer in "lx":
+        assert member.receive(peer, VoteReply(member.raft.term, True, pre=False)).role is None
+    assert member.receive("c", VoteReply(member.raft.term, True, pre=False)).role is Role.LEADER
+
+
+def test_a_joint_configuration_needs_both_majorities() -> None:
+    member = voter(Configuration.of("ade", "", "abc"))
+    assert member.wait().sends[0].to == ("b", "c", "d", "e")
+    assert member.receive("b", PRE_GRANTED).role is None
+    assert member.receive("d", PRE_GRANTED).role is Role.CANDIDATE
+    assert member.receive("b", GRANTED).role is None
+    assert member.receive("e", GRANTED).role is Role.LEADER
+
+
+def test_a_candidate_notes_which_voters_recover() -> None:
+    member = voter().become_pre_candidate()
+    member.receive("b", VoteReply(3, granted=False, pre=True, recovering=True))
+    assert member.raft.recovering_members == {"b"}
+    member.receive("b", PRE_REFUSED)
+    assert member.raft.recovering_members == set()
+
+
+def test_a_member_that_cannot_campaign_notices_that_the_leader_is_gone() -> None:
+    member = learner()
+    for _ in range(2):
+        member.wait()
+        assert (member.raft.role, member.raft.leader) == (Role.FOLLOWER, None)
+
+
+# --- leadership transfer ------------------------------------------------------------------------
+
+
+def test_timeout_now_starts_an_election_without_pre_votes() -> None:
+    out = follower().receive("b", TimeoutNow(3))
+    assert out.role is Role.CANDIDATE
+    assert only(out, RequestVote) == RequestVote(4, 3, 1, pre=False, transfer=True)
+
+
+@pytest.mark.parametrize(
+    "make, sender, term",
+    [
+        (follower, "b", 2),
+        (follower, "c", 3),
+        (follower, "c", 4),
+        (learner, "b", 1),
+        (lambda: Member([1], incarnation=RECOVERING), "b", 1),
+    ],
+    ids=["of an old term", "not the leader", "of a newer term", "to a learner", "while recovering"],
+)
+def test_other_timeout_now_messages_are_ignored(
+    make: Callable[[], Member], sender: str, term: int
+) -> None:
+    member = make()
+    assert sent(member.receive(sender, TimeoutNow(term)), RequestVote) == []
+    assert member.raft.role is Role.FOLLOWER
+
+
+def test_voters_replace_a_leader_that_disconnects_one_after_the_other() -> None:
+    for node_id, intervals in (("a", 1), ("c", 2)):
+        member = Member([1, 2], node_id=node_id, term=3)
+        member.step(PeersChanged(frozenset("abc") - {node_id}))
+        member.follow("b")
+        out = member.step(PeersChanged(frozenset("ac") - {node_id}))
+        wait = intervals * member.raft.config.heartbeat_interval
+        assert out.deadline == pytest.approx(member.now + wait)
+        assert not member.raft.hears_leader(), "it grants a pre-vote from now on"
+        assert member.wait().role is Role.PRE_CANDIDATE
+
+
+@pytest.mark.parametrize(
+    "config, node_id, lost",
+    [(Config(read_lease=0.5), "a", "b"), (Config(), "a", "c"), (Config(), "l", "b")],
+    ids=["with a read lease", "another member", "a learner"],
+)
+def test_other_disconnections_cause_no_early_election(
+    config: Config, node_id: str, lost: str
+) -> None:
+    member = Member(node_id=node_id, config=config, configuration=Configuration.of("abc", "l"))
+    member.step(PeersChanged(frozenset("bc")))
+    member.follow("b")
+    deadline = member.raft.election_deadline
+    member.step(PeersChanged(frozenset("bc") - {lost}))
+    assert member.raft.election_deadline == deadline
+    assert member.raft.hears_leader() == (node_id == "a")
+
+
+# --- voters -------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    "last_index, last_term, granted",
+    [(4, 3, True), (5, 3, True), (3, 3, False), (2, 4, True), (9, 2, False)],
+    ids=["the same log", "longer", "shorter", "of a later term", "longer, of an earlier term"],
+)
+@pytest.mark.parametrize("pre", [True, False], ids=["pre-vote", "vote"])
+def test_a_vote_needs_a_log_that_is_up_to_date(
+    last_index: int, last_term: int, granted: bool, pre: bool
+) -> None:
+    out = Member([1, 3, 3]).receive("b", RequestVote(4, last_index, last_term, pre))
+    assert only(out, VoteReply).granted is granted
+
+
+def test_a_member_votes_for_one_candidate_in_a_term() -> None:
+    member = Member([1, 1], term=3)
+    request = request_vote(member.raft)
+    out = member.receive("b", request)
+    assert only(out, VoteReply) == GRANTED
+    assert out.write is not None
+    assert out.sends[0].after == out.write.id, "the vote is durable first"
+    assert only(member.receive("c", request), VoteReply) == REFUSED
+    deadline = member.raft.election_deadline
+    out = member.receive("b", request, after=0.3)
+    assert (only(out, VoteReply), out.write) == (GRANTED, None)
+    assert member.raft.election_deadline == deadline
+    restarted = Member([1, 1], term=4, voted_for="b")
+    assert only(restarted.receive("c", request), VoteReply) == REFUSED
+    assert only(restarted.receive("c", request_vote(restarted.raft)), VoteReply).granted
+
+
+@pytest.mark.parametrize("role", ["follower", "candidate", "leader"])
+def test_in_the_term_of_a_leader_or_its_own_candidacy_a_member_votes_for_nobody(role: str) -> None:
+    member = ROLES[role]()
+    request = request_vote(member.raft, newer_by=0)
+    assert not only(member.receive("c", request), VoteReply).granted
+
+
+def test_a_pre_vote_promises_nothing() -> None:
+    member = Member([1, 1], term=3)
+    before = whole_state(member.raft)
+    for candidate in "bc":
+        request = request_vote(member.raft, pre=True)
+        assert only(member.receive(candidate, request), VoteReply) == PRE_GRANTED
+    request = request_vote(member.raft, newer_by=0, pre=True)
+    assert only(member.receive("b", request), VoteReply) == PRE_REFUSED
+    assert whole_state(member.raft) == before
+
+
+def test_a_member_without_a_configuration_votes() -> None:
+    """It may be a voter in an entry that it has not received."""
+    member = Member(configuration=None)
+    assert only(member.receive("b", RequestVote(1, 0, 0, pre=False)), VoteReply).granted
+
+
+@pytest.mark.parametrize("pre, term", [(True, 1), (False, 2)])
+def test_a_recovering_member_votes_for_nobody(pre: bool, term: int) -> None:
+    member = Member([1, 1], incarnation=RECOVERING)
+    out = member.receive("b", request_vote(member.raft, pre=pre))
+    assert only(out, VoteReply) == VoteReply(term, False, pre, recovering=True)
+    assert member.raft.voted_for is None
+
+
+def test_a_member_that_cannot_apply_the_log_first_lets_others_win() -> None:
+    member = Member()
+    member.raft.can_apply = False
+    member.raft.connected = frozenset("b")
+    assert sent(member.wait(), RequestVote) == []
+    assert sent(member.wait(), RequestVote)

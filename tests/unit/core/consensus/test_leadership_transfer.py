@@ -1,0 +1,242 @@
+"""A leader hands over to another voter."""
+
+import pytest
+
+from tests.unit.core.changes import HEARTBEAT, change, connect, reply, settled
+from tests.unit.core.roles import follower
+from tests.unit.core.support import Member, sent
+from wraft.core.config import Config
+from wraft.core.consensus.effects import (
+    ApplyFailed,
+    HeaderReceived,
+    OperationRequested,
+    Output,
+    Proposed,
+    ReadRequested,
+    Received,
+    StepDown,
+)
+from wraft.core.consensus.state.leadership import LeadershipTransfer
+from wraft.core.types import NodeId, Role
+from wraft.core.wire.header import Header
+from wraft.core.wire.messages import AppendReply, RequestVote, TimeoutNow
+from wraft.core.wire.operations import REFUSED, TRY_AGAIN, OperationReply, TransferRequest
+
+
+def leader(connected: str = "bc") -> Member:
+    """Return a leader whose peers have all entries: the voters "b" and "c", and the learner "d"."""
+    member = settled()
+    connect(member, connected)
+    return member
+
+
+def transfer(
+    member: Member, to: NodeId | None = None, *, name: str = "me.1", by: NodeId = ""
+) -> Output:
+    request = TransferRequest(name, 1, to)
+    return member.step(Received(by, request) if by else OperationRequested(request))
+
+
+def successors(out: Output) -> list[NodeId]:
+    """Return the members that the leader tells to start an election."""
+    return [peer for send in out.sends if isinstance(send.message, TimeoutNow) for peer in send.to]
+
+
+# --- a transfer ---------------------------------------------------------------------------------
+
+
+def test_a_successor_with_the_whole_log_starts_an_election_at_once() -> None:
+    member = leader()
+    out = transfer(member, "c")
+    assert sent(out, TimeoutNow) == [TimeoutNow(member.raft.term)]
+    assert (successors(out), out.role) == (["c"], None)
+    assert successors(member.step()) == []
+    assert successors(member.step(after=HEARTBEAT)) == ["c"], "the message may be lost"
+    log = member.raft.log
+    vote = RequestVote(member.raft.term + 1, log.last_index, log.last_term, False, transfer=True)
+    assert member.receive("c", vote).role is Role.FOLLOWER
+    assert (member.raft.voted_for, member.raft.transfer) == ("c", None)
+
+
+def test_a_successor_first_gets_the_rest_of_the_log() -> None:
+    member = leader()
+    member.step(Proposed(1, b"x"))
+    assert successors(transfer(member, "c")) == []
+    assert successors(member.accept("b")) == []
+    assert successors(member.accept("c")) == ["c"]
+
+
+def test_a_recovering_successor_recovers_first() -> None:
+    member = leader()
+    term, last = member.raft.term, member.raft.log.last_index
+    member.receive("c", AppendReply(term, True, last, memory_epoch=1, recovering=True))
+    assert successors(transfer(member, "c")) == []
+    out = member.receive("c", AppendReply(term, True, last, memory_epoch=1))
+    assert successors(out) == ["c"]
+
+
+def test_a_transfer_ends_the_read_lease() -> None:
+    member = settled(config=Config(read_lease=0.9))
+    member.step(after=HEARTBEAT)
+    raft = member.raft
+    member.receive("b", AppendReply(raft.term, True, 3, read_round=raft.reads.round))
+    assert member.step(ReadRequested(7)).reads == [7]
+    assert successors(transfer(member, "b")) == ["b"]
+    assert member.step(ReadRequested(8)).reads == ()
+
+
+def test_without_a_name_the_connected_voter_with_the_longest_log_is_chosen() -> None:
+    member = leader("bcd")
+    member.step(Proposed(1, b"x"))
+    member.accept("d")
+    member.accept("c")
+    assert successors(transfer(member)) == ["c"]
+    member = leader()
+    term, last = member.raft.term, member.raft.log.last_index
+    member.receive("c", AppendReply(term, True, last, memory_epoch=1, recovering=True))
+    assert successors(transfer(member)) == ["b"], "c recovers"
+
+
+def test_a_transfer_to_the_leader_itself_does_nothing() -> None:
+    out = transfer(leader(), "a")
+    assert (out.replies, out.sends) == ((), [])
+
+
+@pytest.mark.parametrize(
+    "connected, to, reason",
+    [
+        ("d", None, "no other voter is connected"),
+        ("bcd", "d", "d is not a voter"),
+        ("bcd", "x", "x is not a voter"),
+    ],
+)
+def test_an_impossible_transfer_is_refused(connected: str, to: NodeId | None, reason: str) -> None:
+    expected = OperationReply("me.1", 1, REFUSED, reason)
+    assert transfer(leader(connected), to).replies == [expected]
+    assert sent(transfer(leader(connected), to, by="b"), OperationReply) == [expected]
+
+
+def test_there_is_one_transfer_at_a_time() -> None:
+    member = leader()
+    transfer(member, "c")
+    for to in (None, "c"):
+        assert transfer(member, to, name="me.2").replies == ()
+    expected = OperationReply("me.3", 1, TRY_AGAIN, "leadership is already being transferred to c")
+    assert transfer(member, "b", name="me.3").replies == [expected]
+
+
+def test_a_leader_continues_if_the_successor_is_not_elected_in_time() -> None:
+    member = leader()
+    out = transfer(member, "c")
+    for _ in range(20):
+        if not out.replies:
+            member.accept("b")
+            out = member.step(after=HEARTBEAT)
+    reason = "c did not become leader: it was not elected within 1 s"
+    assert reply(out) == OperationReply("me.1", 1, REFUSED, reason)
+    assert member.raft.role is Role.LEADER
+    assert member.step(Proposed(2, b"y")).write is not None
+
+
+def test_a_leader_continues_if_the_successor_is_no_longer_a_voter() -> None:
+    member = leader()
+    transfer(member, "b")
+    assert member.raft.transfer is not None
+    member.raft.transfer.target = "d"
+    assert reply(member.step()).sentence == "d did not become leader: it is no longer a voter"
+
+
+# --- a leader that is no longer a voter ---------------------------------------------------------
+
+
+def removed_leader(connected: str) -> Member:
+    """Return a leader that has committed its own removal."""
+    member = leader(connected)
+    change(member, promote="d", remove="a")
+    for peer in "bdbc":
+        member.accept(peer)
+    return member
+
+
+def test_a_removed_leader_hands_over_to_a_connected_voter() -> None:
+    member = removed_leader("bcd")
+    assert (member.raft.role, member.raft.removed) == (Role.LEADER, False)
+    assert successors(member.step(after=HEARTBEAT)) != []
+    for _ in range(12):
+        if member.raft.role is Role.LEADER:
+            member.accept("b")
+            member.accept("c")
+            member.step(after=HEARTBEAT)
+    assert (member.raft.role, member.raft.removed) == (Role.FOLLOWER, True)
+
+
+def test_a_removed_leader_without_connected_voters_steps_down_at_once() -> None:
+    assert removed_leader("").raft.role is Role.FOLLOWER
+
+
+def test_a_leader_that_became_a_voter_again_stays_leader() -> None:
+    member = leader()
+    member.raft.transfer = LeadershipTransfer("c", member.now, "", None)
+    member.step()
+    assert member.raft.role is Role.LEADER
+    assert member.raft.transfer is None
+
+
+# --- a leader that stops ------------------------------------------------------------------------
+
+
+def test_a_leader_that_stops_hands_over_and_steps_down() -> None:
+    member = leader()
+    member.step(Proposed(1, b"x"))
+    member.accept("b")
+    out = member.step(StepDown())
+    assert (successors(out), out.role) == (["b"], Role.FOLLOWER)
+
+
+def test_a_member_without_all_committed_entries_is_no_successor() -> None:
+    member = leader("c")
+    member.step(Proposed(1, b"x"))
+    member.accept("b")
+    out = member.step(StepDown())
+    assert (successors(out), out.role) == ([], None)
+
+
+def test_other_members_just_stop() -> None:
+    assert follower().step(StepDown()).sends == []
+
+
+def test_a_successor_that_is_not_elected_asks_for_pre_votes_next() -> None:
+    member = follower()
+    member.receive("b", TimeoutNow(3))
+    (request,) = sent(member.wait(), RequestVote)
+    assert (request.pre, request.transfer) == (True, False)
+
+
+def test_a_voter_that_cannot_apply_the_log_is_no_successor() -> None:
+    member = leader()
+    member.step(HeaderReceived("c", Header(can_apply=False)))
+    answer = reply(transfer(member, "c"))
+    assert (answer.status, answer.sentence) == (REFUSED, "c cannot apply the log: update it first")
+    assert successors(transfer(member)) == ["b"]
+
+
+def test_the_next_voter_follows_if_the_successor_cannot_apply_the_log_either() -> None:
+    member = leader()
+    member.step(ApplyFailed(1))
+    transfer = member.raft.transfer
+    assert transfer is not None
+    member.step(HeaderReceived(transfer.target, Header(can_apply=False)))
+    assert member.raft.role is Role.LEADER
+    (other,) = {*"bc"} - {transfer.target}
+    assert successors(member.step(after=HEARTBEAT)) == [other]
+
+
+def test_a_leader_that_cannot_apply_the_log_first_brings_its_successor_up_to_date() -> None:
+    member = Member([1, 1]).lead()
+    connect(member, "bc")
+    member.step(HeaderReceived("b", Header(can_apply=False)))
+    member.accept("b")
+    member.step(ApplyFailed(1))
+    assert (member.raft.role, member.raft.transfer) == (Role.LEADER, None)
+    member.accept("c")
+    assert successors(member.step(after=HEARTBEAT)) == ["c"]

@@ -1,0 +1,268 @@
+"""The output of a step: one write, the messages, and the entries to apply."""
+
+from collections.abc import Callable
+from math import inf
+from random import Random
+
+from tests.unit.core.roles import follower, in_every_role
+from tests.unit.core.support import (
+    ABC,
+    Member,
+    append,
+    configured,
+    entries,
+    entry,
+    indexes,
+    only,
+    request_vote,
+    sent,
+)
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.effects import (
+    Checkpoint,
+    OperationRequested,
+    Proposed,
+    ReadRequested,
+    Resolved,
+    SnapshotTaken,
+    StepDown,
+    Write,
+)
+from wraft.core.consensus.raft import Raft
+from wraft.core.interfaces import Journal
+from wraft.core.journal.records import first_record, restore, write_record
+from wraft.core.log.restored import Restored
+from wraft.core.log.snapshot import Snapshot, prepare_snapshot
+from wraft.core.types import Role
+from wraft.core.wire.entries import HOLD, Entry, name_entry
+from wraft.core.wire.messages import (
+    AppendEntries,
+    AppendReply,
+    InstallSnapshot,
+    RequestVote,
+    TimeoutNow,
+    VoteReply,
+)
+from wraft.core.wire.operations import TransferRequest
+from wraft.core.wire.proposals import OVERLOADED, Answer, Forward, ForwardedProposal
+from wraft.core.wire.records import Incarnation
+
+SAVE_DELAY = Config().commit_save_delay
+
+
+# --- the write ----------------------------------------------------------------------------------
+
+
+def test_one_write_contains_all_changes_of_a_step() -> None:
+    member = Member([1, 1, 2], term=2, voted_for="b")
+    write = member.receive("c", append(5, 2, 1, [3]), append(5, 3, 3, [5], commit=2)).write
+    assert write == Write(1, 5, None, 3, entries([3, 5], 3), True, 2, Incarnation(0, False, 1))
+    assert member.receive("c", append(5, 4, 5)).write is None
+
+
+def test_only_entries_that_were_written_are_truncated() -> None:
+    write = follower().receive("b", append(3, 3, 1, [2, 2]), append(4, 3, 1, [4])).write
+    assert isinstance(write, Write)
+    assert (write.truncate_from, write.entries) == (0, entries([4], 4))
+
+
+def test_votes_and_configurations_are_synced_and_commands_are_not() -> None:
+    member = Member([1], term=3)
+    vote = member.receive("b", request_vote(member.raft, newer_by=0)).write
+    assert isinstance(vote, Write)
+    assert (vote.voted_for, vote.entries, vote.sync) == ("b", [], True)
+    message = AppendEntries(3, 2, 1, 0, (configured(3, 3, Configuration.of("abcd")),))
+    added = member.receive("b", message).write
+    assert isinstance(added, Write)
+    assert (added.sync, added.incarnation) == (True, Incarnation(0, False, 3))
+    command = member.receive("b", append(3, 3, 3, [3])).write
+    assert isinstance(command, Write)
+    assert (command.sync, command.incarnation) == (False, None)
+    truncated = member.receive("c", append(4, 2, 1, [4])).write
+    assert isinstance(truncated, Write)
+    assert truncated.incarnation == Incarnation(0, False, 1)
+
+
+def test_a_new_commit_index_waits_for_another_write() -> None:
+    member = follower()
+    out = member.receive("b", append(3, 3, 1, commit=2))
+    assert (out.write, out.deadline) == (None, member.now + SAVE_DELAY)
+    write = member.receive("b", append(3, 3, 1, [3], commit=2), after=SAVE_DELAY / 2).write
+    assert write is not None
+    assert write.commit_index == 2
+    member.receive("b", append(3, 4, 3, commit=4))
+    alone = member.step(after=SAVE_DELAY).write
+    assert isinstance(alone, Write)
+    assert (alone.commit_index, alone.entries, alone.sync) == (4, [], False)
+    assert member.step(after=SAVE_DELAY).write is None
+
+
+def test_a_member_that_is_about_to_stop_writes_a_new_commit_index_at_once() -> None:
+    member = follower()
+    assert member.step(StepDown()).write is None
+    member.receive("b", append(3, 3, 1, commit=2))
+    write = member.step(StepDown()).write
+    assert isinstance(write, Write)
+    assert (write.commit_index, write.entries) == (2, [])
+
+
+def test_a_restarted_member_applies_what_it_knew_to_be_committed() -> None:
+    member = Member(configuration=None)
+    member.receive("b", append(1, new=[1, 1, 1], commit=2))
+    (write,) = member.writes
+    assert isinstance(write, Write)
+    journal = Journal([first_record("a"), write_record(2, write)])
+    restarted = Raft(Config(), restore(journal, "a"), rng=Random(0), now=0.0)
+    assert indexes(restarted.step(0.0, ()).apply) == [1, 2]
+
+
+def test_a_new_snapshot_is_written_as_a_checkpoint() -> None:
+    member = Member([1, 1], config=Config(trailing_entries=0))
+    member.follow(commit=2)
+    snapshot = Snapshot(2, 1, 1, ABC, b"state")
+    out = member.step(SnapshotTaken(2, b"state"))
+    expected = Checkpoint(1, 1, None, snapshot, 2, 1, entries([1], 3), 2, Incarnation(0, False, 1))
+    assert out.write == expected
+    member.step(SnapshotTaken(2, b"state"))
+    assert len(member.writes) == 1
+
+
+# --- messages -----------------------------------------------------------------------------------
+
+
+def test_replies_wait_until_all_changes_are_durable() -> None:
+    member = Member([1, 1], term=3, slow=True)
+    out = member.receive("b", append(3, 3, 1), append(3, 3, 1, [3]))
+    assert [send.after for send in out.sends] == [1]
+    out = member.receive("b", append(3, 3, 1, [3]))
+    assert out.write is None
+    assert [send.after for send in out.sends] == [1], "that write is not durable yet"
+
+
+def test_a_leader_sends_entries_while_it_writes_them() -> None:
+    out = Member([1, 1]).lead().settle().step(Proposed(1, b"x"))
+    assert out.write is not None
+    assert sent(out, AppendEntries) != []
+    assert [send.after for send in out.sends] == [0]
+
+
+def test_one_reply_confirms_all_accepted_messages_of_a_step() -> None:
+    messages = [
+        AppendEntries(3, 3, 1, 0, tuple(entries([2, 2], 4)), read_round=7),
+        append(3, 9, 3),
+        AppendEntries(3, 3, 1, 0, (), read_round=6),
+    ]
+    out = follower().receive("b", *messages)
+    refused, accepted = sent(out, AppendReply)
+    assert (refused.accepted, refused.match_index) == (False, 9)
+    assert accepted == AppendReply(3, True, 5, read_round=7)
+
+
+def test_only_the_present_leader_gets_a_reply() -> None:
+    out = follower().receive("b", append(3, 3, 1, [3]), append(4, 2, 1))
+    assert only(out, AppendReply) == AppendReply(4, True, 2)
+    out = follower().receive("b", append(3, 3, 1, [3]), AppendReply(9, True, 1))
+    assert out.sends == []
+
+
+def test_a_member_that_starts_an_election_in_the_step_does_not_reply() -> None:
+    out = follower().receive("b", append(3, 3, 1, [3]), TimeoutNow(3))
+    assert isinstance(only(out, RequestVote), RequestVote)
+
+
+# --- entries to apply ---------------------------------------------------------------------------
+
+
+def test_committed_entries_are_applied_once_when_they_are_durable() -> None:
+    member = follower()
+    member.slow = True
+    assert indexes(member.receive("b", append(3, 3, 1, [3, 3], commit=5)).apply) == [1, 2, 3]
+    assert indexes(member.persist().apply) == [4, 5]
+    assert member.receive("b", append(3, 5, 3, commit=5)).apply == ()
+
+
+def test_a_restarted_member_installs_its_snapshot_first() -> None:
+    snapshot = Snapshot(9, 3, 8, ABC, b"state")
+    restored = Restored("a", 3, None, entries([3] * 7, 6), commit_index=10)
+    restored.snapshot, restored.base_index, restored.base_term = snapshot, 5, 3
+    out = Raft(Config(), restored, rng=Random(0), now=0.0).step(0.0, ())
+    assert (out.install, indexes(out.apply)) == (snapshot, [10])
+
+
+def test_a_partial_snapshot_is_dropped_when_its_entries_are_committed() -> None:
+    member = Member([1, 1], term=4)
+    encoded = prepare_snapshot(Snapshot(9, 3, 8, ABC, b"state"))
+    size, data = len(encoded.payload), encoded.payload[:8]
+    member.receive("b", InstallSnapshot(4, 9, 3, size, encoded.digest, 0, data))
+    assert member.raft.incoming is not None
+    member.receive("b", append(4, 3, 1, [3] * 6, commit=9))
+    assert member.raft.incoming is None
+
+
+def test_a_leader_names_the_proposer_of_each_entry() -> None:
+    member = Member([1, 1], term=3).lead().settle()
+    member.step(Proposed(7, b"x"))
+    member.receive("b", Forward((ForwardedProposal(8, b"x"),)))
+    assert member.accept("c").resolved == [Resolved(5, "", 7), Resolved(6, "b", 8)]
+    assert (member.raft.pending, member.raft.proposed) == ({}, set())
+    assert member.raft.uncommitted_bytes == 0
+
+
+# --- results, changes and the deadline ----------------------------------------------------------
+
+
+def test_results_for_clients_are_in_the_output_once() -> None:
+    member = Member(configuration=Configuration.of("a"), config=Config(max_proposal_bytes=1))
+    member.step()
+    member.raft.incompatible = [("b", "update this member")]
+    transfer = OperationRequested(TransferRequest("me.1", 1, "x"))
+    out = member.step(Proposed(7, b"xy"), ReadRequested(8), transfer)
+    assert (out.answers, out.reads) == ([Answer(7, OVERLOADED)], [8])
+    assert ([reply.name for reply in out.replies], out.incompatible) == (
+        ["me.1"],
+        [("b", "update this member")],
+    )
+    out = member.step()
+    assert (out.answers, out.reads, out.replies, out.incompatible) == ((), (), (), ())
+
+
+def test_a_new_role_or_configuration_is_reported_once() -> None:
+    member = Member([1, 1])
+    out = member.wait()
+    assert (out.role, out.configuration) == (Role.PRE_CANDIDATE, None)
+    message = AppendEntries(1, 3, 1, 0, (configured(4, 1, Configuration.of("ab")),))
+    out = member.receive("b", message)
+    assert (out.role, out.configuration) == (Role.FOLLOWER, Configuration.of("ab"))
+    out = member.receive("b", append(1, 4, 1))
+    assert (out.role, out.configuration) == (None, None)
+
+
+def test_only_the_role_at_the_end_of_a_step_is_reported() -> None:
+    member = Member([1, 1], term=3).become_candidate()
+    out = member.receive("b", VoteReply(4, granted=True, pre=False), append(9, 3, 1))
+    assert out.role is Role.FOLLOWER
+
+
+@in_every_role
+def test_a_late_step_does_all_that_was_due(make: Callable[[], Member]) -> None:
+    member = make()
+    member.step(after=1e6)
+    assert member.now < member.out.deadline <= member.now + 1.5 or member.out.deadline == inf
+
+
+def test_a_removed_member_has_no_deadline() -> None:
+    member = Member([1]).lead()
+    member.raft.tombstones = frozenset("a")
+    member.step()
+    assert not member.raft.removed, "a leader hands over first"
+    member.raft.become_follower(member.raft.term, None)
+    assert member.step().deadline == inf
+    assert member.raft.removed
+
+
+def test_an_entry_that_may_be_skipped_is_not_applied() -> None:
+    hold = Entry(4, 1, HOLD, name_entry(3))
+    member = Member([1])
+    member.receive("b", AppendEntries(1, 2, 1, 4, (entry(3, 1), hold)))
+    assert member.raft.applied_index == 2

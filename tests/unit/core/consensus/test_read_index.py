@@ -1,0 +1,253 @@
+"""Linearizable reads: a quorum confirms the leader, or its read lease does."""
+
+from collections.abc import Callable
+
+import pytest
+
+from tests.unit.core import thrifty
+from tests.unit.core.changes import of
+from tests.unit.core.roles import in_every_role, whole_state
+from tests.unit.core.support import ABC, Member, append, configured, only, replicated, sent
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.effects import Output, Proposed, ReadRequested, Received
+from wraft.core.types import NodeId
+from wraft.core.wire.messages import AppendEntries, AppendReply, ReadIndex, ReadIndexReply
+
+READ = ReadRequested(7)
+LEASE = Config(read_lease=0.9)
+HEARTBEAT = LEASE.heartbeat_interval
+
+
+def leader(configuration: Configuration = ABC, config: Config | None = None) -> Member:
+    """Return a leader that has committed and applied its whole log."""
+    return Member([1, 1], configuration=configuration, config=config).lead().settle()
+
+
+def acknowledge(member: Member, peer: NodeId, number: int | None = None) -> Output:
+    """Receive the reply of ``peer`` to a round, by default the latest."""
+    raft = member.raft
+    number = raft.reads.round if number is None else number
+    return member.receive(
+        peer, AppendReply(raft.term, True, raft.log.last_index, read_round=number)
+    )
+
+
+def rounds(out: Output) -> set[int]:
+    return {message.read_round for message in sent(out, AppendEntries)}
+
+
+# --- rounds -------------------------------------------------------------------------------------
+
+
+def test_a_read_waits_until_a_quorum_has_replied_to_its_round() -> None:
+    member = leader()
+    out = member.step(READ)
+    assert (only(out, AppendEntries).read_round, out.sends[0].to, out.reads) == (1, ("b", "c"), ())
+    assert acknowledge(member, "c").reads == [7]
+    assert acknowledge(member, "b").reads == ()
+
+
+def test_a_reply_to_an_earlier_round_does_not_confirm_a_read() -> None:
+    member = leader()
+    member.step(READ)
+    reply = AppendReply(member.raft.term, True, 4, read_round=1)
+    assert member.step(ReadRequested(8), Received("b", reply)).reads == [7]
+    assert acknowledge(member, "c", 1).reads == ()
+    assert acknowledge(member, "b", 2).reads == [8]
+
+
+def test_all_reads_of_a_step_share_a_round() -> None:
+    member = leader()
+    out = member.step(READ, ReadRequested(8), Received("c", ReadIndex(9)), Proposed(1, b"x"))
+    assert rounds(out) == {1}
+    out = acknowledge(member, "b")
+    assert out.reads == [7, 8]
+    assert sent(out, ReadIndexReply) == [ReadIndexReply(9, 4)]
+
+
+def test_a_heartbeat_repeats_a_round_that_was_lost() -> None:
+    member = leader()
+    member.step(READ)
+    assert rounds(member.step(after=HEARTBEAT)) == {1}
+
+
+def test_the_only_voter_needs_no_reply() -> None:
+    member = Member([1, 1], configuration=of("a"))
+    member.step()
+    out = member.step(READ)
+    assert (out.reads, out.sends) == ([7], [])
+
+
+def test_a_new_leader_first_commits_an_entry_of_its_term() -> None:
+    """It does not know before what its predecessors committed."""
+    member = Member([1, 1]).lead()
+    member.step(READ)
+    before = AppendReply(member.raft.term, True, member.raft.term_start - 1, read_round=1)
+    assert not member.receive("b", before).reads
+    assert member.accept("b").reads == [7]
+
+
+def test_a_read_waits_until_its_entry_is_applied() -> None:
+    member = leader()
+    member.slow = True
+    member.step(Proposed(1, b"x"))
+    for peer in "bc":
+        member.accept(peer)
+    member.step(READ)
+    assert not acknowledge(member, "b").reads
+    assert member.persist().reads == [7]
+
+
+@pytest.mark.parametrize(
+    "configuration, peers",
+    [(of("abc", "d"), "db"), (of("abcde"), "be"), (of("ade", (), "abc"), "bcd")],
+    ids=["learners do not count", "two of four others", "both majorities"],
+)
+@pytest.mark.parametrize("config", [Config(), LEASE], ids=["without lease", "with lease"])
+def test_a_quorum_is_needed(configuration: Configuration, peers: str, config: Config) -> None:
+    """The last of these peers completes it."""
+    member = leader(configuration, config)
+    member.step(READ, after=HEARTBEAT)
+    for peer in peers[:-1]:
+        assert acknowledge(member, peer).reads == ()
+    assert acknowledge(member, peers[-1]).reads == [7]
+
+
+def test_a_clone_confirms_no_leader() -> None:
+    member = leader()
+    member.step(READ)
+    clone = AppendReply(member.raft.term, True, 4, 0, 0, 1, 2, True, True)
+    assert member.receive("b", clone).reads == ()
+    assert acknowledge(member, "c").reads == [7]
+
+
+def test_a_former_leader_confirms_no_read() -> None:
+    member = leader()
+    member.step(READ)
+    member.receive("c", AppendReply(member.raft.term + 1, False, 0))
+    member.lead().settle()
+    assert acknowledge(member, "b", 1).reads == ()
+    assert rounds(member.step(READ)) == {1}, "each term numbers its rounds from 1"
+
+
+# --- reads of other members ---------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("reader", ["b", "d"])
+def test_followers_and_learners_get_the_commit_index(reader: NodeId) -> None:
+    member = leader(of("abc", "d"))
+    member.receive(reader, ReadIndex(9))
+    out = acknowledge(member, "c")
+    assert (only(out, ReadIndexReply), out.sends[0].to) == (ReadIndexReply(9, 4), (reader,))
+
+
+def test_non_members_get_no_reply() -> None:
+    member = leader()
+    before = whole_state(member.raft)
+    assert member.receive("x", ReadIndex(9)).sends == []
+    assert whole_state(member.raft) == before
+
+
+def test_a_follower_reads_when_it_has_applied_the_index() -> None:
+    member = Member([1, 1])
+    member.follow("b", commit=2)
+    out = member.step(READ)
+    assert (only(out, ReadIndex), out.sends[0].to, out.reads) == (ReadIndex(7), ("b",), ())
+    assert member.receive("b", ReadIndexReply(7, 3)).reads == []
+    assert member.receive("b", append(1, 3, 1, commit=3)).reads == [7]
+
+
+@in_every_role
+def test_without_a_leader_a_read_gets_no_reply(make: Callable[[], Member]) -> None:
+    member = make()
+    member.receive("c", AppendReply(member.raft.term + 1, False, 0))
+    assert member.raft.leader is None
+    out = member.step(READ, Received("b", ReadIndex(9)))
+    assert (out.sends, out.reads) == ([], ())
+
+
+# --- read leases --------------------------------------------------------------------------------
+
+
+def leasing(configuration: Configuration = ABC) -> Member:
+    """Return a leader with a lease. "b" has replied to its latest heartbeat, just now."""
+    member = leader(configuration, LEASE)
+    member.step(after=HEARTBEAT)
+    acknowledge(member, "b")
+    return member
+
+
+def test_with_a_lease_reads_need_no_round() -> None:
+    member = leasing(of("abc", "d"))
+    out = member.step(READ, Received("d", ReadIndex(9)))
+    assert out.reads == [7]
+    assert only(out, ReadIndexReply) == ReadIndexReply(9, 4)
+
+
+def test_a_lease_ends_after_its_length_and_heartbeats_renew_it() -> None:
+    member = leasing()
+    assert member.step(READ, after=LEASE.read_lease - 0.01).reads == [7]
+    assert member.step(READ, after=0.01).reads == ()
+    for _ in range(10):
+        acknowledge(member, "b")
+        member.step(after=HEARTBEAT)
+    assert member.step(READ).reads == [7]
+
+
+def test_a_lease_starts_with_the_heartbeat_and_not_with_the_reply() -> None:
+    member = leader(config=LEASE)
+    member.step(after=HEARTBEAT)
+    member.now += 0.5
+    acknowledge(member, "b")
+    assert member.step(READ, after=LEASE.read_lease - 0.51).reads == [7]
+    assert member.step(READ, after=0.01).reads == ()
+
+
+def test_a_heartbeat_and_a_read_in_one_step_share_a_round() -> None:
+    member = leader(config=LEASE)
+    latest = member.raft.reads.round
+    assert rounds(member.step(READ, after=HEARTBEAT)) == {latest + 1}
+
+
+def test_a_new_leader_has_no_lease_before_it_commits_an_entry() -> None:
+    member = Member([1, 1], config=LEASE).lead()
+    term, start = member.raft.term, member.raft.term_start
+    member.receive("b", AppendReply(term, True, start - 1, read_round=1))
+    assert member.step(READ).reads == ()
+    assert acknowledge(member, "b").reads == [7]
+
+
+def test_a_leader_that_is_no_longer_a_voter_has_no_lease() -> None:
+    """The only voter that is left elects itself at its start, whatever it has promised."""
+    member = leasing()
+    raft = member.raft
+    raft.append((configured(raft.log.last_index + 1, raft.term, of("b", "ac")),))
+    assert member.step(READ).reads == ()
+
+
+# --- entries that a thrifty leader holds back ---------------------------------------------------
+
+
+def test_a_follower_that_reads_gets_the_entries_that_it_needs() -> None:
+    member = thrifty.leader()
+    thrifty.propose(member)
+    thrifty.acknowledge(member, "b")
+    member.receive("c", ReadIndex(1))
+    assert replicated(member.out) == {"b": [[]], "c": [[5]]}
+
+
+def test_a_follower_that_needs_no_more_entries_gets_none() -> None:
+    member = thrifty.leader()
+    thrifty.propose(member)
+    for peer in "cb":
+        member.receive(peer, ReadIndex(1))
+        assert replicated(member.out) == {"b": [[]]}, "entry 5 is not committed"
+
+
+def test_a_read_of_the_leader_sends_no_entries() -> None:
+    member = thrifty.leader()
+    thrifty.propose(member)
+    thrifty.acknowledge(member, "b")
+    member.step(READ)
+    assert replicated(member.out) == {"b": [[]]}

@@ -1,0 +1,119 @@
+"""A durable queue whose log, state and storage are in the test's hands."""
+
+from typing import Any, ClassVar
+
+from msgspec import Struct
+
+from tests.unit.core.rig import alone
+from wraft.core.config import Config
+from wraft.core.consensus.effects import Proposed
+from wraft.core.driver.durable_queue import DurableQueue, QueuedCommand
+from wraft.core.state_machine.state_machine import StateMachine
+
+
+class Text(Struct, frozen=True):
+    """Append ``text``. Texts that start with "new" need version 2 of the state."""
+
+    text: str
+
+    @property
+    def state_version(self) -> int:
+        return 2 if self.text.startswith("new") else 0
+
+
+class Texts(Struct):
+    """Lists all texts but "bad"."""
+
+    texts: list[str] = []
+    state_version: ClassVar[int] = 2
+
+    def apply(self, command: Text) -> int:
+        if command.text == "bad":
+            raise ValueError("a bad text")
+        self.texts.append(command.text)
+        return len(self.texts)
+
+
+class FailingStorage(dict[int, bytes]):
+    """A QueueStorage that can be full."""
+
+    full = False
+
+    def __setitem__(self, number: int, record: bytes) -> None:
+        self._check()
+        super().__setitem__(number, record)
+
+    def __delitem__(self, number: int) -> None:
+        self._check()
+        super().__delitem__(number)
+
+    def _check(self) -> None:
+        if self.full:
+            raise OSError("no space")
+
+
+class QueueRig:
+    """The queue of a member that leads its cluster. ``apply`` decides what its log contains."""
+
+    def __init__(self, config: Config | None = None, *, max_clients: int = 256) -> None:
+        self.config = config or Config()
+        self.raft = alone().raft
+        self.storage = FailingStorage()
+        self.machine = StateMachine(Texts(), max_clients=max_clients)
+        self.machine.use_version(1)
+        self.results: list[Any] = []
+        self._starts = 0
+        self.restart()
+
+    def restart(self) -> list[Proposed]:
+        """Start the next incarnation. Return what it proposes."""
+        self._starts += 1
+        self.queue = DurableQueue(
+            self.storage,
+            self.machine,
+            self.config,
+            client=f"client {self._starts}",
+            first=1000 * self._starts,
+            refusal=self.refusal,
+        )
+        for item in self.queue.commands.values():
+            item.done = self.results.append
+        return self.queue.take(0.0, self.raft)
+
+    def add(self, *texts: str) -> list[QueuedCommand]:
+        """Add commands. They are not proposed."""
+        return [self.queue.add(Text(text), self.results.append) for text in texts]
+
+    def propose(self, *texts: str, now: float = 0.0) -> Proposed:
+        """Add commands, and return the next batch."""
+        self.add(*texts)
+        (proposed,) = self.queue.take(now, self.raft)
+        return proposed
+
+    def apply(self, proposed: Proposed) -> list[Proposed]:
+        """Apply a batch from the log. Return what is proposed next."""
+        _, first, outcomes = self.machine.apply(proposed.data)
+        self.queue.on_applied(first, outcomes, proposed.data)
+        return self.queue.take(0.0, self.raft)
+
+    def expire_sessions(self) -> None:
+        """Let another client write, of a cluster that remembers one client only."""
+        other = QueueRig()
+        for number in range(2):
+            other.queue = DurableQueue(
+                {}, other.machine, self.config, client=f"other {number}", first=1
+            )
+            self.machine.apply(other.propose("other").data)
+
+    def refusal(self, command: Text, _result: int) -> str:
+        """The result of "taken" is a refusal, and that of "odd" cannot be judged."""
+        if command.text == "odd":
+            raise ValueError("an odd text")
+        return "somebody was faster" if command.text == "taken" else ""
+
+    @property
+    def texts(self) -> list[str]:
+        """What was applied."""
+        state = self.machine.state
+        assert isinstance(state, Texts)
+        return state.texts

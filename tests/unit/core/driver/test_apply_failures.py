@@ -1,0 +1,110 @@
+"""A state that cannot apply an entry stays as it is, while its member goes on."""
+
+from msgspec.structs import replace
+
+from tests.unit.core.outdated import outdated
+from tests.unit.core.rig import Rig, command
+from tests.unit.core.support import configured, entry
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.driver.apply import split_forwarded
+from wraft.core.log.snapshot import Snapshot, prepare_snapshot
+from wraft.core.state_machine.sessions import Outcome
+from wraft.core.wire.entries import SKIP, Entry, name_entry
+from wraft.core.wire.messages import AppendEntries, AppendReply, InstallSnapshot
+from wraft.core.wire.proposals import (
+    APPLIED,
+    FAILED,
+    Answer,
+    Forward,
+    ForwardedProposal,
+    ForwardReply,
+)
+
+NEXT_VERSION = replace(Configuration.of("abc"), state_version=1)
+
+
+def test_the_state_stays_at_the_last_entry_that_it_could_apply() -> None:
+    rig, _ = outdated()
+    assert rig.driver.problem is None
+    assert "entry 3 cannot be applied" in str(rig.driver.state_problem)
+    assert (rig.state.items, rig.raft.applied_index) == ({"k": "v"}, 2)
+    rig.to("b")
+    rig.deliver("b", AppendEntries(1, 4, 1, 5, (entry(5, 1, command("c", 2, "l")),)))
+    assert rig.to("b") == [AppendReply(1, True, 5)], "it stores entries"
+    assert rig.state.items == {"k": "v"}
+
+
+def test_proposals_get_their_results_from_the_leader() -> None:
+    rig, _ = outdated()
+    rig.to("b")
+    answers = rig.submit()
+    (forward,) = rig.to("b")
+    assert isinstance(forward, Forward)
+    result = Answer(forward.proposals[0].request, APPLIED, b"\xc0")
+    rig.deliver("b", ForwardReply(1, 4, (result,)))
+    assert answers == [Outcome(APPLIED, b"\xc0")]
+
+
+def test_a_version_that_this_program_does_not_know_is_not_applied() -> None:
+    """It could apply the commands after it, but might get other results than newer programs."""
+    rig = Rig("abc").follow()
+    entries = (configured(2, 1, NEXT_VERSION), entry(3, 1, command("c", 1, "k")))
+    rig.deliver("b", AppendEntries(1, 1, 1, 3, entries))
+    assert "knows only version 0: update this member" in str(rig.driver.state_problem)
+    assert rig.state.items == {}
+
+
+def test_a_snapshot_of_a_newer_version_is_stored_and_not_loaded() -> None:
+    rig = Rig("abc").follow()
+    encoded = prepare_snapshot(Snapshot(9, 1, 8, NEXT_VERSION, rig.machine.snapshot()))
+    size = len(encoded.payload)
+    rig.deliver("b", InstallSnapshot(1, 9, 1, size, encoded.digest, 0, encoded.payload))
+    assert "knows only version 0" in str(rig.driver.state_problem)
+    assert rig.raft.snapshot is not None
+    assert (rig.raft.snapshot.index, len(rig.checkpoints)) == (9, 1)
+    assert rig.to("b") == [AppendReply(1, True, 9)]
+
+
+def test_a_snapshot_of_a_known_version_is_loaded() -> None:
+    rig = Rig("abc").follow()
+    source = Rig()
+    source.state.items["k"] = "v"
+    encoded = prepare_snapshot(
+        Snapshot(9, 1, 1, Configuration.of("abc"), source.machine.snapshot())
+    )
+    size = len(encoded.payload)
+    rig.deliver("b", InstallSnapshot(1, 9, 1, size, encoded.digest, 0, encoded.payload))
+    assert (rig.state.items, rig.driver.state_problem) == ({"k": "v"}, None)
+
+
+def test_the_algorithm_refuses_proposals_that_need_a_newer_version() -> None:
+    forward = Forward((ForwardedProposal(9, b"unreadable", 1),))
+    assert split_forwarded(forward, Rig().machine) == (forward, [], {})
+
+
+# --- skipped entries ---------------------------------------------------------------------------
+
+
+def skip(index: int, named: int) -> Entry:
+    return Entry(index, 1, SKIP, name_entry(named))
+
+
+def test_the_proposer_of_a_skipped_entry_gets_an_error() -> None:
+    rig = Rig("abc").follow()
+    answers = rig.submit()
+    (forward,) = rig.to("b")
+    assert isinstance(forward, Forward)
+    proposed = entry(2, 1, forward.proposals[0].data)
+    rig.deliver("b", AppendEntries(1, 1, 1, 3, (proposed, skip(3, 2))))
+    (answer,) = answers
+    assert isinstance(answer, Outcome)
+    assert (answer.status, rig.state.items) == (FAILED, {})
+
+
+def test_a_snapshot_that_contains_a_skipped_entry_is_of_no_use() -> None:
+    rig = Rig("abc").follow()
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry(2, 1, command("c", 1, "k")),)))
+    rig.driver.request_snapshot()
+    rig.deliver("b", AppendEntries(1, 2, 1, 3, (skip(3, 2),)))
+    assert "has applied entry 2" in str(rig.driver.state_problem)
+    assert "start this member with an empty storage" in str(rig.driver.state_problem)

@@ -1,0 +1,343 @@
+"""A running member as its clients and its peers see it."""
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.rig import Rig, alone, command
+from tests.unit.core.support import append, entry
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.effects import PeersChanged
+from wraft.core.errors import (
+    ClusterReplaced,
+    NoLeader,
+    OutcomeUnknown,
+    Overloaded,
+    ProposalTooLarge,
+    RaftError,
+    Removed,
+    Stopped,
+    Superseded,
+)
+from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome, decode_session_commands
+from wraft.core.wire.datagrams import Datagram, Datagrams
+from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.wire.header import Header
+from wraft.core.wire.message_codec import decode_any_message
+from wraft.core.wire.messages import (
+    AppendEntries,
+    AppendReply,
+    ReadIndex,
+    ReadIndexReply,
+    Removal,
+)
+from wraft.core.wire.proposals import APPLIED, Forward, ForwardedProposal, ForwardReply
+from wraft.core.wire.record_codec import decode_record
+from wraft.core.wire.records import Incarnation, Step
+
+
+def read(rig: Rig, timeout: float = 5.0) -> list[object]:
+    """Start a read. The list gets the items of the state, or the error."""
+    answers: list[object] = []
+
+    def done(error: RaftError | None) -> None:
+        answers.append(dict(rig.state.items) if error is None else error)
+
+    rig.driver.read(timeout, done)
+    return answers
+
+
+# --- proposals ----------------------------------------------------------------------------------
+
+
+def test_the_only_member_applies_a_proposal_before_submit_returns() -> None:
+    rig = alone()
+    assert rig.submit("k", "v") == [Outcome(APPLIED, b"\xc0")]
+    assert rig.state.items == {"k": "v"}
+
+
+def test_a_follower_forwards_a_proposal_to_the_leader() -> None:
+    rig = Rig("abc").follow()
+    answers = rig.submit("k", "v")
+    (forward,) = rig.to("b")
+    assert isinstance(forward, Forward)
+    (proposal,) = forward.proposals
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (Entry(2, 1, COMMAND, proposal.data),)))
+    assert answers == [Outcome(APPLIED, b"\xc0")]
+
+
+def test_proposals_beside_a_pending_one_share_a_step() -> None:
+    rig = Rig("abc").lead()
+    rig.accept("c")
+    rig.submit()
+    rig.to("b")
+    pumped, stored = rig.pumped, len(rig.stored)
+    for _ in range(3):
+        rig.submit()
+    assert (rig.driver.deadline, rig.pumped, len(rig.stored)) == (rig.now, pumped + 1, stored)
+    rig.driver.tick()
+    (message,) = rig.to("b")
+    assert isinstance(message, AppendEntries)
+    (shared,) = message.entries
+    assert len(decode_session_commands(shared.data).commands) == 3
+    assert len(rig.stored) == stored + 1
+
+
+def test_a_callback_can_propose_again() -> None:
+    rig, answers = alone(), list[object]()
+    data = rig.machine.encode_command(Put("k", "v"))
+
+    def repeat(answer: object) -> None:
+        answers.append(answer)
+        if len(answers) < 3:
+            rig.driver.submit(data, 5.0, repeat)
+
+    rig.driver.submit(data, 5.0, repeat)
+    assert len(answers) == 3
+
+
+def test_a_few_proposals_beside_many_do_not_run_the_pump() -> None:
+    rig = Rig("abc").lead()
+    for _ in range(10):
+        rig.submit()
+    rig.driver.tick()
+    pumped = rig.pumped
+    rig.submit()
+    assert (rig.pumped, rig.driver.deadline > rig.now) == (pumped, True)
+
+
+@pytest.mark.parametrize("has_leader,error", [(True, OutcomeUnknown), (False, NoLeader)])
+def test_a_proposal_ends_after_its_timeout(*, has_leader: bool, error: type[RaftError]) -> None:
+    rig = Rig("abc")
+    if has_leader:
+        rig.follow()
+    answers = rig.submit(timeout=0.5)
+    rig.wait(0.5)
+    assert [type(item) for item in answers] == [error]
+
+
+def test_a_forgotten_proposal_has_no_answer() -> None:
+    rig, answers = Rig("abc"), list[object]()
+    data = rig.machine.encode_command(Put("k", "v"))
+    rig.driver.forget(rig.driver.submit(data, 0.5, answers.append))
+    rig.wait(1.0)
+    assert answers == []
+
+
+def test_a_proposal_can_be_too_large() -> None:
+    rig = Rig("abc", config=Config(max_proposal_bytes=100))
+    rig.driver.submit(bytes(100 - SESSION_OVERHEAD), 1.0, lambda _: None)
+    with pytest.raises(ProposalTooLarge, match="has 101 bytes"):
+        rig.driver.submit(bytes(101 - SESSION_OVERHEAD), 1.0, lambda _: None)
+
+
+def test_with_a_full_inbox_messages_are_dropped_and_proposals_refused() -> None:
+    rig = Rig("abc", config=Config(max_inbox=3)).follow()
+
+    def flood() -> None:
+        rig.on_send = lambda: None
+        for _ in range(5):
+            rig.deliver("b", append(1, 1, 1))
+        with pytest.raises(Overloaded, match="too many inputs"):
+            rig.submit()
+
+    rig.on_send = flood
+    rig.deliver("b", append(1, 1, 1))
+    assert rig.driver.dropped.count == 2
+
+
+# --- reads --------------------------------------------------------------------------------------
+
+
+def test_the_only_member_answers_a_read_before_the_call_returns() -> None:
+    rig = alone()
+    rig.submit("k", "v")
+    assert read(rig) == [{"k": "v"}]
+
+
+def test_a_leader_answers_a_read_after_a_round_of_heartbeats() -> None:
+    rig = Rig("abc").lead()
+    rig.submit("k", "v")
+    answers = read(rig)
+    rig.driver.tick()
+    assert answers == []
+    last, reads = rig.raft.log.last_index, rig.raft.reads.round
+    rig.deliver("b", AppendReply(rig.raft.term, True, last, read_round=reads))
+    assert answers == [{"k": "v"}]
+
+
+def test_a_follower_answers_a_read_after_it_has_applied_the_read_index() -> None:
+    rig = Rig("abc").follow()
+    answers = read(rig)
+    (message,) = rig.to("b")
+    assert isinstance(message, ReadIndex)
+    assert message.request > 2**20, "a random number, unlike those of earlier incarnations"
+    rig.deliver("b", ReadIndexReply(message.request, 2))
+    assert answers == []
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry(2, 1, command("c", 1, "k")),)))
+    assert answers == [{"k": "v"}]
+
+
+def test_reads_beside_a_pending_one_share_a_request() -> None:
+    rig = Rig("abc").follow()
+    answers = [read(rig) for _ in range(5)]
+    assert len(rig.to("b")) == 1
+    rig.driver.tick()
+    (message,) = rig.to("b")
+    assert isinstance(message, ReadIndex)
+    rig.deliver("b", ReadIndexReply(message.request, 0))
+    assert answers == [[], [{}], [{}], [{}], [{}]]
+
+
+def test_a_read_names_the_last_known_leader_after_its_timeout() -> None:
+    rig = Rig("abc").follow()
+    answers = read(rig, timeout=0.25)
+    rig.wait(0.25)
+    (error,) = answers
+    assert isinstance(error, NoLeader)
+    assert error.leader == "b"
+
+
+def test_a_forgotten_read_has_no_answer() -> None:
+    rig, answers = Rig("abc"), list[object]()
+    rig.driver.forget_read(rig.driver.read(0.5, answers.append))
+    rig.wait(1.0)
+    assert answers == []
+
+
+# --- snapshots ----------------------------------------------------------------------------------
+
+
+def test_a_requested_snapshot_replaces_the_journal() -> None:
+    rig = alone()
+    rig.submit("k", "v")
+    rig.driver.request_snapshot()
+    assert (len(rig.checkpoints), rig.stored) == (1, [])
+
+
+# --- a member that has stopped ------------------------------------------------------------------
+
+
+def test_a_stopped_member_takes_no_requests() -> None:
+    rig = Rig("abc")
+    rig.driver.require_running()
+    rig.driver.halt(Stopped("over"))
+    rig.deliver("b", append(9, 1, 1))
+    assert rig.raft.term == 1
+    with pytest.raises(Stopped, match="takes no proposals: over"):
+        rig.submit()
+    with pytest.raises(Stopped, match="takes no reads: over"):
+        read(rig)
+
+
+def test_a_removed_member_raises_removed() -> None:
+    rig = Rig("abc").follow()
+    rig.deliver("b", Removal(1))
+    with pytest.raises(Removed):
+        rig.submit()
+
+
+# --- peers --------------------------------------------------------------------------------------
+
+
+def test_an_unreadable_message_is_dropped() -> None:
+    rig = Rig("abc").follow()
+    pumped = rig.pumped
+    rig.driver.deliver("b", b"\x01rubbish")
+    assert (rig.driver.dropped.count, rig.pumped) == (1, pumped)
+
+
+def test_a_message_of_another_version_is_dropped_and_reported() -> None:
+    rig = Rig("abc").follow()
+    pumped = rig.pumped
+    for _ in range(2):
+        rig.driver.deliver("b", b"\x03a newer version")
+    assert "update this member" in rig.driver.dropped.incompatible["b"]
+    assert (rig.driver.dropped.count, rig.pumped) == (2, pumped + 1)
+
+
+def test_a_peer_gets_the_result_of_its_proposal_also_if_it_was_applied_before() -> None:
+    rig = Rig("abc").lead()
+    forward = Forward((ForwardedProposal(70, command("c", 70, "theirs")),))
+    rig.deliver("c", forward)
+    rig.accept("b")
+    last = rig.raft.log.last_index
+    first = [message for message in rig.to("c") if isinstance(message, ForwardReply)]
+    rig.deliver("c", forward)
+    second = [message for message in rig.to("c") if isinstance(message, ForwardReply)]
+    assert first[0].answers == second[0].answers
+    assert first[0].answers[0].status == APPLIED
+    assert rig.raft.log.last_index == last
+
+
+def test_a_proposal_that_no_member_could_apply_is_dropped() -> None:
+    rig = Rig("abc").lead()
+    last = rig.raft.log.last_index
+    good = ForwardedProposal(71, command("c", 71, "good"))
+    rig.deliver("c", Forward((ForwardedProposal(70, b"rubbish"), good)))
+    assert [item.data for item in rig.raft.log.slice(last + 1, last + 9)] == [good.data]
+    assert rig.driver.dropped.count == 1
+
+
+# --- incarnations -------------------------------------------------------------------------------
+
+
+def test_a_superseded_member_records_it_and_halts() -> None:
+    rig = Rig("abc", incarnation=Incarnation(start=4)).lead()
+    answers = rig.submit()
+    for _ in range(2):
+        rig.driver.on_superseded()
+    record = decode_record(rig.stored[-1])
+    assert isinstance(record, Step)
+    assert (record.term, record.voted_for) == (rig.raft.term, rig.raft.voted_for)
+    assert record.incarnation == Incarnation(0, False, 1, 4, superseded=True)
+    assert rig.sync[-1]
+    assert [type(error) for error in answers] == [Superseded]
+
+
+def test_datagrams_do_not_reach_the_algorithm_and_leave_at_the_next_tick() -> None:
+    rig = Rig("abc").lead()
+    rig.driver.put(PeersChanged(frozenset("b")))
+    received: list[tuple[str, bytes]] = []
+    rig.driver.datagrams.on_datagram = lambda sender, data: received.append((sender, data))
+    rig.payloads.clear()
+    rig.deliver("b", Datagrams((Datagram(b"x"),)))
+    for data in (b"1", b"2"):
+        rig.driver.send_datagram(data, "")
+    assert [decode_any_message(payload) for payload in rig.payloads] == [
+        Datagrams((Datagram(b"1"),))
+    ]
+    rig.wait(0.01)
+    assert decode_any_message(rig.payloads[1]) == Datagrams((Datagram(b"2"),))
+    assert received == [("b", b"x")]
+
+
+def test_a_superseded_member_halts_even_if_it_cannot_record_it() -> None:
+    rig = Rig("abc").lead()
+    rig.refusal = OSError("the disk is full")
+    rig.driver.on_superseded()
+    assert "newer incarnation" in str(rig.driver.problem)
+
+
+def test_a_clone_records_it_and_recovers() -> None:
+    rig = Rig("abc", incarnation=Incarnation(start=4)).lead()
+    rig.driver.on_clone_detected()
+    record = decode_record(rig.stored[-1])
+    assert isinstance(record, Step)
+    assert record.incarnation == Incarnation(5, True, 1, 4, cloned=True)
+    assert (rig.driver.problem, rig.raft.role) == (None, "follower")
+
+
+def test_messages_of_another_cluster_are_ignored() -> None:
+    rig = Rig(configuration=replace(Configuration.of("abc"), cluster="c1"))
+    rig.deliver("b", append(9, 1, 1), Header("c2"))
+    assert (rig.raft.leader, rig.raft.term) == (None, 1)
+
+
+def test_a_member_whose_cluster_was_replaced_says_so() -> None:
+    rig = alone()
+    rig.raft.removed, rig.raft.replaced_by = True, "c2"
+    rig.driver.halt(ClusterReplaced("another cluster goes on"))
+    with pytest.raises(ClusterReplaced, match="another cluster goes on"):
+        rig.submit()

@@ -1,0 +1,251 @@
+"""Queued commands are applied in order, each once, also over restarts."""
+
+from math import inf
+
+import pytest
+
+from tests.unit.core.driver.queue_rig import QueueRig, Text
+from tests.unit.core.rig import Rig
+from wraft.core.config import Config
+from wraft.core.errors import (
+    ClusterVersionTooLow,
+    CommandFailed,
+    Overloaded,
+    ProposalTooLarge,
+    StorageFailed,
+)
+from wraft.core.state_machine.sessions import decode_session_commands
+from wraft.core.wire.proposals import (
+    NOT_LEADER,
+    TOO_NEW,
+    Answer,
+    StateVersions,
+    encode_versions,
+)
+
+
+def test_a_command_stays_in_the_storage_until_it_is_applied() -> None:
+    rig = QueueRig()
+    proposed = rig.propose("a")
+    assert len(rig.storage) == 1
+    assert rig.apply(proposed) == []
+    assert (rig.texts, rig.results, rig.storage, rig.queue.commands) == (["a"], [1], {}, {})
+
+
+def test_later_commands_wait_and_then_share_a_batch() -> None:
+    rig = QueueRig()
+    first = rig.propose("a")
+    rig.add("b", "c")
+    assert rig.queue.take(0.0, rig.raft) == []
+    (second,) = rig.apply(first)
+    assert rig.apply(first) == []  # Another attempt does not end the second batch.
+    rig.apply(second)
+    assert rig.texts == ["a", "b", "c"]
+
+
+def test_a_batch_has_a_limited_size() -> None:
+    rig = QueueRig(Config(max_append_bytes=200))
+    batch = rig.propose("a" * 60, "b" * 60)
+    assert len(decode_session_commands(batch.data).commands) == 1
+
+
+def test_nothing_is_proposed_before_an_entry_of_the_leaders_term_is_applied() -> None:
+    member = Rig("abc")
+    member.raft.leader = "b"
+    rig = QueueRig()
+    rig.add("a")
+    member.raft.term = 2
+    assert rig.queue.take(0.0, member.raft) == []
+    member.raft.leader = None
+    assert rig.queue.retry(0.0, member.raft) == []
+    assert rig.queue.deadline == inf
+
+
+def test_a_batch_is_repeated_until_it_is_applied_but_not_without_a_leader() -> None:
+    rig = QueueRig()
+    proposed = rig.propose("a")
+    now = rig.queue.deadline
+    assert now == rig.config.retry_interval
+    assert rig.queue.retry(now, rig.raft) == [proposed]
+    assert rig.queue.deadline == 2 * now
+    assert rig.queue.retry(now, Rig("abc").raft) == []
+    assert rig.queue.deadline == inf
+    rig.apply(proposed)
+    rig.apply(proposed)
+    assert rig.texts == ["a"]
+
+
+# --- restarts -----------------------------------------------------------------------------------
+
+
+def test_a_restart_repeats_the_batch_under_way_and_then_sends_the_others() -> None:
+    rig = QueueRig()
+    before = rig.propose("a", "b")
+    rig.add("c")
+    (repeated,) = rig.restart()
+    assert repeated == before
+    rig.machine.apply(before.data)  # Both attempts reach the log.
+    (following,) = rig.apply(repeated)
+    rig.add("d")
+    (newest,) = rig.apply(following)
+    rig.apply(newest)
+    assert rig.texts == ["a", "b", "c", "d"]
+    assert rig.results == [1, 2, 3, 4]
+
+
+def test_a_restart_finds_what_was_applied_meanwhile() -> None:
+    rig = QueueRig()
+    rig.machine.apply(rig.propose("a").data)
+    assert rig.restart() == []
+    assert (rig.results, rig.storage) == ([1], {})
+
+
+def test_after_its_session_expired_nobody_knows_whether_a_command_was_applied() -> None:
+    rig = QueueRig(max_clients=1)
+    rig.propose("a")
+    rig.add("b")  # It was never proposed, so it cannot expire.
+    rig.expire_sessions()
+    (proposed,) = rig.restart()
+    assert [str(error) for error in rig.results] == [
+        "the session has expired: the command may have been applied"
+    ]
+    rig.apply(proposed)
+    assert rig.texts[-1] == "b"
+    rig.restart()
+    (item,) = rig.queue.commands.values()
+    assert item.command == Text("a")
+    assert str(item.error) == str(rig.results[0])
+
+
+def test_a_member_that_has_seen_the_whole_log_proposes_an_expired_command_again() -> None:
+    rig = QueueRig(max_clients=1)
+    expired = rig.propose("a")
+    rig.expire_sessions()
+    (again,) = rig.apply(expired)
+    assert rig.apply(expired) == [], "the first attempt was twice in the log"
+    rig.apply(again)
+    rig.apply(expired)
+    assert rig.texts.count("a") == 1
+
+
+def test_a_snapshot_can_contain_the_batch_under_way() -> None:
+    rig = QueueRig()
+    rig.machine.apply(rig.propose("a").data)
+    rig.queue.on_snapshot_installed()
+    assert rig.queue.take(0.0, rig.raft) == []
+    assert rig.results == [1]
+
+
+def test_a_lost_removal_repeats_nothing() -> None:
+    rig = QueueRig()
+    rig.add("a")
+    stored = dict(rig.storage)
+    rig.apply(rig.propose())
+    rig.apply(rig.propose("b"))
+    rig.storage.update(stored)
+    assert rig.restart() == []
+    assert isinstance(rig.results[-1], CommandFailed)
+    assert not rig.storage
+
+
+# --- refused commands ---------------------------------------------------------------------------
+
+
+def test_a_refused_command_stays_until_it_is_discarded_and_others_go_on() -> None:
+    rig = QueueRig()
+    rig.apply(rig.propose("bad", "a"))
+    assert rig.texts == ["a"]
+    assert rig.restart() == []
+    (item,) = rig.queue.commands.values()
+    assert isinstance(item.error, CommandFailed)
+    rig.apply(rig.propose("b"))
+    rig.queue.discard(item)
+    rig.queue.discard(item)
+    assert not rig.storage
+
+
+def test_the_user_can_say_that_a_result_is_a_refusal(caplog: pytest.LogCaptureFixture) -> None:
+    rig = QueueRig()
+    rig.apply(rig.propose("taken", "odd", "a"))
+    assert rig.texts == ["taken", "odd", "a"]
+    assert [str(result) for result in rig.results] == ["somebody was faster", "an odd text", "3"]
+    rig.restart()
+    assert [str(item.error) for item in rig.queue.commands.values()] == ["somebody was faster"]
+    assert "cannot be judged" in caplog.text
+
+
+def test_a_command_that_waits_cannot_be_discarded() -> None:
+    rig = QueueRig()
+    (item,) = rig.add("a")
+    rig.queue.discard(item)
+    assert list(rig.queue.commands.values()) == [item]
+
+
+def test_the_leader_refuses_a_command_that_some_members_do_not_know() -> None:
+    rig = QueueRig()
+    (proposed,) = rig.apply(rig.propose("a", "new", "b"))
+    assert proposed.state_version == 2  # It has a batch of its own.
+    versions = encode_versions(StateVersions(1, {"a": 2, "b": 1}))
+    rig.queue.on_answers([Answer(1, TOO_NEW), Answer(proposed.request, NOT_LEADER)])
+    assert rig.queue.take(0.0, rig.raft) == []
+    rig.queue.on_answers([Answer(proposed.request, TOO_NEW, versions)])
+    rig.queue.on_answers([Answer(proposed.request, TOO_NEW, versions)])
+    error = rig.results[-1]
+    assert isinstance(error, ClusterVersionTooLow)
+    assert (error.needed, error.members) == (2, {"b": 1})
+    rig.apply(*rig.queue.take(0.0, rig.raft))
+    assert rig.texts == ["a", "b"]
+
+
+def test_an_exception_of_a_callback_is_logged(caplog: pytest.LogCaptureFixture) -> None:
+    rig = QueueRig()
+    (item,) = rig.add("a")
+    item.done = "no function"  # type: ignore[assignment]  # any error of a callback
+    rig.add("b")[0].done = None
+    rig.apply(rig.propose())
+    assert "a callback of a queued command failed" in caplog.text
+    assert rig.texts == ["a", "b"]
+
+
+# --- limits and storages ------------------------------------------------------------------------
+
+
+def test_the_queue_is_limited() -> None:
+    rig = QueueRig(Config(max_inbox=1, max_proposal_bytes=1000))
+    with pytest.raises(ProposalTooLarge):
+        rig.add("a" * 1000)
+    rig.add("a")
+    with pytest.raises(Overloaded):
+        rig.add("b")
+    assert len(rig.storage) == 1
+
+
+def test_a_full_storage_refuses_commands() -> None:
+    rig = QueueRig()
+    rig.storage.full = True
+    with pytest.raises(StorageFailed, match="no space"):
+        rig.add("a")
+    assert not rig.queue.commands
+
+
+def test_a_command_is_not_proposed_before_the_time_is_stored() -> None:
+    rig = QueueRig()
+    rig.add("a")
+    rig.storage.full = True
+    assert rig.queue.take(0.0, rig.raft) == []
+    rig.storage.full = False
+    (proposed,) = rig.queue.retry(rig.queue.deadline, rig.raft)
+    rig.storage.full = True
+    rig.apply(proposed)
+    rig.storage.full = False
+    assert rig.restart() == []
+    assert rig.texts == ["a"]
+
+
+def test_a_record_of_a_newer_program_stays_for_it() -> None:
+    rig = QueueRig()
+    rig.storage[7] = b"\xc1"
+    rig.restart()
+    rig.add("a")
+    assert list(rig.storage) == [7, 8]
+    assert len(rig.queue.commands) == 1

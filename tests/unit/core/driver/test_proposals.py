@@ -1,0 +1,396 @@
+"""Each proposal ends once, with its result or with an error that says what is known about it."""
+
+from math import inf
+
+import pytest
+from hypothesis import settings
+from hypothesis import strategies as st
+from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
+
+from wraft.core.config import Config
+from wraft.core.consensus.effects import Proposed
+from wraft.core.driver.proposals import MAX_SMALL_BATCHES, Proposals
+from wraft.core.errors import (
+    NoLeader,
+    OutcomeUnknown,
+    Overloaded,
+    RaftError,
+    SessionExpired,
+    Stopped,
+)
+from wraft.core.state_machine.sessions import Outcome, SessionCommands, decode_session_commands
+from wraft.core.wire.proposals import (
+    APPLIED,
+    EXPIRED,
+    FAILED,
+    NOT_LEADER,
+    OVERLOADED,
+    UNKNOWN,
+    Answer,
+    AnswerStatus,
+)
+
+FIRST = 1000
+TIMEOUT = 10.0
+RETRY = 1.0
+DONE = Outcome(APPLIED, b"result")
+
+
+class Client:
+    """Makes proposals, and lists the answers to each. Time starts at 0."""
+
+    def __init__(self, limit: int = 100) -> None:
+        self.proposals = Proposals(
+            "me", first=FIRST, retry_interval=RETRY, limit=limit, max_bytes=4096, batch_bytes=1000
+        )
+        self.answers: dict[int, list[Outcome | RaftError]] = {}
+
+    def add(self, now: float = 0.0, timeout: float = TIMEOUT, command: bytes = b"command") -> int:
+        """Add a proposal to the next batch."""
+        answers: list[Outcome | RaftError] = []
+        request = self.proposals.add(command, now, timeout, answers.append)
+        self.answers[request] = answers
+        return request
+
+    def propose(self, now: float = 0.0, timeout: float = TIMEOUT) -> Proposed:
+        """Make a batch with one proposal."""
+        self.add(now, timeout)
+        return self.proposals.take(now, 0)
+
+    def answer(self, request: int, status: AnswerStatus, data: bytes = b"") -> None:
+        self.proposals.on_answers([Answer(request, status, data)])
+
+    def errors(self, *requests: int) -> list[type[object]]:
+        return [type(answer) for request in requests for answer in self.answers[request]]
+
+
+def decode(proposed: Proposed) -> SessionCommands:
+    return decode_session_commands(proposed.data)
+
+
+# --- batches ------------------------------------------------------------------------------------
+
+
+def test_proposals_of_the_same_step_share_a_batch_and_have_their_own_results() -> None:
+    client = Client()
+    requests = [client.add(command=b"%d" % number) for number in range(3)]
+    proposed = client.proposals.take(0.0, 7)
+    assert proposed.request == FIRST
+    assert decode(proposed) == SessionCommands("me", FIRST, FIRST, (b"0", b"1", b"2"), 7)
+    outcomes = [Outcome(APPLIED, b"%d" % number) for number in range(3)]
+    client.proposals.on_applied(FIRST, outcomes, proposed.data, 3)
+    assert [client.answers[request] for request in requests] == [[outcome] for outcome in outcomes]
+    assert len(client.proposals) == 0
+
+
+def test_a_batch_says_which_results_the_client_has() -> None:
+    client = Client()
+    first, second = client.propose(), client.propose()
+    client.answer(second.request, APPLIED)
+    assert decode(client.propose()).first_pending == FIRST
+    client.answer(first.request, APPLIED)
+    assert decode(client.propose()).first_pending == FIRST + 2
+
+
+def test_a_batch_is_ready_with_a_quarter_of_the_pending_proposals() -> None:
+    client = Client()
+    assert not client.proposals.is_ready()
+    pending = [client.add() for _ in range(MAX_SMALL_BATCHES)]
+    assert client.proposals.is_ready()
+    client.proposals.take(0.0, 0)
+    client.add()
+    assert not client.proposals.is_ready()
+    client.answer(pending[0], APPLIED)
+    assert client.proposals.is_ready()
+
+
+def test_no_batch_exceeds_max_proposal_bytes() -> None:
+    config = Config(max_proposal_bytes=1000)
+    proposals = Proposals.for_member(config, "0123456789abcdef", first=2**63)
+    for _ in range(100):
+        proposals.add(bytes(20), 0.0, 9.0, lambda _: None)
+    while proposals.waiting:
+        assert len(proposals.take(0.0, 2**63).data) <= 1000
+
+
+# --- limits -------------------------------------------------------------------------------------
+
+
+def test_too_many_proposals_are_refused() -> None:
+    client = Client(limit=2)
+    first = client.add()
+    client.add()
+    with pytest.raises(Overloaded, match="too many proposals are pending, the limit is 2"):
+        client.add()
+    client.answer(first, APPLIED)
+    client.add()
+
+
+def test_too_many_bytes_are_refused_but_one_command_may_be_larger() -> None:
+    client = Client()
+    large = client.add(command=bytes(5000))
+    with pytest.raises(Overloaded, match="too many bytes of proposals are pending"):
+        client.add(command=b"x")
+    client.proposals.forget(large)
+    client.add(command=bytes(4000))
+    client.add(command=bytes(96))
+
+
+# --- results ------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("status", [APPLIED, FAILED])
+def test_only_the_first_result_counts(status: AnswerStatus) -> None:
+    client = Client()
+    request = client.propose().request
+    client.answer(request, status, b"result")
+    client.answer(request, status, b"again")
+    client.proposals.on_applied(request, [DONE], b"", 0)
+    assert client.answers[request] == [Outcome(status, b"result")]
+
+
+def test_results_for_an_earlier_incarnation_are_ignored() -> None:
+    client = Client()
+    request = client.propose().request
+    client.answer(FIRST - 1, APPLIED)
+    client.proposals.on_applied(FIRST + 7, [DONE], b"", 0)
+    assert client.answers[request] == []
+
+
+@pytest.mark.parametrize("status", [UNKNOWN, NOT_LEADER])
+def test_without_a_result_a_proposal_stays_pending(status: AnswerStatus) -> None:
+    client = Client()
+    request = client.propose().request
+    client.answer(request, status)
+    assert (client.answers[request], len(client.proposals)) == ([], 1)
+
+
+def test_an_overloaded_leader_refuses_the_whole_batch() -> None:
+    client = Client()
+    first, forgotten, third = client.add(), client.add(), client.add()
+    client.proposals.take(0.0, 0)
+    client.proposals.forget(forgotten)
+    client.answer(first, OVERLOADED)
+    assert client.errors(first, third) == [Overloaded, Overloaded]
+    assert client.errors(forgotten) == []
+
+
+def test_a_refusal_does_not_count_while_another_attempt_may_succeed() -> None:
+    client = Client()
+    request = client.propose().request
+    client.proposals.retry_all(0.5)
+    client.answer(request, OVERLOADED)
+    assert client.errors(request) == []
+
+
+# --- expired sessions ---------------------------------------------------------------------------
+
+
+def test_an_expired_batch_is_proposed_in_a_new_session() -> None:
+    client = Client()
+    first, second = client.add(), client.add()
+    attempt = client.proposals.take(0.0, 0).data
+    expired = [Outcome(EXPIRED, b"")] * 2
+    again = client.proposals.on_applied(first, expired, attempt, 9)
+    assert again is not None
+    assert (again.request, decode(again).proposed_at) == (first, 9)
+    assert client.proposals.due(RETRY) == [again]
+    repeated = client.proposals.on_applied(first, expired, attempt, 10)
+    assert repeated is None, "the first attempt was twice in the log"
+    assert client.proposals.on_applied(first, [DONE] * 2, again.data, 10) is None
+    assert client.answers == {first: [DONE], second: [DONE]}
+    assert client.proposals.on_applied(first, expired, again.data, 10) is None
+
+
+def test_after_a_snapshot_nobody_knows_whether_an_expired_batch_was_applied() -> None:
+    client = Client()
+    before = client.propose()
+    client.proposals.on_snapshot_installed()
+    after = client.propose()
+    for proposed in (before, after):
+        client.proposals.on_applied(proposed.request, [Outcome(EXPIRED, b"")], proposed.data, 9)
+    assert client.errors(before.request, after.request) == [SessionExpired]
+
+
+# --- retries ------------------------------------------------------------------------------------
+
+
+def test_a_batch_without_an_answer_is_proposed_again_unchanged() -> None:
+    client = Client()
+    first, second = client.propose(0.0), client.propose(0.5)
+    assert client.proposals.deadline == RETRY
+    assert client.proposals.due(RETRY - 0.1) == []
+    assert client.proposals.due(1.2) == [first]
+    assert client.proposals.due(1.5) == [second]
+    assert client.proposals.deadline == 1.2 + RETRY
+
+
+def test_a_new_leader_gets_all_batches_with_a_pending_proposal() -> None:
+    client = Client()
+    first, second = client.add(), client.add()
+    batch = client.proposals.take(0.0, 0)
+    other = client.propose()
+    client.answer(first, APPLIED)
+    client.answer(other.request, APPLIED)
+    assert client.proposals.retry_all(0.5) == [batch]
+    client.answer(second, APPLIED)
+    assert client.proposals.retry_all(0.5) == []
+
+
+# --- timeouts -----------------------------------------------------------------------------------
+
+
+def test_after_the_timeout_the_outcome_is_unknown() -> None:
+    client = Client()
+    request = client.propose(timeout=0.5).request
+    assert client.proposals.deadline == 0.5
+    assert client.proposals.due(0.5) == []
+    client.answer(request, APPLIED)
+    assert client.errors(request) == [OutcomeUnknown]
+    assert client.proposals.deadline == inf
+
+
+def test_a_proposal_that_reached_no_leader_is_certainly_not_applied() -> None:
+    client = Client()
+    request = client.propose().request
+    client.answer(request, NOT_LEADER)
+    client.proposals.due(RETRY)
+    client.answer(request, NOT_LEADER)
+    client.proposals.due(TIMEOUT)
+    assert client.errors(request) == [NoLeader]
+
+
+def test_one_attempt_that_may_succeed_makes_the_outcome_unknown() -> None:
+    client = Client()
+    request = client.propose().request
+    client.answer(request, NOT_LEADER)
+    client.proposals.retry_all(0.5)
+    client.proposals.due(TIMEOUT)
+    assert client.errors(request) == [OutcomeUnknown]
+
+
+def test_a_proposal_may_be_applied_while_others_of_its_batch_are_pending() -> None:
+    client = Client()
+    short, long = client.add(timeout=0.5), client.add(timeout=0.7)
+    client.proposals.take(0.0, 0)
+    client.answer(short, NOT_LEADER)
+    client.proposals.due(0.5)
+    client.proposals.due(0.7)
+    assert client.errors(short, long) == [OutcomeUnknown, NoLeader]
+
+
+def test_an_expired_proposal_that_was_in_no_batch_is_dropped() -> None:
+    client = Client()
+    forgotten, expired, pending = client.add(), client.add(timeout=0.5), client.add()
+    client.proposals.forget(forgotten)
+    client.proposals.due(0.5)
+    assert client.errors(expired) == [NoLeader]
+    assert list(decode(client.proposals.take(0.5, 0)).sequences) == [pending]
+
+
+def test_an_expired_proposal_behind_a_pending_one_stays_in_the_batch() -> None:
+    client = Client()
+    pending, expired = client.add(), client.add(timeout=0.5)
+    client.proposals.due(0.5)
+    assert client.errors(expired) == [OutcomeUnknown]
+    assert list(decode(client.proposals.take(0.5, 0)).sequences) == [pending, expired]
+
+
+# --- the end ------------------------------------------------------------------------------------
+
+
+def test_a_forgotten_proposal_has_no_answer_and_no_retry() -> None:
+    client = Client()
+    in_batch = client.propose().request
+    waiting = client.add()
+    for request in (in_batch, waiting, waiting):
+        client.proposals.forget(request)
+    client.proposals.take(0.0, 0)
+    assert client.proposals.due(100.0) == []
+    assert client.errors(in_batch, waiting) == []
+
+
+def test_when_the_member_stops_each_proposal_has_its_own_error() -> None:
+    client = Client()
+    requests = client.propose().request, client.add()
+    client.proposals.fail_all(lambda: Stopped("over"))
+    assert client.errors(*requests) == [Stopped, Stopped]
+    assert client.answers[requests[0]][0] is not client.answers[requests[1]][0]
+    assert (client.proposals.due(100.0), client.proposals.deadline) == ([], inf)
+
+
+def test_a_callback_may_propose_again_and_forget_others() -> None:
+    client = Client()
+    requests: list[int] = []
+
+    def done(_answer: object) -> None:
+        client.proposals.forget(requests[1])
+        requests.append(client.add(now=0.5))
+
+    requests.extend(client.proposals.add(b"", 0.0, 0.5, done) for _ in range(2))
+    client.proposals.take(0.0, 0)
+    client.proposals.due(0.5)
+    assert (len(client.proposals), len(requests)) == (1, 3)
+
+
+class AnyOrder(RuleBasedStateMachine):
+    """In any order of events, each proposal has at most one answer, and it is true."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.client = Client(limit=4)
+        self.now = 0.0
+        self.attempts: dict[int, int] = {}
+        self.forgotten: set[int] = set()
+
+    def count(self, items: list[Proposed]) -> None:
+        for item in items:
+            self.attempts[item.request] += 1
+
+    @precondition(lambda self: len(self.client.proposals) < 4)
+    @rule(timeout=st.sampled_from([0.5, 3.0]))
+    def propose(self, timeout: float) -> None:
+        self.attempts[self.client.propose(self.now, timeout).request] = 1
+
+    @precondition(lambda self: self.attempts)
+    @rule(data=st.data(), status=st.sampled_from([APPLIED, NOT_LEADER, OVERLOADED, UNKNOWN]))
+    def answer(self, data: st.DataObject, status: AnswerStatus) -> None:
+        request = data.draw(st.sampled_from(sorted(self.attempts)))
+        if status in (NOT_LEADER, OVERLOADED):
+            if not self.attempts[request]:
+                return
+            self.attempts[request] -= 1
+        self.client.answer(request, status)
+
+    @precondition(lambda self: self.attempts)
+    @rule(data=st.data())
+    def forget(self, data: st.DataObject) -> None:
+        request = data.draw(st.sampled_from(sorted(self.attempts)))
+        if not self.client.answers[request]:
+            self.forgotten.add(request)
+        self.client.proposals.forget(request)
+
+    @rule()
+    def retry_all(self) -> None:
+        self.count(self.client.proposals.retry_all(self.now))
+
+    @rule(seconds=st.sampled_from([0.1, 0.6, 2.0]))
+    def wait(self, seconds: float) -> None:
+        self.now += seconds
+        self.count(self.client.proposals.due(self.now))
+        assert self.client.proposals.deadline > self.now
+
+    @invariant()
+    def answers_are_true(self) -> None:
+        pending = 0
+        for request, answers in self.client.answers.items():
+            assert len(answers) <= 1
+            assert not (answers and request in self.forgotten)
+            if answers and isinstance(answers[0], NoLeader | Overloaded):
+                assert self.attempts[request] == 0
+            pending += not answers and request not in self.forgotten
+        assert len(self.client.proposals) == pending
+
+
+TestAnyOrder = AnyOrder.TestCase
+TestAnyOrder.settings = settings(max_examples=50, stateful_step_count=30)

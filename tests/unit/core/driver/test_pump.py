@@ -1,0 +1,356 @@
+"""The pump makes steps of the algorithm, and carries out what they return."""
+
+import logging
+from collections.abc import Sequence
+from math import inf
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.rig import Rig, alone, command
+from tests.unit.core.support import append
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.cluster.needed_peers import NeededPeers
+from wraft.core.consensus.effects import Input, Output, PeersChanged, Persisted, Proposed, Received
+from wraft.core.driver import admin
+from wraft.core.driver.proposals import MAX_SMALL_BATCHES
+from wraft.core.errors import InvariantBroken, Removed, Stopped, StorageFailed
+from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.sessions import Outcome
+from wraft.core.types import Role
+from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.wire.header import Header, encode_header
+from wraft.core.wire.message_codec import encode_message
+from wraft.core.wire.messages import (
+    AppendEntries,
+    AppendReply,
+    Greeting,
+    ReadIndex,
+    Removal,
+)
+from wraft.core.wire.operations import STALE, ForwardedChange, MembersChange, OperationReply
+from wraft.core.wire.proposals import APPLIED, Forward, ForwardedProposal, ForwardReply
+
+# --- steps --------------------------------------------------------------------------------------
+
+
+def test_with_a_synchronous_storage_a_message_is_stored_and_answered_in_one_run() -> None:
+    rig = Rig("abc").follow()
+    pumped = rig.pumped
+    rig.deliver("b", append(1, 1, 1, [1]))
+    assert rig.to("b") == [AppendReply(1, True, 2)]
+    assert (len(rig.stored), rig.pumped) == (1, pumped + 1)
+
+
+def test_a_transport_learns_which_peers_are_needed_when_that_changes() -> None:
+    rig = Rig(configuration=Configuration.of("bcd", "aefghijk"))
+    needed: list[NeededPeers] = []
+    rig.driver.observe_needed_peers(needed.append)
+    voters = frozenset("bcd")
+    assert needed == [NeededPeers(voters, accept_others=True)]
+    for leader, term in (("b", 1), ("b", 1), ("c", 2)):
+        rig.deliver(leader, AppendEntries(term, 1, 1, 1, ()))
+    assert needed == [needed[0], NeededPeers(voters, accept_others=False)]
+
+
+def test_inputs_that_arrive_during_a_step_belong_to_the_next_one() -> None:
+    rig = Rig("abc").follow()
+
+    def once() -> None:
+        rig.on_send = lambda: None
+        for index in (2, 3, 4):
+            rig.deliver("b", append(1, index, 1, [1]))
+        assert len(rig.stored) == 1
+
+    rig.on_send = once
+    rig.deliver("b", append(1, 1, 1, [1]))
+    assert len(rig.stored) == 2
+    assert rig.to("b") == [AppendReply(1, True, 2), AppendReply(1, True, 5)]
+
+
+def test_few_proposals_beside_many_wait_for_the_next_results() -> None:
+    rig = Rig("abc").lead()
+    rig.accept("c")
+    for _ in range(1 + MAX_SMALL_BATCHES):
+        rig.submit()
+    rig.driver.tick()
+    stored = len(rig.stored)
+    late = rig.submit()
+    rig.driver.tick()
+    assert len(rig.stored) == stored
+    rig.accept("b")
+    assert (len(rig.stored), len(rig.proposals)) == (stored + 1, 1)
+    rig.accept("b")
+    assert late == [Outcome(APPLIED, b"\xa1v")]
+
+
+def test_clients_that_always_propose_again_do_not_keep_the_pump_running() -> None:
+    rig = alone()
+    answers: list[object] = []
+
+    def repeat(answer: object) -> None:
+        answers.append(answer)
+        rig.driver.submit(rig.machine.encode_command(Put("k", "v")), 5.0, repeat)
+
+    repeat(None)
+    count = len(answers)
+    assert rig.driver.deadline == rig.now, "the next run is due at once"
+    rig.driver.tick()
+    assert len(answers) > count > 1
+
+
+def test_the_deadline_is_the_earliest_of_all_parts() -> None:
+    rig = Rig("abc").follow()
+    assert rig.driver.deadline == rig.raft.election_deadline
+    rig.submit(timeout=0.5)
+    assert rig.driver.deadline == rig.now + 0.5
+    rig.driver.read(0.25, lambda _: None)
+    assert rig.driver.deadline == rig.now + 0.25
+
+
+def test_a_tick_before_the_deadline_does_nothing() -> None:
+    rig = Rig("abc").follow()
+    deadline = rig.driver.deadline
+    rig.driver.tick()
+    assert (rig.sent, rig.driver.deadline) == ([], deadline)
+
+
+def test_the_connected_peers_are_an_input() -> None:
+    rig = alone()
+    rig.driver.put(PeersChanged(frozenset("b")))
+    assert rig.raft.configuration == Configuration.of("a", "b")
+
+
+def test_entries_that_were_not_sent_are_sent_again() -> None:
+    rig = Rig("abc").lead()
+    rig.accept("c")
+    rig.unreachable = {"b"}
+    rig.submit()
+    assert rig.raft.progress["b"].inflight_messages == 0
+    rig.unreachable.clear()
+    rig.wait(rig.config.heartbeat_interval)
+    resent = [m for m in rig.to("b") if isinstance(m, AppendEntries) and m.entries]
+    assert [item.index for item in resent[0].entries] == [3]
+
+
+# --- writes -------------------------------------------------------------------------------------
+
+
+def test_a_durable_write_without_effect_is_reported_with_the_next_step(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    rig = Rig("abc").lead()
+    steps: list[list[type[Input]]] = []
+    step = rig.raft.step
+
+    def observed(now: float, inputs: Sequence[Input]) -> Output:
+        steps.append([type(item) for item in inputs])
+        return step(now, inputs)
+
+    monkeypatch.setattr(rig.raft, "step", observed)
+    rig.submit()
+    rig.accept("b")
+    assert steps == [[Proposed], [Persisted, Received]]
+    rig.slow = True
+    rig.submit()
+    rig.accept("b")
+    rig.persist()
+    assert steps[2:] == [[Proposed], [Received], [Persisted]]
+
+
+def test_replies_wait_for_their_write() -> None:
+    rig = Rig("abc").follow()
+    rig.slow = True
+    rig.deliver("b", append(1, 1, 1, [1]))
+    rig.deliver("b", append(1, 2, 1, [1]))
+    assert rig.to("b") == []
+    rig.waiting.pop(0)(None)
+    assert rig.to("b") == [AppendReply(1, True, 2)]
+
+
+def test_a_refused_write_halts_the_member_and_its_step_has_no_other_effect() -> None:
+    rig = Rig("abc").lead()
+    rig.deliver("c", Forward((ForwardedProposal(70, command("c", 70, "theirs")),)))
+    mine = rig.submit()
+    rig.sent.clear()
+    rig.refusal = OSError("the disk is full")
+    term, last = rig.raft.term, rig.raft.log.last_index
+
+    def once() -> None:
+        rig.on_send = lambda: None
+        rig.deliver("b", AppendReply(term, True, last))
+        rig.deliver("b", Forward((ForwardedProposal(80, command("b", 80, "more")),)))
+
+    rig.on_send = once
+    rig.wait(rig.config.heartbeat_interval)
+    assert rig.driver.problem == "the storage refused a write: the disk is full"
+    assert rig.driver.storage_failed
+    assert rig.driver.deadline == inf
+    assert not [message for _, message in rig.sent if isinstance(message, ForwardReply)]
+    assert rig.state.items == {}
+    assert [type(error) for error in mine] == [StorageFailed]
+
+
+def test_after_a_refused_write_later_ones_do_not_count() -> None:
+    rig = Rig("abc").follow()
+    rig.slow = True
+    rig.deliver("b", append(1, 1, 1, [1]))
+    rig.deliver("b", append(1, 2, 1, [1]))
+    first, second = rig.waiting
+    first(OSError("no"))
+    second(None)
+    assert rig.sent == []
+
+
+# --- requests -----------------------------------------------------------------------------------
+
+
+def test_a_new_leader_gets_all_pending_requests() -> None:
+    rig = Rig("abc").follow()
+    answers = rig.submit()
+    rig.driver.read(9.0, answers.append)
+    admin.change_members(rig.driver, MembersChange(learn=("d",)), 0, 9.0, answers.append)
+    rig.sent.clear()
+    rig.deliver("c", append(2, 1, 1))
+    assert {type(message) for message in rig.to("c")} == {
+        AppendReply,
+        Forward,
+        ReadIndex,
+        ForwardedChange,
+    }
+    rig.deliver("c", append(2, 1, 1))
+    assert [type(message) for message in rig.to("c")] == [AppendReply]
+    assert answers == []
+
+
+def test_requests_wait_for_the_first_leader() -> None:
+    rig = Rig("abc")
+    rig.submit()
+    assert rig.sent == []
+    rig.follow_in_next_term("b")
+    assert Forward in [type(message) for message in rig.to("b")]
+
+
+def test_an_operation_can_be_repeated_after_its_reply() -> None:
+    rig = Rig("abc").follow()
+    change = MembersChange(learn=("d",))
+    name = admin.change_members(rig.driver, change, 0, 3.0, lambda _: None)
+    rig.to("b")
+    rig.deliver("b", OperationReply(name, 1, STALE, "", 9, "other.1"))
+    assert rig.to("b") == [ForwardedChange(name, 2, change, "other.1")]
+
+
+def test_a_read_sees_what_its_step_commits() -> None:
+    rig = Rig("abc").lead()
+    states: list[dict[str, str]] = []
+    rig.submit("k", "1")
+    rig.driver.read(5.0, lambda _: states.append(dict(rig.state.items)))
+    last, reads = rig.raft.log.last_index, rig.raft.reads.round
+    rig.deliver("b", AppendReply(rig.raft.term, True, last, read_round=reads))
+    assert states == [{"k": "1"}]
+
+
+def test_a_read_after_a_timeout_uses_a_new_clock_value() -> None:
+    """The machine may sleep while the callback runs. Meanwhile there may be a new leader."""
+    rig = Rig("abc", config=Config(read_lease=0.9)).lead()
+    reply = AppendReply(rig.raft.term, True, 2, read_round=rig.raft.reads.round)
+    rig.deliver("b", reply)
+    answers: list[object] = []
+
+    def read(_: object) -> None:
+        rig.now += 0.9
+        rig.driver.read(5.0, answers.append)
+
+    rig.driver.submit(command("me", 1, "k"), 0.05, read)
+    rig.now += 0.05
+    rig.driver.tick()
+    assert answers == []
+
+
+# --- the end ------------------------------------------------------------------------------------
+
+
+def test_a_halted_member_does_nothing() -> None:
+    rig = Rig("abc").lead()
+    answers = rig.submit(), rig.submit()
+    rig.sent.clear()
+    rig.driver.halt(Stopped("over"))
+    pumped = rig.pumped
+    rig.deliver("b", append(9, 1, 1))
+    rig.driver.put(PeersChanged(frozenset("b")))
+    rig.driver.tick()
+    rig.driver.halt(StorageFailed("again"))
+    assert (rig.driver.problem, rig.driver.deadline) == ("over", inf)
+    assert (rig.raft.term, rig.sent, rig.pumped) == (2, [], pumped)
+    (first,), (second,) = answers
+    assert isinstance(first, Stopped)
+    assert first is not second
+
+
+def test_a_removed_member_halts() -> None:
+    rig = Rig("abc").follow()
+    answers = rig.submit()
+    rig.deliver("b", Removal(1))
+    assert "was removed from the cluster" in str(rig.driver.problem)
+    assert [type(error) for error in answers] == [Removed]
+
+
+def test_a_replaced_member_names_its_successor() -> None:
+    rig = Rig("abc", node_id="b-00000001").follow()
+    rig.driver.put(PeersChanged(frozenset(("b", "b-00000002"))))
+    rig.deliver("b", Removal(1))
+    assert "removed from the cluster, and b-00000002 has taken its place" in str(rig.driver.problem)
+
+
+def test_a_broken_invariant_halts_the_member(caplog: pytest.LogCaptureFixture) -> None:
+    rig = Rig("abc").follow()
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (Entry(2, 1, COMMAND, command("c", 1, "k")),)))
+    answers = rig.submit()
+    with caplog.at_level(logging.ERROR, "wraft.core"):
+        rig.deliver("c", append(2, 1, 1, [2]))
+    assert "entry 2 would be truncated" in str(rig.driver.problem)
+    assert [type(error) for error in answers] == [InvariantBroken]
+    assert "member a stops" in caplog.text
+
+
+def test_a_bug_halts_the_member(monkeypatch: pytest.MonkeyPatch) -> None:
+    rig = Rig("abc").follow()
+
+    def fail(_now: float, _inputs: object) -> object:
+        raise ZeroDivisionError("unexpected")
+
+    monkeypatch.setattr(rig.raft, "step", fail)
+    rig.driver.tick()
+    assert rig.driver.problem == "a bug in this program: ZeroDivisionError: unexpected"
+
+
+def test_a_callback_can_halt_the_member() -> None:
+    rig = Rig("abc").lead()
+    rig.deliver("c", Forward((ForwardedProposal(70, command("c", 70, "theirs")),)))
+    data = rig.machine.encode_command(Put("k", "v"))
+    rig.driver.submit(data, 9.0, lambda _: rig.driver.halt(Stopped("over")))
+    rig.driver.tick()
+    rig.to("c")
+    rig.accept("b")
+    assert (rig.driver.problem, rig.to("c")) == ("over", [])
+
+
+def test_after_a_callback_has_halted_the_member_there_is_no_step() -> None:
+    rig = Rig("abc")
+    rig.driver.tick()
+    rig.driver.submit(command("me", 1, "k"), 1.0, lambda _: rig.driver.halt(Stopped("over")))
+    rig.now = rig.raft.election_deadline + 1.0
+    rig.driver.tick()
+    assert (rig.sent, rig.raft.role, rig.driver.deadline) == ([], Role.FOLLOWER, inf)
+
+
+def test_other_clusters_are_greeted_until_one_replaces_this_one() -> None:
+    rig = Rig(configuration=replace(Configuration.of("a"), cluster="c1"))
+    rig.driver.put(PeersChanged(frozenset("x")))
+    header = encode_header(Header("c2"))
+    rig.driver.deliver("x", encode_message(Greeting(1, 1), header))
+    assert rig.to("x")[-1] == Greeting(1, rig.raft.commit_index, has_data=False)
+    rig.driver.deliver("x", encode_message(Removal(1, 1, ("c1",), 1), header))
+    assert rig.driver.problem is not None
+    assert "c2 goes on in place of" in rig.driver.problem

@@ -1,0 +1,118 @@
+"""The pump takes snapshots, and installs those of the leader."""
+
+from hashlib import sha256
+
+import pytest
+
+from tests.unit.core.rig import Rig, alone, command
+from tests.unit.core.support import entry
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.errors import SessionExpired
+from wraft.core.log.snapshot import Snapshot, decode_snapshot, prepare_snapshot
+from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.state_machine.sessions import Outcome, decode_session_commands
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.wire.messages import AppendEntries, AppendReply, InstallSnapshot
+from wraft.core.wire.proposals import APPLIED, Forward
+from wraft.core.wire.record_codec import decode_record
+from wraft.core.wire.records import CheckpointRecord
+
+
+def restored(data: bytes) -> object:
+    machine = StateMachine(KeyValue())
+    machine.restore(data)
+    return machine.state
+
+
+def test_a_snapshot_replaces_the_journal_after_snapshot_entries() -> None:
+    rig = alone(Config(snapshot_entries=3, trailing_entries=0))
+    for number in range(4):
+        rig.submit(str(number), "v")
+    assert len(rig.checkpoints) == 2
+    record = decode_record(rig.checkpoints[-1])
+    assert isinstance(record, CheckpointRecord)
+    snapshot = decode_snapshot(record.snapshot)
+    assert snapshot is not None
+    assert (snapshot.index, restored(snapshot.data)) == (6, rig.state)
+
+
+def test_a_requested_snapshot_contains_all_commands_of_the_step() -> None:
+    rig = Rig("abc").lead()
+    rig.machine.on_applied = lambda _command, _result: rig.driver.request_snapshot()
+    for number in range(3):
+        rig.submit(str(number), "v")
+    rig.driver.tick()
+    rig.accept()
+    snapshot = rig.raft.snapshot
+    assert snapshot is not None
+    assert len(rig.state.items) == 3
+    assert (snapshot.index, restored(snapshot.data)) == (rig.raft.applied_index, rig.state)
+
+
+def test_a_request_without_new_entries_does_not_prevent_later_snapshots() -> None:
+    rig = Rig("abc", config=Config(snapshot_entries=3)).lead()
+    rig.driver.request_snapshot()
+    rig.driver.request_snapshot()
+    assert len(rig.checkpoints) == 1
+    for _ in range(50):
+        rig.submit()
+        rig.accept()
+    assert len(rig.checkpoints) > 1
+
+
+def test_without_a_snapshot_the_member_continues_and_logs_why(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    rig = alone(Config(snapshot_entries=3, max_snapshot_bytes=20))
+    for number in range(5):
+        rig.submit(str(number), "v")
+    assert (rig.driver.problem, rig.checkpoints) == (None, [])
+    assert "member a cannot compact its log: a snapshot of" in caplog.text
+
+
+def test_the_leaders_snapshot_replaces_the_state() -> None:
+    """It may contain this member's proposals, so nobody knows whether they were applied."""
+    rig = Rig("abc", max_clients=1).follow()
+    answers = rig.submit("mine", "v")
+    (forward,) = rig.to("b")
+    assert isinstance(forward, Forward)
+    machine = StateMachine(KeyValue(), max_clients=1)
+    for client in "pq":
+        machine.apply(command(client, 1, "k", proposed_at=9))
+    image = prepare_snapshot(Snapshot(9, 1, 1, Configuration.of("abc"), machine.snapshot()))
+    size = len(image.payload)
+    rig.deliver("b", InstallSnapshot(1, 9, 1, size, image.digest, 0, image.payload))
+    assert rig.state.items == {"k": "v"}
+    assert rig.to("b") == [AppendReply(1, True, 9)]
+    rig.deliver("b", AppendEntries(1, 9, 1, 10, (entry(10, 1, forward.proposals[0].data),)))
+    assert [type(answer) for answer in answers] == [SessionExpired]
+
+
+def test_an_expired_proposal_is_proposed_again_and_applied_once() -> None:
+    rig = Rig("abc", max_clients=1).follow()
+    answers = rig.submit("mine", "v")
+    (forward,) = rig.to("b")
+    assert isinstance(forward, Forward)
+    (first,) = forward.proposals
+    others = tuple(entry(index, 1, command(f"c{index}", 1, "k", proposed_at=9)) for index in (2, 3))
+    late = entry(4, 1, first.data)
+    rig.deliver("b", AppendEntries(1, 1, 1, 4, (*others, late)))
+    assert "mine" not in rig.state.items
+    (again,) = [message for message in rig.to("b") if isinstance(message, Forward)]
+    (second,) = again.proposals
+    assert second.request == first.request
+    assert decode_session_commands(second.data).proposed_at == 2
+    rig.deliver("b", AppendEntries(1, 4, 1, 6, (entry(5, 1, second.data), entry(6, 1, first.data))))
+    assert answers == [Outcome(APPLIED, b"\xc0")]
+
+
+def test_a_snapshot_of_a_newer_version_is_reported(caplog: pytest.LogCaptureFixture) -> None:
+    rig = Rig("abc").follow()
+    payload = b"a newer format"
+    digest = sha256(payload).digest()
+    for _ in range(3):
+        rig.deliver("b", InstallSnapshot(1, 9, 1, len(payload), digest, 0, payload))
+    assert rig.driver.problem is None
+    assert "newer format: update this member" in rig.driver.dropped.incompatible["b"]
+    assert caplog.text.count("dropped a message from b") == 1

@@ -1,0 +1,138 @@
+"""A member tells the clients that are connected to it what becomes of their batches."""
+
+from tests.unit.core.driver.client_rig import Client
+from tests.unit.core.rig import Rig, alone, command
+from tests.unit.core.support import entry
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.errors import SessionExpired
+from wraft.core.log.snapshot import Snapshot, prepare_snapshot
+from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.state_machine.sessions import Outcome
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.wire.messages import AppendEntries, InstallSnapshot
+from wraft.core.wire.proposals import APPLIED, NOT_LEADER, UNKNOWN, Answer, Forward, ForwardReply
+
+DONE = Outcome(APPLIED, b"\xc0")
+
+
+def test_a_client_gets_the_results_of_its_commands() -> None:
+    rig = alone()
+    one, other = Client("one", rig), Client("other", rig, first=200)
+    one.put("k")
+    assert (one.results, other.results) == ([DONE], [])
+    other.put("l")
+    assert (one.results, other.results) == ([DONE], [DONE])
+    assert rig.state.items == {"k": "v", "l": "v"}
+
+
+def test_a_follower_passes_on_the_answers_of_the_leader() -> None:
+    """It applies the commands itself only when it learns that they are committed."""
+    rig = Rig("abc").follow()
+    client = Client("client", rig)
+    first, second = client.put("k"), client.put("l")
+    assert [type(message) for message in rig.to("b")] == [Forward, Forward]
+    rig.deliver("b", ForwardReply(1, 0, (Answer(first.request, APPLIED, b"\xc0"),)))
+    assert client.results == [DONE]
+    rig.deliver("b", AppendEntries(1, 1, 1, 3, (entry(2, 1, first.data), entry(3, 1, second.data))))
+    assert client.results == [DONE, DONE]
+
+
+def test_the_answers_for_a_batch_arrive_together() -> None:
+    rig = Rig("abc").follow()
+    client = Client("client", rig)
+    first = client.put("k", "l").request
+    answers = tuple(Answer(request, APPLIED, b"\xc0") for request in (first, first + 1))
+    rig.deliver("b", ForwardReply(1, 0, answers))
+    assert client.results == [DONE, DONE]
+
+
+def test_a_batch_is_answered_by_this_member_if_the_answer_of_the_leader_had_only_a_part() -> None:
+    rig = Rig("abc").follow()
+    client = Client("client", rig)
+    batch = client.put("k", "l")
+    rig.deliver("b", ForwardReply(1, 0, (Answer(batch.request, APPLIED, b"\xc0"),)))
+    assert client.results == [DONE]
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry(2, 1, batch.data),)))
+    assert client.results == [DONE, DONE]
+
+
+def test_refusals_are_told_to_the_client_alone() -> None:
+    rig = Rig("abc")
+    client, other = Client("client", rig), Client("other", rig, first=200)
+    batch = client.put()
+    assert client.refusals == [Answer(batch.request, NOT_LEADER)]
+    rig.submit()  # The member's own.
+    assert (len(client.refusals), other.refusals) == (1, [])
+
+
+def test_a_client_that_has_left_is_told_nothing() -> None:
+    rig = Rig("abc").lead()
+    client, other = Client("client", rig), Client("other", rig, first=200)
+    client.put("k")
+    other.put("l")
+    client.leave()
+    rig.accept()
+    assert rig.state.items == {"k": "v", "l": "v"}
+    assert (client.results, other.results) == ([], [DONE])
+
+
+def test_a_client_may_leave_while_it_is_told_something() -> None:
+    """The member ends the connection of a client that does not read. It goes on itself."""
+    rig = Rig("abc").lead()
+    client, other = Client("client", rig), Client("other", rig, first=200)
+    client.put("k", "l")
+    client.put("m")
+    other.put()
+    client.on_answers = lambda answers: client.leave()  # type: ignore[method-assign]
+    rig.deliver("b", AppendEntries(rig.driver.raft.term + 1, 0, 0, 0, ()))
+    assert [answer.status for answer in other.refusals] == [UNKNOWN]
+    assert rig.driver.problem is None
+
+
+def test_a_new_connection_of_a_client_replaces_the_old_one() -> None:
+    rig = Rig("abc").lead()
+    old = Client("client", rig)
+    new = Client("client", rig)
+    old.leave()
+    new.put()
+    rig.accept()
+    assert (old.results, new.results) == ([], [DONE])
+
+
+def test_answers_that_the_old_connection_has_missed_reach_the_new_one() -> None:
+    """The member may learn late that the old one is broken."""
+    rig = Rig("abc").follow()
+    old = Client("client", rig)
+    batch = old.put("k")
+    new = Client("client", rig)
+    new.proposals = old.proposals
+    old.on_answers = lambda answers: None  # type: ignore[method-assign]
+    rig.deliver("b", ForwardReply(1, 0, (Answer(batch.request, APPLIED, b"\xc0"),)))
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry(2, 1, batch.data),)))
+    assert old.results == [DONE]
+
+
+def test_after_a_snapshot_nobody_knows_what_an_expired_session_had_applied() -> None:
+    rig = Rig("abc", max_clients=1).follow()
+    client = Client("client", rig)
+    batch = client.put("mine")
+    machine = StateMachine(KeyValue(), max_clients=1)
+    for other in "pq":
+        machine.apply(command(other, 1, "k", proposed_at=9))
+    image = prepare_snapshot(Snapshot(9, 1, 1, Configuration.of("abc"), machine.snapshot()))
+    size = len(image.payload)
+    rig.deliver("b", InstallSnapshot(1, 9, 1, size, image.digest, 0, image.payload))
+    rig.deliver("b", AppendEntries(1, 9, 1, 10, (entry(10, 1, batch.data),)))
+    assert [type(result) for result in client.results] == [SessionExpired]
+
+
+def test_without_a_snapshot_an_expired_command_was_not_applied() -> None:
+    rig = Rig("abc", max_clients=1).follow()
+    client = Client("client", rig)
+    batch = client.put("mine")
+    others = tuple(entry(index, 1, command(f"c{index}", 1, "k", proposed_at=9)) for index in (2, 3))
+    rig.deliver("b", AppendEntries(1, 1, 1, 4, (*others, entry(4, 1, batch.data))))
+    assert client.results == []
+    assert client.again is not None
+    rig.deliver("b", AppendEntries(1, 4, 1, 5, (entry(5, 1, client.again.data),)))
+    assert client.results == [DONE]

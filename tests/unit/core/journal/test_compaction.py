@@ -1,0 +1,180 @@
+"""When a member takes its next snapshot: after entries, after bytes, or when space gets short."""
+
+from math import ceil
+
+import pytest
+
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.journal.compaction import Compaction, threshold_factor
+from wraft.core.log.restored import Restored
+from wraft.core.log.snapshot import Snapshot
+from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.state_machine.state_machine import StateMachine
+
+CONFIG = Config(snapshot_entries=100, snapshot_bytes=100_000)
+
+FULL_THRESHOLD = "138401"
+"""A member whose threshold factor is almost 1."""
+
+
+class LimitedStorage:
+    """A storage with this much free space. Counts how often it was asked."""
+
+    def __init__(self, free: int | None) -> None:
+        self.free = free
+        self.asked = 0
+
+    def free_space(self) -> int | None:
+        self.asked += 1
+        return self.free
+
+    def can_store_checkpoint(self, size: int) -> bool:
+        return self.free is None or size <= self.free
+
+
+def compaction(
+    *,
+    snapshot_index: int = 0,
+    record_bytes: int = 0,
+    checkpoint_bytes: int = 0,
+    storage: LimitedStorage | None = None,
+    config: Config = CONFIG,
+    node_id: str = FULL_THRESHOLD,
+) -> Compaction:
+    restored = Restored(node_id, record_bytes=record_bytes, checkpoint_bytes=checkpoint_bytes)
+    if snapshot_index:
+        restored.snapshot = Snapshot(snapshot_index, 1, 1, Configuration(), b"")
+    return Compaction(config, restored, storage)
+
+
+# --- is_due -------------------------------------------------------------------------------------
+
+
+def test_due_after_snapshot_entries() -> None:
+    state = compaction(snapshot_index=50)
+    assert not state.is_due(149)
+    assert state.is_due(150)
+
+
+@pytest.mark.parametrize("checkpoint_bytes", [0, 300_000])
+def test_due_after_snapshot_bytes_or_as_many_as_the_last_checkpoint(checkpoint_bytes: int) -> None:
+    state = compaction(checkpoint_bytes=checkpoint_bytes)
+    state.on_record(max(100_000, checkpoint_bytes) - 1)
+    assert not state.is_due(1)
+    state.on_record(1)
+    assert state.is_due(1)
+
+
+def test_records_of_earlier_starts_count() -> None:
+    assert compaction(record_bytes=100_000).is_due(1)
+
+
+def test_not_due_if_nothing_was_applied_since_the_last_snapshot() -> None:
+    assert not compaction(snapshot_index=5, record_bytes=10**9).is_due(5)
+
+
+def test_members_have_different_thresholds() -> None:
+    factors = [threshold_factor(f"{number:016x}") for number in range(1000)]
+    assert 0.75 < min(factors) < 0.76
+    assert 0.99 < max(factors) <= 1
+    assert len(set(factors)) == 1000
+    entries = ceil(100 * threshold_factor("a"))
+    assert entries < 100
+    assert not compaction(node_id="a").is_due(entries - 1)
+    assert compaction(node_id="a").is_due(entries)
+    assert compaction(node_id="a", record_bytes=ceil(100_000 * threshold_factor("a"))).is_due(1)
+
+
+def test_a_checkpoint_resets_the_counters() -> None:
+    state = compaction(record_bytes=100_000)
+    state.on_checkpoint(20_000, 100)
+    assert not state.is_due(199)
+    assert state.is_due(200)
+    state.on_record(100_000)
+    assert state.is_due(101)
+
+
+def test_due_earlier_if_the_storage_is_short_of_space() -> None:
+    storage = LimitedStorage(100_001)
+    state = compaction(storage=storage)
+    state.on_record(40_000)
+    assert not state.is_due(1)
+    storage.free = 99_999
+    state.on_record(40_000)
+    assert state.is_due(1)
+
+
+def test_a_storage_may_not_know_its_free_space() -> None:
+    assert not compaction(storage=LimitedStorage(None), record_bytes=90_000).is_due(1)
+
+
+def test_free_space_is_not_checked_at_each_record() -> None:
+    storage = LimitedStorage(10**9)
+    state = compaction(storage=storage)
+    for _ in range(50):
+        state.on_record(1000)
+        state.is_due(1)
+    assert storage.asked == 1
+
+
+# --- take_snapshot ------------------------------------------------------------------------------
+
+
+def test_the_next_snapshot_is_due_when_the_journal_has_grown_by_as_much_again() -> None:
+    machine = StateMachine(KeyValue({"k": "v"}))
+    state = compaction(record_bytes=100_000)
+    assert state.take_snapshot(machine) == machine.snapshot()
+    assert not state.is_due(1000)
+    state.on_record(100_000)
+    assert state.is_due(1000)
+
+
+def test_short_of_space_the_next_snapshot_waits_for_a_quarter_of_the_last() -> None:
+    state = compaction(checkpoint_bytes=90_000, storage=LimitedStorage(0))
+    state.on_record(40_000)
+    assert state.is_due(1)
+    state.take_snapshot(StateMachine(KeyValue()))
+    assert not state.is_due(2)
+    state.on_checkpoint(200_000, 2)
+    state.on_record(49_000)
+    assert not state.is_due(3)
+    state.on_record(1000)
+    assert state.is_due(3)
+
+
+def test_no_snapshot_if_the_storage_has_no_space_for_it() -> None:
+    storage = LimitedStorage(50_000)
+    state = compaction(storage=storage)
+    machine = StateMachine(KeyValue({"k": "x" * 30_000}))
+    assert "the storage has no space" in str(state.take_snapshot(machine))
+    storage.free = 100_000
+    assert state.take_snapshot(machine) == machine.snapshot()
+
+
+class OwnSnapshot(KeyValue):
+    """A state with a large snapshot, or with none."""
+
+    error: Exception | None = None
+
+    def snapshot(self) -> bytes:
+        if self.error is not None:
+            raise self.error
+        return bytes(2000)
+
+    def restore(self, data: bytes) -> None:
+        raise NotImplementedError
+
+
+def test_no_snapshot_if_the_state_raises() -> None:
+    state = compaction(record_bytes=100_000)
+    reason = state.take_snapshot(StateMachine(OwnSnapshot(error=OSError("no"))))
+    assert reason == "the state cannot be saved: OSError: no"
+    assert not state.is_due(1000)
+
+
+def test_no_snapshot_above_max_snapshot_bytes() -> None:
+    state = compaction(config=Config(max_snapshot_bytes=1000))
+    assert "exceeds max_snapshot_bytes (1000)" in str(
+        state.take_snapshot(StateMachine(OwnSnapshot()))
+    )

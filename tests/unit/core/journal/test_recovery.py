@@ -1,0 +1,199 @@
+"""A cluster that has lost its majority for ever continues from one survivor."""
+
+import logging
+from contextlib import AsyncExitStack
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.cluster import A, B, C, eventually, items, member, three
+from tests.unit.core.storages import LossyStorage
+from tests.unit.core.support import configured
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.errors import JournalDamaged, RecoveryRefused, StorageFailed, WrongJournal
+from wraft.core.journal.records import bootstrap_record, first_record
+from wraft.core.journal.recovery import Recovery, recover_from_survivor, survey
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.state_machine.keyvalue import Put
+from wraft.core.types import NodeId, Role
+from wraft.core.wire.record_codec import decode_record, encode_record
+from wraft.core.wire.records import Incarnation, Step
+
+D, E = "d" * 16, "e" * 16
+
+
+async def recover(storage: MemoryStorage, node_id: NodeId) -> Recovery:
+    return await recover_from_survivor(storage, node_id, others_are_gone_for_ever=True)
+
+
+def journal(configuration: Configuration, **incarnation: object) -> list[bytes]:
+    """Return the records of member A, which knows this configuration."""
+    entry = configured(2, 1, configuration)
+    step = Step(3, 1, None, 0, (entry,), incarnation=Incarnation(**incarnation))  # type: ignore[arg-type]
+    return [first_record(A), bootstrap_record(A), encode_record(step)]
+
+
+def stored(records: list[bytes]) -> MemoryStorage:
+    storage = MemoryStorage()
+    storage.records = records
+    return storage
+
+
+async def storages_of_three() -> list[MemoryStorage]:
+    """Return the storages of three voters that have stopped after a command."""
+    storages = [MemoryStorage() for _ in range(3)]
+    async with three(storages) as members:
+        await members[0].propose(Put("k", "v"))
+        await eventually(lambda: all(items(one) == {"k": "v"} for one in members))
+    return storages
+
+
+# --- survey -------------------------------------------------------------------------------------
+
+
+async def test_a_survey_shows_what_would_be_recovered_and_changes_nothing() -> None:
+    *_, storage = await storages_of_three()
+    records = list(storage.records)
+    survivor = await survey(storage, C)
+    assert (survivor.node_id, survivor.voters, survivor.gone) == (C, (A, B, C), (A, B))
+    assert storage.records == records
+    recovery = await recover(storage, C)
+    assert (recovery.last_index, recovery.gone) == (survivor.last_index, survivor.gone)
+    assert recovery.not_known_committed == survivor.last_index - survivor.known_committed
+
+
+async def test_a_survey_shows_that_a_survivor_may_have_lost_records() -> None:
+    storage = LossyStorage()
+    storage.records = journal(Configuration.of([A, B]))
+    storage.unclean_shutdown = True
+    for _ in range(2):
+        assert (await survey(storage, A)).recovering
+
+
+# --- recover ------------------------------------------------------------------------------------
+
+
+async def test_the_survivor_keeps_its_data_and_new_members_join(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    *_, storage = await storages_of_three()
+    with caplog.at_level(logging.WARNING, logger="wraft.core"):
+        recovery = await recover(storage, C)
+    assert f"member {C} is the only voter of generation 1" in caplog.text
+    assert (recovery.node_id, recovery.generation, recovery.gone) == (C, 1, (A, B))
+    network = MemoryNetwork()
+    async with member(C, storage=storage, network=network) as survivor:
+        assert await survivor.propose(Put("k", "w")) == "v"
+        assert (survivor.status().voters, survivor.status().generation) == ((C,), 1)
+        async with member(D, network=network) as d, member(E, network=network):
+            await eventually(lambda: len(survivor.status().voters) == 3)
+            await eventually(lambda: items(d) == {"k": "w"})
+
+
+async def test_a_recovery_must_be_confirmed() -> None:
+    storage = stored(journal(Configuration.of([A, B])))
+    with pytest.raises(RecoveryRefused, match="others_are_gone_for_ever=True"):
+        await recover_from_survivor(storage, A, others_are_gone_for_ever=False)
+    assert len(storage.records) == 3
+
+
+@pytest.mark.parametrize(
+    "records,error",
+    [
+        ([], "was never in a cluster"),
+        ([first_record(A)], "was never in a cluster"),
+        ([first_record(A), bootstrap_record(A)], "the only voter already"),
+        (journal(replace(Configuration.of([B, C]), tombstones=(A,))), "was removed"),
+    ],
+)
+async def test_without_need_or_right_nothing_is_changed(records: list[bytes], error: str) -> None:
+    storage = stored(list(records))
+    with pytest.raises(RecoveryRefused, match=error):
+        await recover(storage, A)
+    assert storage.records == records
+
+
+async def test_a_journal_that_cannot_be_used_is_an_error() -> None:
+    records = journal(Configuration.of([A, B]))
+    with pytest.raises(JournalDamaged):
+        await recover(stored([b"damaged", *records[1:]]), A)
+    with pytest.raises(WrongJournal):
+        await recover(stored(records), B)
+    full = stored(records)
+    full.quota = full.size
+    with pytest.raises(StorageFailed, match="refused a record"):
+        await recover(full, A)
+
+
+async def test_an_incomplete_last_record_is_replaced() -> None:
+    storage = stored([*journal(Configuration.of([A, B])), b"incomplete"])
+    storage.may_tear = True
+    await recover(storage, A)
+    async with member(A, storage=storage) as survivor:
+        await eventually(lambda: survivor.status().role is Role.LEADER)
+
+
+async def test_each_recovery_has_the_next_generation() -> None:
+    storage = stored(journal(Configuration.of([A, B])))
+    assert (await recover(storage, A)).generation == 1
+    network, joined = MemoryNetwork(), MemoryStorage()
+    async with (
+        member(A, storage=storage, network=network) as survivor,
+        member(D, storage=joined, network=network),
+        member(E, network=network),
+    ):
+        await eventually(lambda: len(survivor.status().voters) == 3)
+        await eventually(lambda: survivor.status().settled)
+        await survivor.propose(Put("k", "w"))
+    recovery = await recover(joined, D)
+    assert (recovery.generation, recovery.gone) == (2, (A, E))
+
+
+async def test_a_recovering_voter_can_be_the_survivor() -> None:
+    storage = LossyStorage()
+    storage.records = journal(Configuration.of([A], [B]))
+    storage.unclean_shutdown = True
+    assert (await recover(storage, A)).gone == (B,)
+    async with member(A, storage=storage) as survivor:
+        await eventually(lambda: survivor.status().role is Role.LEADER)
+        assert not survivor.status().recovering
+
+
+async def test_the_survivor_keeps_the_number_of_its_starts() -> None:
+    """Otherwise peers would take its next start for an older one, and ignore it."""
+    incarnation = {"memory_epoch": 2, "recovering": True, "start": 7, "nonces": ("a",)}
+    storage = stored(journal(Configuration.of([A, B]), cloned=True, **incarnation))
+    await recover(storage, A)
+    last = decode_record(storage.records[-1])
+    assert isinstance(last, Step)
+    assert last.incarnation == Incarnation(2, False, 3, 7, nonces=("a",))
+
+
+# --- the old members ----------------------------------------------------------------------------
+
+
+async def test_old_members_that_meet_the_new_cluster_are_removed() -> None:
+    a, b, c = await storages_of_three()
+    await recover(c, C)
+    network = MemoryNetwork()
+    links = [(old, new) for old in (A, B) for new in (C, D, E)]
+    async with AsyncExitStack() as stack:
+        survivor, d, e = [
+            await stack.enter_async_context(member(name, storage=storage, network=network))
+            for name, storage in ((C, c), (D, MemoryStorage()), (E, MemoryStorage()))
+        ]
+        await eventually(lambda: len(survivor.status().voters) == 3)
+        await survivor.propose(Put("k", "new"))
+        for old, new in links:
+            network.disconnect(old, new)
+        olds = [
+            await stack.enter_async_context(member(name, storage=storage, network=network))
+            for name, storage in ((A, a), (B, b))
+        ]
+        # They still have a majority of the old cluster.
+        await olds[0].propose(Put("k", "old"))
+        for old, new in links:
+            network.connect(old, new)
+        await eventually(lambda: all(one.status().removed for one in olds))
+        assert await d.propose(Put("k", "newer")) == "new"
+        await eventually(lambda: items(survivor) == items(e) == {"k": "newer"})

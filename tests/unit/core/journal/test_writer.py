@@ -1,0 +1,83 @@
+"""The records of a running member, as they reach its storage."""
+
+from collections.abc import Callable
+
+from tests.unit.core.support import entry
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.effects import Checkpoint, Write
+from wraft.core.journal.writer import JournalWriter
+from wraft.core.log.restored import Restored
+from wraft.core.log.snapshot import Snapshot
+from wraft.core.memory import MemoryStorage
+from wraft.core.wire.record_codec import decode_record
+from wraft.core.wire.records import CheckpointRecord, Incarnation, Step
+
+Done = Callable[[Exception | None], None]
+
+INCARNATION = Incarnation(2, False, 1)
+SNAPSHOT = Snapshot(1, 1, 1, Configuration.of("a"), b"")
+
+
+class Storage:
+    """Lists what was stored: records with ``sync``, and checkpoints."""
+
+    def __init__(self) -> None:
+        self.stored: list[tuple[bytes, bool | None]] = []
+
+    def append(self, record: bytes, done: Done, *, sync: bool) -> None:
+        self.stored.append((record, sync))
+        done(None)
+
+    def checkpoint(self, record: bytes, done: Done) -> None:
+        self.stored.append((record, None))
+        done(None)
+
+
+def writer(storage: Storage) -> JournalWriter:
+    return JournalWriter(Config(), Restored("a", sequence=6), storage)
+
+
+def test_records_are_numbered() -> None:
+    storage, done = Storage(), list[object]()
+    journal = writer(storage)
+    journal.write(Write(1, 5, "b", 0, [entry(1, 5)], sync=True), done.append)
+    journal.write(Write(2, 5, "b", 0, [entry(2, 5)], sync=False), done.append)
+    first, second = storage.stored
+    assert (decode_record(first[0]).sequence, first[1]) == (7, True)
+    assert (decode_record(second[0]).sequence, second[1]) == (8, False)
+    assert done == [None, None]
+
+
+def test_a_new_incarnation_is_synced() -> None:
+    storage = Storage()
+    writer(storage).write_incarnation(5, "b", INCARNATION)
+    ((record, sync),) = storage.stored
+    assert (decode_record(record), sync) == (Step(7, 5, "b", 0, (), 0, INCARNATION), True)
+
+
+def test_a_new_term_is_synced_before_it_is_in_a_checkpoint() -> None:
+    storage, done = Storage(), list[object]()
+    journal = writer(storage)
+    checkpoint = Checkpoint(1, 5, "b", SNAPSHOT, 1, 1, (), 1, INCARNATION, sync=True)
+    journal.write(checkpoint, done.append)
+    synced, replaced = storage.stored
+    assert (decode_record(synced[0]), synced[1]) == (Step(7, 5, "b", 0, (), 0, INCARNATION), True)
+    assert isinstance(decode_record(replaced[0]), CheckpointRecord)
+    assert done == [None]
+    assert journal.compaction.snapshot_index == 1
+
+
+def test_a_checkpoint_without_a_new_term_is_one_write() -> None:
+    storage = Storage()
+    checkpoint = Checkpoint(1, 5, "b", SNAPSHOT, 1, 1, (), 1, INCARNATION)
+    writer(storage).write(checkpoint, lambda _: None)
+    assert len(storage.stored) == 1
+
+
+async def test_compaction_knows_the_free_space_of_a_limited_storage() -> None:
+    storage = MemoryStorage(quota=100_000)
+    await storage.load()
+    journal = JournalWriter(Config(), Restored("a"), storage)
+    journal.write(Write(1, 1, None, 0, [entry(1, 1, bytes(50_000))], sync=False), lambda _: None)
+    assert journal.compaction.is_due(1)

@@ -1,0 +1,84 @@
+"""Lists of callbacks that cannot harm the caller."""
+
+import logging
+
+import pytest
+
+from wraft.core.errors import InvalidConfig
+from wraft.core.observability.callbacks import Observers
+
+
+def test_callbacks_are_called_in_order() -> None:
+    calls: list[tuple[str, int]] = []
+    observers: Observers[[int]] = Observers()
+    observers.add(lambda value: calls.append(("first", value)))
+    observers.add(lambda value: calls.append(("second", value)))
+    observers.call(7)
+    assert calls == [("first", 7), ("second", 7)]
+
+
+def test_a_callback_must_be_a_function() -> None:
+    observers: Observers[[]] = Observers()
+    with pytest.raises(InvalidConfig, match="callback is None, but must be a function"):
+        observers.add(None)  # type: ignore[arg-type]
+
+
+def test_an_empty_list_is_false() -> None:
+    observers: Observers[[]] = Observers()
+    assert not observers
+    remove = observers.add(lambda: None)
+    assert observers
+    remove()
+    assert not observers
+
+
+def test_a_callback_can_be_added_twice_and_is_removed_once() -> None:
+    calls: list[int] = []
+
+    def callback() -> None:
+        calls.append(1)
+
+    observers: Observers[[]] = Observers()
+    remove = observers.add(callback)
+    observers.add(callback)
+    remove()
+    observers.call()
+    assert calls == [1]
+    remove()
+    remove()
+    assert not observers
+
+
+def test_errors_are_logged_and_the_next_one_is_called(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    calls: list[int] = []
+
+    def fail(value: int) -> None:
+        raise ValueError(f"no {value}")
+
+    observers: Observers[[int]] = Observers()
+    observers.add(fail)
+    observers.add(calls.append)
+    with caplog.at_level(logging.ERROR, "wraft.core"):
+        observers.call(3)
+    assert calls == [3]
+    assert "ValueError: no 3" in caplog.text
+
+
+def test_additions_and_removals_during_a_call_affect_the_next_one() -> None:
+    calls: list[str] = []
+    observers: Observers[[]] = Observers()
+
+    def first() -> None:
+        calls.append("first")
+        remove_second()
+        observers.add(lambda: calls.append("third"))
+
+    remove_first = observers.add(first)
+    remove_second = observers.add(lambda: calls.append("second"))
+    observers.call()
+    assert calls == ["first", "second"]
+    remove_first()
+    observers.call()
+    assert calls == ["first", "second", "third"]

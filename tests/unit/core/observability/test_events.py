@@ -1,0 +1,196 @@
+"""The events of a member between two looks at it."""
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.rig import Rig, alone
+from tests.unit.core.support import append, configured
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.effects import PeersChanged
+from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.errors import StorageFailed
+from wraft.core.observability.events import (
+    Changes,
+    ConnectionsChanged,
+    Halted,
+    LeaderChanged,
+    MemberOutdated,
+    MemberRecovered,
+    MemberRecovering,
+    MembersChanged,
+    MembersMissing,
+    MessagesDropped,
+    NameShared,
+    OtherClusterFound,
+    PeerIncompatible,
+    RoleChanged,
+    SnapshotStored,
+    StateVersionRaised,
+    StorageSlow,
+)
+from wraft.core.types import Role
+from wraft.core.wire.header import Header
+from wraft.core.wire.messages import AppendEntries, AppendReply, Greeting, Recovered, RequestVote
+from wraft.core.wire.records import Incarnation
+
+
+def follower() -> tuple[Rig, Changes]:
+    rig = Rig("abc").follow()
+    return rig, Changes(rig.driver)
+
+
+def test_without_a_change_there_is_no_event() -> None:
+    rig, changes = follower()
+    assert changes.look() == []
+    rig.deliver("b", append(1, 1, 1))
+    assert changes.look() == []
+
+
+def test_elections() -> None:
+    rig = Rig("abc")
+    changes = Changes(rig.driver)
+    rig.driver.tick()
+    rig.wait(rig.raft.election_deadline - rig.now)
+    assert changes.look() == [RoleChanged(Role.PRE_CANDIDATE, 1)]
+    rig.lead()
+    assert changes.look() == [RoleChanged(Role.LEADER, 2), LeaderChanged("a", 2)]
+    rig.deliver("b", append(3, 1, 1))
+    assert changes.look() == [RoleChanged(Role.FOLLOWER, 3), LeaderChanged("b", 3)]
+
+
+def test_members() -> None:
+    rig, changes = follower()
+    entry = configured(2, 1, Configuration.of("ade", "x", "abc"))
+    rig.deliver("b", AppendEntries(1, 1, 1, 0, (entry,)))
+    assert changes.look() == [MembersChanged(("a", "d", "e"), ("x",), ("a", "b", "c"))]
+
+
+def test_a_new_member_waits_for_others_to_start_a_cluster() -> None:
+    rig = Rig("")
+    rig.raft.expected_bootstrap = ExpectedBootstrap(3, "c1")
+    changes = Changes(rig.driver)
+    assert changes.look() == [MembersMissing(2, expected=3)]
+    rig.driver.put(PeersChanged(frozenset("b")))
+    assert changes.look() == [ConnectionsChanged(("b",))], "b may not wait for the same"
+    rig.deliver("b", RequestVote(1, 0, 0, True, bootstrap_expect=3))
+    assert changes.look() == [MembersMissing(1, expected=3)]
+
+
+def test_connections() -> None:
+    rig, changes = follower()
+    rig.driver.put(PeersChanged(frozenset("cb")))
+    assert changes.look() == [ConnectionsChanged(("b", "c"))]
+
+
+def test_peers_with_the_name_of_this_member() -> None:
+    own, same, other = "b-00000001", "b-00000002", "c-00000002"
+    rig = Rig("abc", node_id=own)
+    changes = Changes(rig.driver)
+    rig.driver.put(PeersChanged(frozenset((same, other))))
+    assert changes.look() == [ConnectionsChanged((same, other)), NameShared(same, "b")]
+    rig.driver.put(PeersChanged(frozenset((same,))))
+    assert changes.look() == [ConnectionsChanged((same,))]
+
+
+def test_snapshots() -> None:
+    rig = alone()
+    changes = Changes(rig.driver)
+    rig.submit()
+    rig.driver.request_snapshot()
+    assert changes.look() == [SnapshotStored(3)]
+
+
+def test_dropped_messages(caplog: pytest.LogCaptureFixture) -> None:
+    rig, changes = follower()
+    for _ in range(3):
+        rig.driver.deliver("b", b"\x01nonsense")
+    assert changes.look() == [MessagesDropped(3)]
+    assert "dropped" in caplog.text
+
+
+def test_peers_of_another_version_once_for_each_peer() -> None:
+    rig, changes = follower()
+    for _ in range(2):
+        rig.driver.deliver("b", b"\x03a later version")
+    dropped, incompatible = changes.look()
+    assert dropped == MessagesDropped(2)
+    assert isinstance(incompatible, PeerIncompatible)
+    assert incompatible.peer == "b"
+    rig.driver.deliver("b", b"\x03a later version")
+    assert changes.look() == [MessagesDropped(1)]
+
+
+def test_a_slow_storage_once_until_it_is_fast_again() -> None:
+    rig, changes = follower()
+    timeout = rig.config.election_timeout
+    rig.slow = True
+    rig.deliver("b", append(1, 1, 1, [1]))
+    assert changes.look() == []
+    for expected in ([StorageSlow(timeout)], []):
+        rig.now += timeout
+        rig.deliver("b", append(1, 2, 1))
+        assert changes.look() == expected
+    rig.persist()
+    rig.deliver("b", append(1, 2, 1, [1]))
+    assert changes.look() == []
+    rig.now += timeout
+    rig.deliver("b", append(1, 3, 1))
+    assert changes.look() == [StorageSlow(timeout)]
+
+
+def test_the_end_of_the_member() -> None:
+    rig, changes = follower()
+    rig.driver.halt(StorageFailed("the storage is full"))
+    assert changes.look() == [Halted("the storage is full")]
+    assert changes.look() == []
+
+
+def test_this_member_recovers() -> None:
+    rig = Rig("abc", incarnation=Incarnation(1, recovering=True))
+    changes = Changes(rig.driver)
+    assert changes.look() == [MemberRecovering("a")]
+    rig.follow()
+    rig.deliver("b", Recovered(1, 1))
+    assert MemberRecovered("a") in changes.look()
+
+
+def test_the_only_member_recovers_at_once() -> None:
+    changes = Changes(Rig("a", incarnation=Incarnation(1, True, 1)).driver)
+    assert changes.look() == [MemberRecovered("a")]
+    assert changes.look() == []
+
+
+def test_peers_of_the_leader_recover() -> None:
+    rig = Rig("abc").lead()
+    changes = Changes(rig.driver)
+    for recovering, event in ((True, MemberRecovering("b")), (False, MemberRecovered("b"))):
+        rig.deliver("b", AppendReply(rig.raft.term, True, 2, memory_epoch=1, recovering=recovering))
+        assert changes.look() == [event]
+
+
+def test_a_leader_that_steps_down_does_not_know_whether_peers_have_recovered() -> None:
+    rig = Rig("abc").lead()
+    changes = Changes(rig.driver)
+    rig.deliver("b", AppendReply(rig.raft.term, True, 2, memory_epoch=1, recovering=True))
+    assert changes.look() == [MemberRecovering("b")]
+    rig.deliver("c", append(rig.raft.term + 1, 1, 1))
+    assert not any(isinstance(event, MemberRecovered) for event in changes.look())
+
+
+def test_versions_of_the_state() -> None:
+    rig = Rig("abc").follow()
+    changes = Changes(rig.driver)
+    entry = configured(2, 1, replace(Configuration.of("abc"), state_version=1))
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry,)))
+    events = changes.look()
+    assert StateVersionRaised(1) in events
+    assert MemberOutdated("a", str(rig.driver.state_problem)) in events
+    assert changes.look() == []
+
+
+def test_peers_of_another_cluster() -> None:
+    rig = Rig(configuration=replace(Configuration.of("abc"), cluster="c1"))
+    changes = Changes(rig.driver)
+    for _ in range(2):
+        rig.deliver("b", Greeting(3, 9), Header("c2"))
+    assert changes.look() == [OtherClusterFound("b", "c2", 3, 9)]

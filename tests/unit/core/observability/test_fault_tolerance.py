@@ -1,0 +1,148 @@
+"""The sentence for users in each situation of a member."""
+
+from typing import Any
+
+import pytest
+
+from tests.unit.statuses import make_status
+from wraft.core.driver.peer_headers import OtherCluster
+from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
+
+FIVE = ("a", "b", "c", "d", "e")
+
+
+@pytest.mark.parametrize(
+    "changes, level, sentence",
+    [
+        ({}, Level.SAFE, "3 of 3 members here: any one may fail."),
+        (
+            {"connected": ("b",), "fault_tolerance": 0},
+            Level.FRAGILE,
+            "2 of 3 members here: if one more fails, writes wait.",
+        ),
+        (
+            {"connected": (), "fault_tolerance": 0, "leader": None},
+            Level.HALTED,
+            "1 of 3 members here: writes wait until 2 are.",
+        ),
+        (
+            # A leader that has lost the others and has not stepped down yet.
+            {"connected": (), "fault_tolerance": 0},
+            Level.HALTED,
+            "1 of 3 members here: writes wait until 2 are.",
+        ),
+        (
+            {"leader": None},
+            Level.HALTED,
+            "3 of 3 members here: electing a leader, writes wait.",
+        ),
+        (
+            {"voters": FIVE, "connected": FIVE[1:], "fault_tolerance": 2, "target_size": 5},
+            Level.SAFE,
+            "5 of 5 members here: any two may fail.",
+        ),
+        (
+            {"voters": ("a",), "connected": (), "fault_tolerance": 0},
+            Level.FRAGILE,
+            "1 of 3 members here: waiting for two more.",
+        ),
+        (
+            {"voters": ("a",), "connected": ("b", "c"), "fault_tolerance": 0},
+            Level.FRAGILE,
+            "3 of 3 members here: two of them join now.",
+        ),
+        (
+            {
+                "voters": ("a",),
+                "connected": ("b", "c", "x"),
+                "incompatible": {"b": "update it"},
+                "other_clusters": {"x": OtherCluster("c2", 3, 9)},
+                "fault_tolerance": 0,
+            },
+            Level.FRAGILE,
+            "2 of 3 members here: waiting for one more.",
+        ),
+        (
+            {"voters": (), "bootstrap_expect": 5, "missing_members": 2},
+            Level.FRAGILE,
+            "Waiting for two more members to start a cluster of 5.",
+        ),
+        (
+            {"voters": (), "bootstrap_expect": 3, "missing_members": 1},
+            Level.FRAGILE,
+            "Waiting for one more member to start a cluster of 3.",
+        ),
+        (
+            {"voters": (), "bootstrap_expect": 3},
+            Level.FRAGILE,
+            "Starting a cluster of 3.",
+        ),
+        (
+            {"voters": ("a",), "connected": (), "fault_tolerance": 0, "target_size": 1},
+            Level.FRAGILE,
+            "A cluster of one: if this member fails, writes stop.",
+        ),
+        (
+            {"recovering": True, "leader": "b", "recovering_members": ("a",)},
+            Level.FRAGILE,
+            "This member may have lost its latest data: the leader brings it up to date.",
+        ),
+        (
+            {"recovering": True, "leader": None, "recovering_members": ("a",), "voters": ()},
+            Level.HALTED,
+            (
+                "This member may have lost its latest data: it waits for a leader. If no others "
+                "return, a person must choose the member to continue with."
+            ),
+        ),
+        (
+            {"leader": None, "recovering_members": ("b", "c")},
+            Level.HALTED,
+            (
+                "Two of 3 may have lost their latest data: nobody can be elected. If no others "
+                "return, a person must choose the member to continue with."
+            ),
+        ),
+        (
+            {"leader": None, "recovering_members": ("b",)},
+            Level.HALTED,
+            "3 of 3 members here: electing a leader, writes wait.",
+        ),
+        (
+            {"voters": (), "leader": None, "fault_tolerance": 0},
+            Level.FRAGILE,
+            "Not in a cluster yet: waiting for a leader.",
+        ),
+        (
+            {"node_id": "d", "learners": ("d",), "connected": ("a", "b", "c")},
+            Level.SAFE,
+            "Three members decide; this one follows.",
+        ),
+        (
+            {"node_id": "d", "learners": ("d",), "connected": (), "leader": None},
+            Level.HALTED,
+            "No leader: writes wait.",
+        ),
+        (
+            {"problem": "the storage is full"},
+            Level.HALTED,
+            "This member has stopped: the others continue without it.",
+        ),
+        (
+            # Other connected members do not count.
+            {"connected": ("x", "y"), "fault_tolerance": 0, "leader": None},
+            Level.HALTED,
+            "1 of 3 members here: writes wait until 2 are.",
+        ),
+    ],
+)
+def test_safety(changes: dict[str, Any], level: Level, sentence: str) -> None:
+    assert describe_fault_tolerance(make_status(**changes)) == (level, sentence)
+
+
+def test_large_numbers_are_written_as_digits() -> None:
+    many = tuple(str(number) for number in range(19))
+    status = make_status(
+        node_id="0", voters=many, connected=many[1:], fault_tolerance=9, leader="0"
+    )
+    assert describe_fault_tolerance(status).sentence == "19 of 19 members here: any 9 may fail."

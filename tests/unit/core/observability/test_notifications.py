@@ -1,0 +1,107 @@
+"""Observers are called after the pump has run, if something has changed for them."""
+
+import pytest
+
+from tests.unit.core.rig import Rig, alone
+from wraft.core.errors import Stopped
+from wraft.core.observability.events import Event, Halted, MemberRecovered, MemberRecovering
+from wraft.core.observability.notifications import Notifications
+from wraft.core.observability.status import Status
+from wraft.core.state_machine.keyvalue import KeyValueCommand, Put
+from wraft.core.wire.datagrams import Datagram, Datagrams
+from wraft.core.wire.records import Incarnation
+
+
+def notifications(rig: Rig) -> Notifications[KeyValueCommand, str | None]:
+    return Notifications(rig.machine)
+
+
+def test_nothing_is_active_without_an_observer_of_the_pump() -> None:
+    observers = notifications(alone())
+    observers.observe_applied(lambda _command, _result: None)
+    assert not observers.is_active
+    observers.observe_state(lambda: None)
+    assert observers.is_active
+
+
+def test_commands_are_reported_one_by_one_and_the_state_once() -> None:
+    rig = alone()
+    observers = notifications(rig)
+    commands: list[object] = []
+    states: list[dict[str, str]] = []
+    observers.observe_applied(lambda command, _result: commands.append(command))
+    observers.observe_state(lambda: states.append(dict(rig.state.items)))
+    rig.submit("k", "1")
+    rig.submit("l", "2")
+    for _ in range(2):
+        observers.notify(rig.driver)
+    assert commands == [Put("k", "1"), Put("l", "2")]
+    assert states == [{"k": "1", "l": "2"}]
+
+
+def test_the_status_is_reported_when_it_has_changed() -> None:
+    rig = alone()
+    observers = notifications(rig)
+    reported: list[Status] = []
+    observers.observe_status(reported.append)
+    observers.notify(rig.driver)
+    rig.submit()
+    observers.notify(rig.driver)
+    rig.driver.dropped.count += 1
+    observers.notify(rig.driver)
+    assert len(reported) == 1, "a new command and a dropped message change nothing important"
+    rig.driver.halt(Stopped("over"))
+    observers.notify(rig.driver)
+    assert [status.problem for status in reported] == [None, "over"]
+
+
+def test_events_are_reported_from_the_start_or_from_the_first_observer_on() -> None:
+    rig = Rig("abc", incarnation=Incarnation(1, recovering=True))
+    observers = notifications(rig)
+    first: list[Event] = []
+    second: list[Event] = []
+    remove = observers.observe_events(first.append)
+    observers.start(rig.driver)
+    observers.notify(rig.driver)
+    remove()
+    rig.follow()
+    observers.observe_events(second.append)
+    rig.driver.halt(Stopped("over"))
+    observers.notify(rig.driver)
+    assert first == [MemberRecovering("a")]
+    assert second == [MemberRecovering("a"), Halted("over")]
+
+
+def test_the_end_of_a_condition_is_an_event_as_well() -> None:
+    rig = Rig("abc").lead()
+    observers = notifications(rig)
+    events: list[Event] = []
+    observers.start(rig.driver)
+    observers.observe_events(events.append)
+    for recovering in (True, True, False, False):
+        rig.raft.note_recovering("b", recovering=recovering)
+        observers.notify(rig.driver)
+    assert events == [MemberRecovering("b"), MemberRecovered("b")]
+
+
+def test_each_message_is_reported_also_to_an_observer_from_before_the_start() -> None:
+    rig = Rig("abc").follow()
+    observers = notifications(rig)
+    received: list[tuple[str, bytes]] = []
+    observers.observe_messages(lambda sender, data: received.append((sender, data)))
+    observers.start(rig.driver)
+    rig.deliver("b", Datagrams((Datagram(b"x"), Datagram(b"y", "c"))))
+    assert received == [("b", b"x"), ("c", b"y")]
+    assert not observers.is_active
+
+
+def test_errors_of_observers_are_logged(caplog: pytest.LogCaptureFixture) -> None:
+    rig = alone()
+    observers = notifications(rig)
+
+    def fail() -> None:
+        raise ValueError("my mistake")
+
+    observers.observe_state(fail)
+    observers.notify(rig.driver)
+    assert "my mistake" in caplog.text

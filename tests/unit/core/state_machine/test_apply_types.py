@@ -1,0 +1,102 @@
+"""The types of commands and results come from the annotations of ``apply``."""
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from wraft.core.errors import InvalidState
+from wraft.core.state_machine.apply_types import supported_version, takes_version, types_of_apply
+
+
+class Right:
+    def apply(self, command: int, /) -> str:
+        return str(command)
+
+
+class Versioned:
+    state_version = 3
+
+    def apply(self, command: int, version: int = 3) -> str:
+        return f"{command} in version {version}"
+
+
+class NoApply:
+    pass
+
+
+class NotCallable:
+    apply = 5
+
+
+class Async:
+    async def apply(self, command: int) -> int:
+        return command
+
+
+class Generator:
+    def apply(self, command: int) -> Iterator[int]:
+        yield command
+
+
+class NoCommandType:
+    def apply(self, command) -> int:  # type: ignore[no-untyped-def]
+        return 0
+
+
+class NoResultType:
+    def apply(self, command: int):  # type: ignore[no-untyped-def]
+        return 0
+
+
+class NoCommand:
+    def apply(self) -> int:
+        return 0
+
+
+class TwoCommands:
+    def apply(self, command: int, other: int) -> int:
+        return 0
+
+
+class UnknownType:
+    def apply(self, command: "Nowhere") -> int:  # type: ignore[name-defined]  # noqa: F821  the point
+        return 0
+
+
+def test_annotations() -> None:
+    assert types_of_apply(Right()) == types_of_apply(Versioned()) == (int, str)
+
+
+def test_versions_are_optional() -> None:
+    assert (supported_version(Right()), takes_version(Right())) == (0, False)
+    assert (supported_version(Versioned()), takes_version(Versioned())) == (3, True)
+
+
+@pytest.mark.parametrize("version", [-1, "2", True])
+def test_a_version_that_is_no_number_is_refused(version: object) -> None:
+    state = Versioned()
+    state.state_version = version  # type: ignore[assignment]
+    with pytest.raises(InvalidState, match="must be a whole number"):
+        supported_version(state)
+
+
+@pytest.mark.parametrize(
+    "state,error",
+    [
+        (Right, "Right is a class: pass an instance of it"),
+        (NoApply(), "NoApply has no method apply"),
+        (NotCallable(), "NotCallable has no method apply"),
+        (Async(), "must be a plain function, without async or yield"),
+        (Generator(), "must be a plain function, without async or yield"),
+        (NoCommandType(), "must take one command and annotate it"),
+        (NoResultType(), "must take one command and annotate it"),
+        (NoCommand(), "must take one command and annotate it"),
+        (TwoCommands(), "must take one command and annotate it"),
+        (UnknownType(), "name 'Nowhere' is not defined.*top level of a module"),
+    ],
+    ids=lambda value: "" if isinstance(value, str) else type(value).__name__,
+)
+def test_a_state_without_annotations_is_refused(state: Any, error: str) -> None:
+    with pytest.raises(InvalidState, match=error):
+        types_of_apply(state)

@@ -1,0 +1,355 @@
+"""A State behind bytes: commands are applied once, and errors of ``apply`` are results."""
+
+from typing import Any, ClassVar
+
+import pytest
+from msgspec import Struct
+
+from wraft.core.errors import CommandFailed, InvalidState, StateFailed, UnsupportedVersion
+from wraft.core.state_machine.sessions import (
+    MAX_RESULT_BYTES,
+    Outcome,
+    SessionCommands,
+    encode_session_commands,
+)
+from wraft.core.state_machine.state_machine import MAX_ERROR_CHARACTERS, StateMachine
+from wraft.core.wire.depth_limit import MAX_NESTING
+from wraft.core.wire.proposals import APPLIED, FAILED
+
+DEEP = b"\x91" * 100_000
+
+
+class Add(Struct, tag="add"):
+    number: int
+
+
+class Fail(Struct, tag="fail"):
+    message: str
+
+
+class Fill(Struct, tag="fill"):
+    size: int
+
+
+class Counter(Struct):
+    """Adds numbers, raises an error, or returns a text of any size."""
+
+    total: int = 0
+
+    def apply(self, command: Add | Fail | Fill) -> int | str:
+        if isinstance(command, Add):
+            self.total += command.number
+            return self.total
+        if isinstance(command, Fill):
+            return "x" * command.size
+        raise ValueError(command.message)
+
+
+class Anything(Struct):
+    """Takes and returns any value."""
+
+    last: Any = None
+
+    def apply(self, command: Any) -> Any:
+        self.last = command
+        return command
+
+
+def counter() -> StateMachine[Any, Any]:
+    return StateMachine(Counter())
+
+
+def entry(
+    machine: StateMachine[Any, Any], *commands: object, first: int = 1, client: str = "c"
+) -> bytes:
+    """Encode commands that were proposed together."""
+    encoded = tuple(machine.encode_command(command) for command in commands)
+    return encode_session_commands(SessionCommands(client, first, 0, encoded))
+
+
+def applied(*totals: int) -> list[Outcome]:
+    return [Outcome(APPLIED, bytes([total])) for total in totals]
+
+
+def nested(levels: int) -> list[object]:
+    value: list[object] = []
+    for _ in range(levels - 1):
+        value = [value]
+    return value
+
+
+# --- apply --------------------------------------------------------------------------------------
+
+
+def test_the_commands_of_an_entry_are_applied_in_order() -> None:
+    machine = counter()
+    client, first, outcomes = machine.apply(entry(machine, Add(5), Fail("no"), Add(2), first=4))
+    assert (client, first) == ("c", 4)
+    assert outcomes == [*applied(5), Outcome(FAILED, b"ValueError: no"), *applied(7)]
+    assert machine.decode_result(outcomes[2]) == 7
+    assert machine.state == Counter(7)
+
+
+def test_repeated_commands_have_the_first_results() -> None:
+    machine = counter()
+    machine.apply(entry(machine, Add(1), Add(2)))
+    data = entry(machine, Add(1), Add(2), Add(3))
+    assert machine.known_outcomes(data) is None
+    for _ in range(2):
+        assert machine.apply(data)[2] == applied(1, 3, 6)
+    assert machine.known_outcomes(data) == applied(1, 3, 6)
+    assert machine.state == Counter(6)
+
+
+def test_observers_see_each_successful_command_once() -> None:
+    machine, calls = counter(), list[object]()
+    machine.on_applied = lambda command, result: calls.append((command, result))
+    data = entry(machine, Add(5), Fail("no"), Add(1))
+    machine.apply(data)
+    machine.apply(data)
+    assert calls == [(Add(5), 5), (Add(1), 6)]
+
+
+def test_the_message_of_an_error_is_shortened() -> None:
+    machine = counter()
+    (outcome,) = machine.apply(entry(machine, Fail("x" * 300_000)))[2]
+    assert (outcome.status, len(outcome.data)) == (FAILED, MAX_ERROR_CHARACTERS)
+
+
+@pytest.mark.parametrize("result,error", [(object(), "TypeError"), ("\ud800", "UnicodeEncodeErr")])
+def test_a_result_that_cannot_be_encoded_is_a_failure(result: object, error: str) -> None:
+    class Wrong(Struct):
+        def apply(self, command: int) -> Any:
+            return result
+
+    machine: StateMachine[int, Any] = StateMachine(Wrong())
+    (outcome,) = machine.apply(entry(machine, 1))[2]
+    assert outcome.status == FAILED
+    assert outcome.data.startswith(error.encode())
+
+
+def test_the_message_of_an_error_may_be_invalid_unicode() -> None:
+    class Surrogate(Struct):
+        def apply(self, command: int) -> int:
+            raise ValueError("half of \ud83d")
+
+    machine: StateMachine[int, int] = StateMachine(Surrogate())
+    assert machine.apply(entry(machine, 1))[2] == [Outcome(FAILED, b"ValueError: half of \\ud83d")]
+
+
+def test_a_result_that_is_too_large_is_a_failure() -> None:
+    machine = counter()
+    fits, over = machine.apply(
+        entry(machine, Fill(MAX_RESULT_BYTES - 5), Fill(MAX_RESULT_BYTES - 4))
+    )[2]
+    assert (fits.status, len(fits.data)) == (APPLIED, MAX_RESULT_BYTES)
+    assert over.status == FAILED
+    assert over.data.startswith(b"applied, but its result has 262145 bytes")
+
+
+@pytest.mark.parametrize("error", [MemoryError, RecursionError])
+def test_errors_that_other_members_may_not_have_are_not_results(error: type[Exception]) -> None:
+    class Exhausted(Struct):
+        def apply(self, command: int) -> int:
+            raise error("too much")
+
+    machine: StateMachine[int, int] = StateMachine(Exhausted())
+    with pytest.raises(StateFailed, match=f"could not be applied here: {error.__name__}: too much"):
+        machine.apply(entry(machine, 1))
+    assert machine.sessions.command_count == 0
+
+
+def test_the_commands_of_a_skipped_entry_fail_once_and_for_all() -> None:
+    machine = counter()
+    data = entry(machine, Add(1), Add(2))
+    outcomes = machine.apply(data, skipped=True)[2]
+    assert [outcome.status for outcome in outcomes] == [FAILED, FAILED]
+    assert outcomes[0].data.startswith(b"not applied: every member ran out of memory or stack")
+    assert machine.apply(data)[2] == outcomes, "a repetition is not applied either"
+    assert machine.state == Counter()
+
+
+def test_observers_hear_only_of_complete_entries() -> None:
+    class Exhausted(Struct):
+        def apply(self, command: int) -> int:
+            if command == 2:
+                raise RecursionError
+            return command
+
+    machine: StateMachine[int, int] = StateMachine(Exhausted())
+    heard: list[tuple[int, int]] = []
+    machine.on_applied = lambda command, result: heard.append((command, result))
+    with pytest.raises(StateFailed):
+        machine.apply(entry(machine, 1, 2))
+    machine.apply(entry(machine, 3, 4))
+    assert heard == [(3, 3), (4, 4)]
+
+
+def test_the_state_can_return_to_its_start() -> None:
+    machine = counter()
+    machine.start()
+    machine.apply(entry(machine, Add(1)))
+    machine.start()
+    assert (machine.state, machine.sessions.command_count) == (Counter(), 0)
+
+
+def test_a_state_that_cannot_be_saved_cannot_return() -> None:
+    class Unsaved:
+        def apply(self, command: int) -> int:
+            return command
+
+        def snapshot(self) -> bytes:
+            raise NotImplementedError
+
+        def restore(self, data: bytes) -> None:
+            pass
+
+    machine: StateMachine[int, int] = StateMachine(Unsaved())
+    machine.start()
+    with pytest.raises(UnsupportedVersion):
+        machine.start()
+
+
+@pytest.mark.parametrize(
+    "command", [b"", b"\xc1", b"\x81\xa4type\xa6unknow", b"\x82\xa4type\xa3add\xa5newer" + DEEP]
+)
+def test_a_command_of_a_newer_version_is_an_error(command: bytes) -> None:
+    data = encode_session_commands(SessionCommands("c", 1, 0, (command,)))
+    for method in (counter().apply, counter().known_outcomes):
+        with pytest.raises(UnsupportedVersion, match="cannot be read by this version of the state"):
+            method(data)
+
+
+def test_an_encoded_command_can_be_decoded() -> None:
+    machine = counter()
+    assert machine.decode_command(machine.encode_command(Add(5))) == Add(5)
+
+
+# --- versions -----------------------------------------------------------------------------------
+
+
+class Later(Struct, tag="later"):
+    state_version: ClassVar[int] = 3
+
+
+class Versioned(Struct):
+    """Returns the version in force."""
+
+    state_version: ClassVar[int] = 2
+
+    def apply(self, command: Add | Later, version: int = 2) -> int:
+        return version
+
+
+def test_apply_gets_the_version_in_force() -> None:
+    machine = StateMachine(Versioned())
+    assert machine.apply(entry(machine, Add(1)))[2] == applied(0)
+    machine.use_version(2)
+    assert machine.apply(entry(machine, Add(1), first=2))[2] == applied(2)
+    machine.restore(machine.snapshot(), version=1)
+    assert machine.version == 1
+
+
+def test_a_version_that_the_state_does_not_know_is_an_error() -> None:
+    machine = StateMachine(Versioned())
+    with pytest.raises(UnsupportedVersion, match=r"uses version 3.*knows only version 2"):
+        machine.use_version(3)
+    with pytest.raises(UnsupportedVersion, match="update this member"):
+        machine.restore(machine.snapshot(), version=3)
+
+
+def test_a_command_says_which_version_it_needs() -> None:
+    assert counter().version_needed_by(Later()) == 0, "its state has no versions"
+    machine = StateMachine(Versioned())
+    assert machine.version_needed_by(Add(1)) == 0
+    with pytest.raises(TypeError, match="Later needs state_version 3, but that of Versioned is 2"):
+        machine.version_needed_by(Later())
+
+
+# --- encoding -----------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    "command",
+    ["add", {"type": "sub"}, Add("x"), object(), Fail("\ud800"), Add(2**64), nested(100_000)],  # type: ignore[arg-type]
+    ids=["text", "dict", "wrong type", "object", "no unicode", "too large", "bottomless"],
+)
+def test_only_commands_that_apply_takes_can_be_encoded(command: object) -> None:
+    with pytest.raises(TypeError, match="not a command of this state"):
+        counter().encode_command(command)
+
+
+def test_a_command_cannot_be_nested_too_deeply() -> None:
+    machine = StateMachine(Anything())
+    machine.apply(entry(machine, nested(MAX_NESTING)))
+    with pytest.raises(TypeError, match="nested over 500 levels"):
+        machine.encode_command(nested(MAX_NESTING + 1))
+
+
+def test_failed_outcomes_raise_when_they_are_decoded() -> None:
+    machine = StateMachine(Anything())
+    assert machine.decode_result(Outcome(APPLIED, b"\xda\x02\x00" + b"x" * 512)) == "x" * 512
+    with pytest.raises(CommandFailed, match=r"^ValueError: no \\xff$"):
+        machine.decode_result(Outcome(FAILED, b"ValueError: no \xff"))
+    with pytest.raises(CommandFailed, match="nested over 500 levels"):
+        machine.decode_result(Outcome(APPLIED, DEEP))
+
+
+class One(Struct):
+    number: int
+
+
+class Other(Struct):
+    number: int
+
+
+class Ambiguous(Struct):
+    """Its commands cannot be distinguished, because they have no tags."""
+
+    def apply(self, command: One | Other) -> int:
+        return 0
+
+
+def test_the_types_of_apply_must_be_decodable() -> None:
+    with pytest.raises(InvalidState, match="cannot decode the types of Ambiguous"):
+        StateMachine(Ambiguous())
+
+
+# --- snapshots ----------------------------------------------------------------------------------
+
+
+def test_a_snapshot_contains_the_state_and_the_sessions() -> None:
+    before, after = counter(), counter()
+    data = entry(before, Add(3), first=7)
+    before.apply(data)
+    after.restore(before.snapshot())
+    assert after.state == Counter(3)
+    assert after.known_outcomes(data) == applied(3)
+    assert after.snapshot() == before.snapshot()
+
+
+@pytest.mark.parametrize(
+    "data", [b"", b"\x92\x91\x80\xc4\x01\xff", b"\x93\x91\x80\xc4\x01\xff" + DEEP]
+)
+def test_a_snapshot_of_a_newer_version_is_an_error(data: bytes) -> None:
+    machine = counter()
+    with pytest.raises(UnsupportedVersion, match="a snapshot cannot be read by this version"):
+        machine.restore(data)
+    assert machine.state == Counter(0)
+
+
+def test_a_snapshot_that_could_not_be_restored_is_an_error() -> None:
+    class Wrong(Counter):
+        def snapshot(self) -> str:
+            return "text"
+
+        def restore(self, data: bytes) -> None:
+            raise NotImplementedError
+
+    with pytest.raises(TypeError, match=r"Wrong\.snapshot must return bytes, not str"):
+        StateMachine(Wrong()).snapshot()
+    state = Anything()
+    machine = StateMachine(state)
+    state.last = nested(MAX_NESTING)
+    with pytest.raises(ValueError, match="nested over 500 levels"):
+        machine.snapshot()

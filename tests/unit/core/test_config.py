@@ -1,0 +1,56 @@
+from typing import Any
+
+import pytest
+
+from wraft.core.config import Config
+from wraft.core.errors import InvalidConfig
+
+
+def test_the_defaults_are_for_three_browser_windows() -> None:
+    config = Config()
+    assert config.target_size == 3
+    assert (config.heartbeat_interval, config.election_timeout) == (0.1, 1.0)
+    assert config.read_lease == 0, "no read may rely on clocks by default"
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        {"target_size": 1, "max_members": 1},
+        {"read_lease": 0.9},
+        {"election_timeout": 3, "election_timeout_max": 4, "read_lease": 2.7},
+        {"thrifty": True, "thrifty_delay": 0, "commit_notice_delay": 0.0},
+        {"heartbeat_interval": 0.5, "election_timeout": 1.0},
+        {"max_inbox": 1, "max_append_entries": 1, "max_inflight_messages": 1},
+    ],
+)
+def test_allowed_settings(settings: dict[str, Any]) -> None:
+    Config(**settings)
+
+
+@pytest.mark.parametrize(
+    "settings,error",
+    [
+        ({"thrifty": "no"}, "thrifty is 'no', but must be True or False"),
+        ({"target_size": 3.0}, "target_size is 3.0, but must be a whole number above 0"),
+        ({"propose_timeout": 0}, "propose_timeout is 0, but must be a number above 0"),
+        ({"trailing_bytes": -1}, "trailing_bytes is -1, but must be a whole number of 0 or more"),
+        ({"heartbeat_interval": 0.6}, "election_timeout is 1.0, but must be at least twice"),
+        ({"election_timeout_max": 1.0}, "election_timeout_max is 1.0, but must be above"),
+        ({"read_lease": 0.91}, "read_lease is 0.91, but must be at most 0.9 of election_timeout"),
+        ({"target_size": 4}, "target_size is 4, but must be odd"),
+        ({"target_size": 5, "max_members": 4}, "max_members is 4, but must be at least target_"),
+        ({"max_uncommitted_bytes": 1000}, "max_uncommitted_bytes is 1000, but must be at least"),
+    ],
+)
+def test_refused_settings(settings: dict[str, Any], error: str) -> None:
+    with pytest.raises(InvalidConfig, match=error):
+        Config(**settings)
+
+
+def test_settings_are_named_and_do_not_change() -> None:
+    with pytest.raises(TypeError):
+        Config(0.1)  # type: ignore[call-arg]
+    config = Config()
+    with pytest.raises(AttributeError):
+        config.target_size = 5  # type: ignore[misc]

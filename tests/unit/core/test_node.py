@@ -1,0 +1,391 @@
+"""A node starts, replicates its state with others, and stops."""
+
+import asyncio
+import logging
+from collections.abc import AsyncIterator, Callable
+from typing import Any
+
+import anyio
+import anyio.lowlevel
+import pytest
+
+from tests.unit.core.cluster import (
+    QUICK,
+    A,
+    B,
+    C,
+    Member,
+    eventually,
+    items,
+    leader_of,
+    member,
+    three,
+)
+from tests.unit.core.storages import LossyStorage, SlowStorage
+from wraft.core.config import Config
+from wraft.core.errors import (
+    InvalidConfig,
+    InvalidState,
+    JournalDamaged,
+    Stopped,
+    StorageFailed,
+)
+from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
+from wraft.core.node import Node
+from wraft.core.observability.metrics import Metrics
+from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.sessions import MAX_RESULT_BYTES
+from wraft.core.types import NodeId, Role
+
+
+class CountingTransport(MemoryTransport):
+    """Counts how often it was stopped, and can refuse to start."""
+
+    def __init__(self) -> None:
+        super().__init__(MemoryNetwork(), 1024 * 1024)
+        self.refuses = False
+        self.stopped = 0
+
+    async def start(
+        self,
+        node_id: NodeId,
+        deliver: Callable[[NodeId, bytes], None],
+        peers_changed: Callable[[frozenset[NodeId]], None],
+    ) -> None:
+        if self.refuses:
+            raise OSError("no network")
+        await super().start(node_id, deliver, peers_changed)
+
+    async def stop(self) -> None:
+        await anyio.lowlevel.checkpoint()
+        self.stopped += 1
+        await super().stop()
+
+
+def counted() -> tuple[SlowStorage, CountingTransport, Member]:
+    """Make a node whose storage and transport count how often they are closed."""
+    storage, transport = SlowStorage(), CountingTransport()
+    node: Member = Node(KeyValue(), node_id=A, storage=storage, transport=transport, bootstrap=True)
+    return storage, transport, node
+
+
+@pytest.fixture(autouse=True)
+async def no_task_is_left() -> AsyncIterator[None]:
+    yield
+    assert [task for task in asyncio.all_tasks() if "TestRunner" not in repr(task)] == []
+
+
+# --- constructor --------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    "arguments,error",
+    [
+        ({"node_id": ""}, "node_id is '', but must be a string"),
+        ({"storage": None}, "storage is None, but must be an object with load, append"),
+        ({"transport": MemoryNetwork}, "but must be an object with start, send, stop"),
+        ({"config": {}}, "config is {}, but must be a Config"),
+        ({"bootstrap": "yes"}, "bootstrap is 'yes', but must be True or False"),
+        ({"queue": 5}, "queue is 5, but must be an object with items"),
+        ({"rng": 5}, "rng is 5, but must be a random.Random"),
+        ({"clock": 5.0}, "clock is 5.0, but must be a function"),
+        ({"metrics": True}, "metrics is True, but must be a Metrics"),
+    ],
+)
+async def test_wrong_arguments_are_refused(arguments: dict[str, Any], error: str) -> None:
+    right: dict[str, Any] = {
+        "node_id": A,
+        "storage": MemoryStorage(),
+        "transport": MemoryNetwork().transport(),
+    }
+    with pytest.raises(InvalidConfig, match=error):
+        Node(KeyValue(), **(right | arguments))
+
+
+async def test_a_state_needs_annotations() -> None:
+    transport = MemoryNetwork().transport()
+    with pytest.raises(InvalidState):
+        Node(object(), node_id=A, storage=MemoryStorage(), transport=transport)  # type: ignore[arg-type]
+
+
+@pytest.mark.parametrize(
+    "config,largest",
+    [
+        (Config(), 256 * 1024),
+        (Config(max_append_bytes=512 * 1024), 512 * 1024),
+        (Config(max_append_bytes=1024, max_proposal_bytes=1024), MAX_RESULT_BYTES),
+    ],
+)
+async def test_the_transport_must_carry_the_largest_message(config: Config, largest: int) -> None:
+    def make(max_payload: int) -> None:
+        transport = MemoryNetwork().transport(max_payload=max_payload)
+        Node(KeyValue(), node_id=A, storage=MemoryStorage(), transport=transport, config=config)
+
+    needed = largest + 16 * 1024
+    make(needed)
+    with pytest.raises(InvalidConfig, match=f"must be at least {needed}"):
+        make(needed - 1)
+
+
+# --- start --------------------------------------------------------------------------------------
+
+
+async def test_a_bootstrapped_member_is_the_leader_of_a_cluster_of_one() -> None:
+    async with member(bootstrap=True) as node:
+        status = node.status()
+        assert (status.role, status.leader, status.voters) == (Role.LEADER, A, (A,))
+        assert await node.propose(Put("k", "1")) is None
+        assert items(node) == {"k": "1"}
+
+
+async def test_other_members_join_and_the_voters_grow_from_one_to_three() -> None:
+    network = MemoryNetwork()
+    sizes: set[int] = set()
+    async with (
+        member(bootstrap=True, network=network) as first,
+        member(B, network=network) as second,
+    ):
+        first.observe_status(lambda status: sizes.add(len(status.voters)))
+        await eventually(lambda: second.status().role is Role.LEARNER)
+        async with member(C, network=network):
+            await eventually(lambda: second.status().voters == (A, B, C))
+    assert sizes == {1, 3}
+
+
+async def test_a_restarted_cluster_has_its_state_and_accepts_commands() -> None:
+    storages = [MemoryStorage() for _ in range(3)]
+    async with three(storages) as members:
+        for number in range(9):
+            await members[number % 3].propose(Put(str(number), "before"))
+    async with three(storages) as members:
+        await members[1].propose(Put("k", "after"))
+        expected = {str(number): "before" for number in range(9)} | {"k": "after"}
+        await eventually(lambda: all(items(one) == expected for one in members))
+
+
+async def test_a_member_that_was_away_catches_up() -> None:
+    storage, network = MemoryStorage(), MemoryNetwork()
+    async with three([MemoryStorage(), MemoryStorage(), storage], network) as members:
+        *here, away = members
+        await away.__aexit__(None, None, None)
+        for number in range(20):
+            await here[0].propose(Put(str(number), "x"))
+        async with member(C, storage=storage, network=network) as back:
+            await eventually(lambda: len(items(back)) == 20)
+
+
+async def test_a_journal_that_cannot_be_used_prevents_the_start() -> None:
+    storage, network = MemoryStorage(), MemoryNetwork()
+    storage.records = [b"damaged", b""]
+    with pytest.raises(JournalDamaged):
+        await member(storage=storage, network=network).__aenter__()
+    errors: list[object] = []
+    storage.append(b"", errors.append)
+    assert "not open" in str(errors)
+    async with member(network=network) as node:
+        assert node.status().problem is None
+
+
+async def test_if_the_transport_does_not_start_everything_is_closed() -> None:
+    storage, transport, node = counted()
+    transport.refuses = True
+    with pytest.raises(OSError, match="no network"):
+        await node.__aenter__()
+    assert (storage.closed, transport.stopped) == (1, 1)
+
+
+async def test_if_the_transport_fails_after_its_first_callback_the_member_halts(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    class LateFailure(MemoryTransport):
+        async def start(
+            self,
+            node_id: NodeId,
+            deliver: Callable[[NodeId, bytes], None],
+            peers_changed: Callable[[frozenset[NodeId]], None],
+        ) -> None:
+            await super().start(node_id, deliver, peers_changed)
+            peers_changed(frozenset([B]))
+            await eventually(lambda: node.status().role is Role.LEADER)
+            raise OSError("no network")
+
+    transport = LateFailure(MemoryNetwork(), 1024 * 1024)
+    node: Member = Node(
+        KeyValue(), node_id=A, storage=MemoryStorage(), transport=transport, bootstrap=True
+    )
+    with pytest.raises(OSError, match="no network"):
+        await node.__aenter__()
+    assert node.status().problem == "this node was stopped"
+    assert caplog.records == []
+
+
+async def test_a_cancelled_start_closes_the_storage() -> None:
+    storage, transport, node = counted()
+    storage.append = lambda *_, **__: None  # type: ignore[method-assign] # it never calls back
+    with anyio.move_on_after(0.001) as scope:
+        await node.__aenter__()
+    assert scope.cancelled_caught
+    assert (storage.closed, transport.stopped) == (1, 0)
+
+
+async def test_a_node_starts_only_once() -> None:
+    storage, transport, node = counted()
+    with pytest.raises(Stopped, match="not started: use it in an async with block"):
+        node.status()
+    async with node:
+        with pytest.raises(Stopped, match="make a new one, with a new state"):
+            await node.__aenter__()
+        await node.propose(Put("k", "1"))
+    with pytest.raises(Stopped, match="make a new one, with a new state"):
+        await node.__aenter__()
+    assert (storage.closed, transport.stopped) == (1, 1)
+
+
+# --- stop ---------------------------------------------------------------------------------------
+
+
+async def test_a_stopped_node_shows_its_state_and_accepts_nothing() -> None:
+    storage, transport, node = counted()
+    async with node:
+        await node.propose(Put("k", "1"))
+    assert (storage.closed, transport.stopped) == (1, 1)
+    assert node.status().problem == "this node was stopped"
+    assert items(node) == {"k": "1"}
+    with pytest.raises(Stopped, match="takes no proposals"):
+        await node.propose(Put("k", "2"))
+
+
+async def test_errors_in_the_block_are_raised_unchanged() -> None:
+    storage, transport, node = counted()
+    with pytest.raises(ValueError, match="in the block"):
+        async with node:
+            raise ValueError("in the block")
+    assert (storage.closed, transport.stopped) == (1, 1)
+
+
+async def test_a_cancelled_node_is_closed() -> None:
+    storage, transport, node = counted()
+    with anyio.CancelScope() as scope:
+        async with node:
+            await eventually(lambda: node.status().role is Role.LEADER)
+            scope.cancel()
+            await anyio.sleep_forever()
+    assert scope.cancelled_caught
+    assert (storage.closed, transport.stopped) == (1, 1)
+
+
+async def test_a_task_that_is_cancelled_again_and_again_closes_its_node() -> None:
+    storage, transport, node = counted()
+    started = asyncio.Event()
+
+    async def run() -> None:
+        async with node:
+            started.set()
+            await asyncio.sleep(1000)
+
+    task = asyncio.ensure_future(run())
+    await started.wait()
+    while not task.done():
+        task.cancel()
+        await asyncio.sleep(0)
+    assert task.cancelled()
+    assert (storage.closed, transport.stopped) == (1, 1)
+
+
+# --- storage ------------------------------------------------------------------------------------
+
+
+async def test_a_member_whose_storage_is_full_halts_and_the_others_continue() -> None:
+    storages = [MemoryStorage() for _ in range(3)]
+    async with three(storages) as members:
+        leader = leader_of(members)
+        others = [one for one in members if one is not leader]
+        storages[members.index(leader)].quota = 0
+        with pytest.raises(StorageFailed, match="the storage refused a write: the storage is full"):
+            await leader.propose(Put("k", "1"))
+        assert "refused a write" in str(leader.status().problem)
+        await others[0].propose(Put("l", "2"))
+        await eventually(lambda: all(len(one.status().connected) == 1 for one in others))
+
+
+async def test_the_only_member_continues_after_a_loss_and_warns(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    storage = LossyStorage()
+    async with member(bootstrap=True, storage=storage) as node:
+        await node.propose(Put("k", "v"))
+    storage.lose(kept=3)
+    with caplog.at_level(logging.WARNING, logger="wraft.core"):
+        async with member(storage=storage) as node:
+            assert (items(node), node.status().role) == ({}, Role.LEADER)
+    assert "may have lost its newest records" in caplog.text
+
+
+async def test_a_member_of_three_recovers_after_a_loss() -> None:
+    storage, network = LossyStorage(), MemoryNetwork()
+    recovering: list[bool] = []
+    async with three([MemoryStorage(), MemoryStorage(), storage], network) as members:
+        await members[0].propose(Put("k", "v"))
+        await members[2].__aexit__(None, None, None)
+        storage.lose(kept=0)
+        back = member(C, storage=storage, network=network)
+        back.observe_status(lambda status: recovering.append(status.recovering))
+        async with back:
+            await eventually(lambda: items(back) == {"k": "v"})
+            await eventually(lambda: not back.status().recovering)
+    assert (recovering[0], recovering[-1]) == (True, False)
+
+
+async def test_a_failed_start_does_not_hide_a_loss() -> None:
+    storage, transport = LossyStorage(), CountingTransport()
+    storage.unclean_shutdown = transport.refuses = True
+    node: Member = Node(KeyValue(), node_id=A, storage=storage, transport=transport)
+    with pytest.raises(OSError, match="no network"):
+        await node.__aenter__()
+    assert storage.unclean_shutdown
+
+
+# --- observers ----------------------------------------------------------------------------------
+
+
+async def test_observers_are_called_until_they_are_removed() -> None:
+    calls: list[str] = []
+    node = member(bootstrap=True)
+    removals = [
+        node.observe_applied(lambda _command, _result: calls.append("applied")),
+        node.observe_state(lambda: calls.append("state")),
+        node.observe_status(lambda _status: calls.append("status")),
+        node.observe_events(lambda _event: calls.append("event")),
+    ]
+    async with node:
+        await node.propose(Put("k", "1"))
+        assert set(calls) == {"applied", "state", "status", "event"}
+        for remove in removals:
+            remove()
+        calls.clear()
+        await node.propose(Put("k", "2"))
+    assert calls == []
+
+
+# --- metrics ------------------------------------------------------------------------------------
+
+
+async def test_metrics_count_messages_writes_and_requests() -> None:
+    network, metrics = MemoryNetwork(), Metrics()
+    node = Node(
+        KeyValue(),
+        node_id=A,
+        storage=MemoryStorage(),
+        transport=network.transport(),
+        config=QUICK,
+        bootstrap=True,
+        metrics=metrics,
+    )
+    async with node, member(B, network=network):
+        await node.propose(Put("k", "v"))
+        assert await node.read(lambda store: store.items["k"]) == "v"
+        await eventually(lambda: "AppendReply" in metrics.received.messages)
+    assert (metrics.proposals, metrics.reads) == ({"applied": 1}, {"read": 1})
+    assert metrics.roles == {"leader": 1}
+    assert metrics.sent.bytes["AppendEntries"] > 0
+    assert metrics.write_seconds.total >= 2

@@ -1,0 +1,209 @@
+"""Other threads call a node through ``Node.blocking``, and in no other way."""
+
+import asyncio
+import os
+from collections.abc import AsyncIterator, Iterator
+from functools import partial
+from threading import Event, Thread
+
+import anyio
+import pytest
+from anyio.to_thread import run_sync
+from msgspec import Struct
+
+from tests.unit.core.cluster import A, eventually
+from wraft.core import node_blocking
+from wraft.core.errors import (
+    CommandFailed,
+    MessageTooLarge,
+    NoLeader,
+    RaftError,
+    Stopped,
+    StoppedMeanwhile,
+    WrongThread,
+)
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.node import Node
+from wraft.core.node_blocking import BlockingNode, NodeThread
+
+THREADS = 16
+
+
+class Sum(Struct):
+    total: int = 0
+
+    def apply(self, number: int) -> int:
+        if number < 0:
+            raise ValueError("negative")
+        self.total += number
+        return self.total
+
+
+def total(state: Sum) -> int:
+    return state.total
+
+
+def fail(_: Sum) -> None:
+    raise TimeoutError("of the query")
+
+
+def summing(*, bootstrap: bool = True) -> Node[int, int]:
+    transport = MemoryNetwork().transport()
+    return Node(Sum(), node_id=A, storage=MemoryStorage(), transport=transport, bootstrap=bootstrap)
+
+
+@pytest.fixture
+async def node() -> AsyncIterator[Node[int, int]]:
+    async with summing() as node:
+        yield node
+
+
+@pytest.fixture
+def loop() -> Iterator[asyncio.AbstractEventLoop]:
+    """An event loop that a test can stop without a word to its tasks."""
+    loop = asyncio.new_event_loop()
+    yield loop
+    for task in asyncio.all_tasks(loop):
+        task.cancel()
+    loop.run_until_complete(asyncio.sleep(0.01))
+    loop.close()
+
+
+async def test_many_threads_can_propose_and_read_at_the_same_time(node: Node[int, int]) -> None:
+    blocking = node.blocking()
+    results: list[int] = []
+
+    def add_and_read() -> None:
+        for _ in range(10):
+            result = blocking.propose(1)
+            assert blocking.read(total) >= result
+            results.append(result)
+
+    async with anyio.create_task_group() as threads:
+        for _ in range(THREADS):
+            threads.start_soon(partial(run_sync, add_and_read, limiter=anyio.CapacityLimiter(1)))
+    assert sorted(results) == list(range(1, THREADS * 10 + 1))
+
+
+async def test_errors_are_raised_in_the_calling_thread(node: Node[int, int]) -> None:
+    with pytest.raises(CommandFailed, match="negative"):
+        await run_sync(node.blocking().propose, -1)
+    with pytest.raises(ZeroDivisionError):
+        await run_sync(node.blocking().read, lambda _: 1 // 0)
+    with pytest.raises(TimeoutError, match="of the query"):
+        await run_sync(node.blocking().read, fail)
+
+
+async def test_another_thread_can_see_the_status(node: Node[int, int]) -> None:
+    assert (await run_sync(node.blocking().status)).node_id == A
+
+
+async def test_another_thread_gets_a_state_of_its_own(node: Node[int, int]) -> None:
+    copy = await run_sync(node.blocking().state)
+    await node.propose(1)
+    assert (copy, node.state) == (Sum(0), Sum(1))
+
+
+async def test_all_other_methods_can_be_called_as_well(node: Node[int, int]) -> None:
+    index = await run_sync(
+        node.blocking().call, lambda: node.change_members(target_size=5, timeout=60)
+    )
+    assert index == node.status().configuration_index
+
+
+async def test_a_timeout_ends_the_call(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(node_blocking, "_SECONDS_BETWEEN_CHECKS", 0.001)
+    async with summing(bootstrap=False) as node:
+        with pytest.raises(NoLeader):
+            await run_sync(partial(node.blocking().propose, 1, timeout=0.01))
+
+
+async def test_the_thread_of_the_node_cannot_wait_for_itself(node: Node[int, int]) -> None:
+    with pytest.raises(WrongThread, match="await"):
+        node.blocking().propose(1)
+
+
+async def test_a_node_that_has_stopped_says_so() -> None:
+    async with summing() as node:
+        blocking = node.blocking()
+    with pytest.raises(Stopped):
+        await run_sync(blocking.propose, 1)
+
+
+def test_the_end_of_the_event_loop_ends_every_call(loop: asyncio.AbstractEventLoop) -> None:
+    errors: list[RaftError] = []
+
+    def propose(blocking: BlockingNode[int, int]) -> None:
+        try:
+            blocking.propose(1, timeout=1000)
+        except RaftError as error:
+            errors.append(error)
+
+    async def main() -> tuple[BlockingNode[int, int], Thread]:
+        node = summing(bootstrap=False)
+        await node.__aenter__()  # It is never stopped.
+        thread = Thread(target=propose, args=(node.blocking(),))
+        thread.start()
+        await eventually(lambda: len(node._started()._proposals) == 1)
+        return node.blocking(), thread
+
+    blocking, thread = loop.run_until_complete(main())
+    thread.join()
+    assert [type(error) for error in errors] == [StoppedMeanwhile]
+    with pytest.raises(Stopped, match="event loop"):
+        blocking.status()
+
+
+def test_the_end_of_the_event_loop_cancels_a_call() -> None:
+    errors: list[RaftError] = []
+    started = Event()
+
+    async def wait() -> None:
+        started.set()
+        await asyncio.sleep(1000)
+
+    def call(blocking: BlockingNode[int, int]) -> None:
+        with pytest.raises(StoppedMeanwhile) as caught:
+            blocking.call(wait)
+        errors.append(caught.value)
+
+    async def main() -> Thread:
+        async with summing() as node:
+            thread = Thread(target=call, args=(node.blocking(),))
+            thread.start()
+            await run_sync(started.wait)
+        return thread
+
+    asyncio.run(main()).join()
+    assert len(errors) == 1
+
+
+async def test_another_thread_can_send_a_message(node: Node[int, int]) -> None:
+    with pytest.raises(MessageTooLarge):
+        await run_sync(node.blocking().send_message, b"x" * 100_000)
+
+
+async def test_an_event_loop_that_closes_at_this_moment_takes_no_call(
+    node: Node[int, int], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    thread = NodeThread()
+    thread.loop = asyncio.new_event_loop()
+    thread.loop.close()
+    thread.ident = 0
+    monkeypatch.setattr(thread.loop, "is_running", lambda: True)
+    with pytest.raises(Stopped, match="event loop"):
+        BlockingNode(
+            node,
+            thread,
+            state=node.state,
+            status=node.status,
+            send_message=node.send_message,
+        ).propose(1)
+
+
+async def test_a_forked_process_cannot_call_the_node(
+    node: Node[int, int], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(os, "getpid", lambda: -1)
+    with pytest.raises(Stopped, match="forked"):
+        await run_sync(node.blocking().propose, 1)

@@ -1,0 +1,310 @@
+"""Operators change the members of a cluster and its leader, from any member."""
+
+from collections.abc import AsyncIterator
+from contextlib import AsyncExitStack, asynccontextmanager
+from typing import Any
+
+import anyio
+import anyio.lowlevel
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.cluster import (
+    QUICK,
+    A,
+    B,
+    C,
+    Member,
+    eventually,
+    follower_of,
+    items,
+    leader_of,
+    member,
+    three,
+)
+from wraft.core.errors import (
+    ConfigurationRefused,
+    InvalidConfig,
+    NoLeader,
+    OutcomeUnknown,
+    Removed,
+    Stopped,
+    StorageFailed,
+    TransferRefused,
+)
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.state_machine.keyvalue import Put
+from wraft.core.types import Role
+
+D = "d" * 16
+NO_ELECTIONS = replace(QUICK, election_timeout=5000.0, election_timeout_max=6000.0)
+"""Only a transfer can change the leader."""
+
+
+@asynccontextmanager
+async def four(network: MemoryNetwork | None = None) -> AsyncIterator[list[Member]]:
+    """Start three voters and a learner."""
+    network = network or MemoryNetwork()
+    async with three(network=network) as members, member(D, network=network) as learner:
+        await eventually(lambda: all(D in one.status().learners for one in members))
+        yield [*members, learner]
+
+
+def others(members: list[Member], one: Member) -> list[Member]:
+    return [other for other in members if other is not one]
+
+
+def has_leader(members: list[Member]) -> bool:
+    return any(one.status().role is Role.LEADER for one in members)
+
+
+# --- change_members -----------------------------------------------------------------------------
+
+
+async def test_a_follower_can_replace_a_member() -> None:
+    async with four() as members:
+        await members[0].propose(Put("k", "v"))
+        follower = follower_of(members)
+        removed = others(members[:3], follower)[0]
+        remaining = others(members, removed)
+        await follower.change_members(replace={removed.node_id: D})
+        await eventually(lambda: all(one.status().settled for one in remaining))
+        assert all(D in one.status().voters for one in remaining)
+        assert all(one.status().tombstones == (removed.node_id,) for one in remaining)
+        await eventually(lambda: removed.status().removed)
+        with pytest.raises(Removed):
+            await removed.propose(Put("k", "w"))
+        assert items(removed) == {"k": "v"}
+        await eventually(lambda: has_leader(remaining))
+        assert await remaining[0].propose(Put("k", "x")) == "v"
+
+
+async def test_pending_requests_of_a_removed_member_fail() -> None:
+    network, answers = MemoryNetwork(), list[object]()
+    async with four(network) as members:
+        network.disconnect(leader_of(members).node_id, D)
+        members[3].submit(Put("k", "v"), answers.append)
+        await members[0].change_members(remove=[D])
+        network.connect(leader_of(members).node_id, D)
+        await eventually(lambda: bool(answers))
+        assert isinstance(answers[0], Removed)
+
+
+async def test_a_member_removed_in_its_absence_stops_when_it_returns() -> None:
+    network, storage = MemoryNetwork(), MemoryStorage()
+    async with three(network=network) as members:
+        async with member(D, network=network, storage=storage):
+            await eventually(lambda: all(D in one.status().learners for one in members))
+        await members[1].change_members(remove=[D])
+        async with member(D, network=network, storage=storage) as back:
+            await eventually(lambda: back.status().removed)
+
+
+async def test_a_smaller_cluster_stays_smaller_until_its_target_size_is_raised() -> None:
+    async with three() as members:
+        follower = follower_of(members)
+        demoted = others(others(members, follower), leader_of(members))[0]
+        await follower.change_members(demote=[demoted.node_id])
+        assert follower.status().target_size == 2
+        await eventually(lambda: demoted.status().role is Role.LEARNER)
+        await demoted.change_members(target_size=3)
+        await eventually(lambda: demoted.status().role is not Role.LEARNER)
+
+
+async def test_refused_changes() -> None:
+    async with member(config=replace(QUICK, catch_up_timeout=0.2), bootstrap=True) as node:
+        with pytest.raises(ConfigurationRefused, match="not a member of this cluster"):
+            await node.change_members(remove=["x"])
+        with pytest.raises(ConfigurationRefused, match="expected index 9"):
+            await node.change_members(learn=[B], expected_index=9)
+        with pytest.raises(ConfigurationRefused, match="x did not catch up within"):
+            await node.change_members(add=["x"])
+        assert node.status().voters == (A,)
+    with pytest.raises(Stopped):
+        await node.change_members(remove=[C])
+
+
+@pytest.mark.parametrize(
+    "change,error",
+    [
+        ({"add": B}, f"add is '{B}', but must be a list of strings"),
+        ({"remove": [None]}, "an item of remove is None, but must be a string"),
+        ({"promote": [5]}, "an item of promote is 5"),
+        ({"demote": [""]}, "an item of demote is ''"),
+        ({"learn": None}, "learn is None"),
+        ({"replace": [A, B]}, "but must be a dict from old ids to new ones"),
+        ({"replace": {A: None}}, "an item of replace is None"),
+        ({"target_size": "3"}, "target_size is '3', but must be a whole number of 0 or more"),
+        ({"expected_index": 1.0}, "expected_index is 1.0, but must be a whole number"),
+    ],
+)
+async def test_a_wrong_type_does_not_reach_the_leader(change: dict[str, Any], error: str) -> None:
+    """It would stop there: the configuration could not be stored."""
+    async with member(bootstrap=True) as node:
+        await eventually(lambda: node.status().role is Role.LEADER)
+        with pytest.raises(InvalidConfig, match=error):
+            await node.change_members(**change)
+        assert node.status().problem is None
+
+
+async def test_the_next_leader_and_the_reason_of_a_halt_are_checked() -> None:
+    async with member() as node:
+        with pytest.raises(InvalidConfig, match="to is 5, but must be a string"):
+            await node.transfer_leadership(5)  # type: ignore[arg-type]
+        with pytest.raises(InvalidConfig, match="error is 'over', but must be a RaftError"):
+            node.halt("over")  # type: ignore[arg-type]
+        assert node.status().problem is None
+
+
+async def test_without_an_answer_the_error_says_what_is_known() -> None:
+    async with member(B) as node:
+        with pytest.raises(NoLeader):
+            await node.change_members(add=[B], timeout=0.05)
+    network = MemoryNetwork()
+    async with three(network=network) as members:
+        leader = leader_of(members)
+        for peer in others(members, leader):
+            network.disconnect(leader.node_id, peer.node_id)
+        with pytest.raises(OutcomeUnknown):
+            await leader.change_members(demote=[follower_of(members).node_id], timeout=0.01)
+
+
+# --- transfer_leadership ------------------------------------------------------------------------
+
+
+async def test_any_member_can_transfer_the_leadership() -> None:
+    async with three() as members:
+        for one, to in zip(members, members[1:] + members[:1], strict=True):
+            for _ in range(2):
+                assert await one.transfer_leadership(to.node_id) == to.node_id
+        leader = leader_of(members)
+        assert await follower_of(members).transfer_leadership() != leader.node_id
+
+
+async def test_refused_transfers() -> None:
+    async with four() as members:
+        with pytest.raises(TransferRefused, match="is not a voter"):
+            await members[1].transfer_leadership(D)
+    async with member(bootstrap=True) as alone:
+        with pytest.raises(TransferRefused, match="no other voter is connected"):
+            await alone.transfer_leadership()
+
+
+async def test_commands_during_a_transfer_are_applied_after_it() -> None:
+    answers: list[object] = []
+    async with three() as members:
+        leader = leader_of(members)
+        async with anyio.create_task_group() as tasks:
+            tasks.start_soon(leader.transfer_leadership)
+            for _ in range(20):
+                leader.submit(Put("k", "v"), answers.append, timeout=60.0)
+                await anyio.lowlevel.checkpoint()
+        await eventually(lambda: len(answers) == 20)
+        assert set(answers) <= {None, "v"}
+
+
+# --- a leader that stops ------------------------------------------------------------------------
+
+
+@asynccontextmanager
+async def without_elections() -> AsyncIterator[tuple[AsyncExitStack, list[Member]]]:
+    """Start three voters. The first leads, and stops when the stack is closed."""
+    network = MemoryNetwork()
+    async with AsyncExitStack() as followers, AsyncExitStack() as leader:
+        members = [
+            await (leader if name == A else followers).enter_async_context(
+                member(name, network=network, bootstrap=name == A, config=NO_ELECTIONS)
+            )
+            for name in (B, C, A)
+        ][::-1]
+        await eventually(lambda: all(len(one.status().voters) == 3 for one in members))
+        await eventually(lambda: all(one.status().settled for one in members))
+        yield leader, members
+
+
+async def test_a_leader_transfers_its_role_before_it_stops() -> None:
+    async with without_elections() as (leader, members):
+        await leader.aclose()
+        await eventually(lambda: has_leader(members[1:]))
+        assert await members[1].propose(Put("k", "v")) is None
+
+
+async def test_a_cancelled_leader_transfers_its_role_too() -> None:
+    network = MemoryNetwork()
+    async with (
+        member(B, network=network, config=NO_ELECTIONS) as second,
+        member(C, network=network, config=NO_ELECTIONS) as third,
+    ):
+        with anyio.CancelScope() as scope:
+            async with member(network=network, bootstrap=True, config=NO_ELECTIONS) as leader:
+                await eventually(lambda: len(leader.status().voters) == 3)
+                await eventually(lambda: leader.status().settled)
+                scope.cancel()
+                await anyio.sleep_forever()
+        await eventually(lambda: has_leader([second, third]))
+
+
+async def test_step_down_asks_another_voter_to_lead() -> None:
+    assert not member().step_down(), "it was not started"
+    async with without_elections() as (_, members):
+        assert members[0].step_down()
+        await eventually(lambda: has_leader(members[1:]))
+        assert not members[0].step_down(), "it is not the leader"
+
+
+async def test_a_member_that_restarts_alone_shows_all_that_it_showed_when_it_stopped() -> None:
+    storages = [MemoryStorage() for _ in range(3)]
+    async with three(storages, config=replace(QUICK, commit_save_delay=5000.0)) as members:
+        await members[0].propose(Put("k", "v"))
+        await eventually(lambda: all(items(one) == {"k": "v"} for one in members))
+    for name, storage in zip((A, B, C), storages, strict=True):
+        async with member(name, storage=storage) as alone:
+            assert items(alone) == {"k": "v"}
+
+
+async def test_the_only_member_stops_without_waiting() -> None:
+    async with member(bootstrap=True, config=NO_ELECTIONS) as node:
+        assert not node.step_down()
+
+
+# --- survey_logs and halt -----------------------------------------------------------------------
+
+
+async def test_members_without_a_leader_can_compare_their_logs() -> None:
+    network = MemoryNetwork()
+    async with four(network) as members:
+        isolated, learner = members[2], members[3]
+        await members[0].propose(Put("k", "v"))
+        await eventually(lambda: items(isolated) == items(learner) == {"k": "v"})
+        for one in (isolated, learner):
+            for other in members[:2]:
+                network.disconnect(one.node_id, other.node_id)
+        await eventually(lambda: isolated.status().leader is None)
+        isolated.survey_logs()
+        await eventually(lambda: D in isolated.status().log_summaries)
+        summary = isolated.status().log_summaries[D]
+        assert summary.last_log_index == learner.status().last_log_index
+
+
+async def test_a_halted_member_disconnects_and_shows_its_state() -> None:
+    async with three() as members:
+        await members[0].propose(Put("k", "v"))
+        await eventually(lambda: all(items(one) == {"k": "v"} for one in members))
+        halted = leader_of(members)
+        halted.halt(StorageFailed("its storage was cleared"))
+        halted.halt(StorageFailed("another problem"))
+        assert halted.status().problem == "its storage was cleared"
+        assert halted.status().storage_failed
+        with pytest.raises(Stopped):
+            await halted.propose(Put("k", "w"))
+        remaining = others(members, halted)
+        await eventually(lambda: has_leader(remaining))
+        await remaining[0].propose(Put("k", "x"))
+        assert items(halted) == {"k": "v"}
+
+
+async def test_any_member_can_ask_for_the_latest_version_of_the_state() -> None:
+    """``test_node_updates`` shows what it does."""
+    async with three() as members:
+        for one in members:
+            assert await one.upgrade_state() > 0

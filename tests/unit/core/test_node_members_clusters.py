@@ -1,0 +1,95 @@
+"""Two clusters that meet in one network: they never mix."""
+
+import pytest
+
+from tests.unit.core.cluster import A, B, C, Member, eventually, items, member, three
+from wraft.core.errors import ClusterReplaced, ConfigurationRefused, InvalidConfig
+from wraft.core.journal.recovery import recover_from_survivor
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.state_machine.keyvalue import Put
+
+pytestmark = pytest.mark.anyio
+
+
+async def see_other_cluster(here: Member, there: Member) -> None:
+    """``here`` knows that ``there`` is in another cluster, and does not count it as a member."""
+    await eventually(lambda: there.node_id in here.status().other_clusters)
+    found = here.status().other_clusters[there.node_id]
+    assert found.cluster == there.status().cluster != here.status().cluster
+    assert found.voters == 1
+    await eventually(lambda: here.status().learners == ())
+
+
+async def stay_separate(network: MemoryNetwork, one: Member, other: Member) -> None:
+    """Both accept a command, know of each other, and have only their own command."""
+    await one.propose(Put("x", "one"))
+    await other.propose(Put("x", "other"))
+    network.connect(A, B)
+    await see_other_cluster(one, other)
+    await see_other_cluster(other, one)
+    assert (items(one)["x"], items(other)["x"]) == ("one", "other")
+
+
+def separated() -> MemoryNetwork:
+    """Return a network that does not connect the first two members yet."""
+    network = MemoryNetwork()
+    network.disconnect(A, B)
+    return network
+
+
+async def test_two_members_that_both_bootstrap() -> None:
+    network = separated()
+    async with (
+        member(A, network=network, bootstrap=True) as one,
+        member(B, network=network, bootstrap=True) as other,
+    ):
+        await stay_separate(network, one, other)
+
+
+async def test_two_survivors_of_one_cluster() -> None:
+    storages = [MemoryStorage() for _ in range(3)]
+    async with three(storages) as members:
+        await members[0].propose(Put("y", "before"))
+    for name, storage in zip((A, B), storages, strict=False):
+        await recover_from_survivor(storage, name, others_are_gone_for_ever=True)
+    network = separated()
+    async with (
+        member(A, storage=storages[0], network=network) as one,
+        member(B, storage=storages[1], network=network) as other,
+    ):
+        await stay_separate(network, one, other)
+        assert items(one)["y"] == items(other)["y"] == "before"
+
+
+async def test_a_cluster_without_data_gives_way_by_itself() -> None:
+    network = separated()
+    async with (
+        member(A, network=network, bootstrap=True) as one,
+        member(B, network=network, bootstrap=True) as other,
+        member(C, network=network) as third,
+    ):
+        await one.propose(Put("x", "one"))
+        network.connect(A, B)
+        await eventually(lambda: other.status().replaced_by == one.status().cluster)
+        await eventually(lambda: bool(third.status().replaced_by) or items(third) == {"x": "one"})
+        assert one.status().problem is None
+
+
+async def test_one_cluster_goes_on_in_place_of_the_other_one() -> None:
+    network = separated()
+    async with member(A, network=network, bootstrap=True) as one:
+        async with member(B, network=network, bootstrap=True) as other:
+            await stay_separate(network, one, other)
+            with pytest.raises(ConfigurationRefused, match="no member of a cluster nowhere"):
+                await one.replace_cluster("nowhere")
+            with pytest.raises(InvalidConfig, match="cluster is 7"):
+                await one.replace_cluster(7)  # type: ignore[arg-type]
+            await one.replace_cluster(other.status().cluster)
+            await eventually(lambda: other.status().replaced_by == one.status().cluster)
+            with pytest.raises(ClusterReplaced):
+                await other.propose(Put("x", "too late"))
+            assert items(other)["x"] == "other", "it can still be read"
+        async with member(C, network=network) as new:
+            await eventually(lambda: items(new) == {"x": "one"})
+            assert new.status().cluster == one.status().cluster
+            assert one.status().other_clusters == {}

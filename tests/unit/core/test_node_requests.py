@@ -1,0 +1,316 @@
+"""Commands and linearizable reads, at any member."""
+
+import asyncio
+from collections.abc import Awaitable, Callable
+from random import Random
+
+import anyio
+import anyio.lowlevel
+import pytest
+from msgspec import Struct
+
+from tests.unit.core.cluster import (
+    PATIENCE,
+    A,
+    B,
+    Member,
+    eventually,
+    follower_of,
+    items,
+    leader_of,
+    member,
+    three,
+)
+from wraft.core.config import Config
+from wraft.core.errors import (
+    CommandFailed,
+    NoLeader,
+    OutcomeUnknown,
+    RaftError,
+    Stopped,
+    StoppedMeanwhile,
+)
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.node import Node
+from wraft.core.observability.metrics import Metrics
+from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
+from wraft.core.types import Role
+from wraft.core.wire.message_codec import encode_message
+from wraft.core.wire.proposals import FAILED, Answer, ForwardReply
+
+
+class Sum(Struct):
+    """Refuses numbers above 9, and returns a text for 5, against its annotation."""
+
+    total: int = 0
+
+    def apply(self, command: int) -> int:
+        if command > 9:
+            raise ValueError(f"{command} is too much")
+        if command == 5:
+            return "five"  # type: ignore[return-value]
+        self.total += command
+        return self.total
+
+
+def summing() -> Node[int, int]:
+    transport = MemoryNetwork().transport()
+    return Node(
+        Sum(),
+        node_id=A,
+        storage=MemoryStorage(),
+        transport=transport,
+        bootstrap=True,
+        metrics=Metrics(),
+    )
+
+
+def value(store: KeyValue) -> str | None:
+    return store.items.get("k")
+
+
+def isolate(network: MemoryNetwork, one: Member, members: list[Member]) -> None:
+    for other in members:
+        if other is not one:
+            network.disconnect(one.node_id, other.node_id)
+
+
+# --- propose and submit -------------------------------------------------------------------------
+
+
+async def test_any_member_can_propose_and_gets_the_result() -> None:
+    async with three() as members:
+        for number, one in enumerate(members):
+            before = str(number - 1) if number else None
+            assert await one.propose(CompareAndSet("k", before, str(number))) == before
+        await eventually(lambda: all(items(one) == {"k": "2"} for one in members))
+
+
+async def test_all_members_apply_concurrent_commands_once_and_in_the_same_order() -> None:
+    async with three() as members:
+        applied: list[list[str]] = [[] for _ in members]
+        for one, keys in zip(members, applied, strict=True):
+            one.observe_applied(lambda command, _, keys=keys: keys.append(command.key))  # type: ignore[misc]
+        async with anyio.create_task_group() as group:
+            for number in range(60):
+                group.start_soon(members[number % 3].propose, Put(str(number), "x"))
+        await eventually(lambda: all(len(keys) == 60 for keys in applied))
+        assert len(set(applied[0])) == 60
+        assert applied[0] == applied[1] == applied[2]
+
+
+async def test_a_proposal_survives_the_loss_of_the_leader() -> None:
+    network = MemoryNetwork()
+    async with three(network=network) as members:
+        follower = follower_of(members)
+        isolate(network, leader_of(members), members)
+        assert await follower.propose(Put("k", "1"), timeout=PATIENCE) is None
+
+
+async def test_a_follower_that_loses_its_leader_does_not_know_the_outcome() -> None:
+    network = MemoryNetwork()
+    async with three(network=network) as members:
+        follower = follower_of(members)
+        isolate(network, follower, members)
+        with pytest.raises(OutcomeUnknown):
+            await follower.propose(Put("k", "1"), timeout=0.05)
+
+
+async def test_failed_commands_raise_command_failed() -> None:
+    async with summing() as node:
+        with pytest.raises(CommandFailed, match="ValueError: 10 is too much"):
+            await node.propose(10)
+        with pytest.raises(CommandFailed, match="applied, but the result does not have the type"):
+            await node.propose(5)
+        with pytest.raises(TypeError, match="not a command of this state"):
+            await node.propose("three")  # type: ignore[arg-type]
+        assert await node.propose(3) == 3
+
+
+async def test_submit_calls_back_with_the_result_or_the_error() -> None:
+    answers: list[object] = []
+    async with summing() as node:
+        for command in (3, 10, 5):
+            node.submit(command, answers.append)
+        assert answers[0] == 3
+        assert [type(answer) for answer in answers[1:]] == [CommandFailed, CommandFailed]
+    answers.clear()
+    async with member() as waiting:
+        waiting.submit(Put("k", "1"), answers.append)
+    assert [type(answer) for answer in answers] == [StoppedMeanwhile]
+
+
+class FirstRequest5(Random):
+    def getrandbits(self, k: int, /) -> int:
+        return 5
+
+
+async def test_an_error_from_a_peer_may_be_invalid_text() -> None:
+    network, answers = MemoryNetwork(), list[object]()
+    node = Node(
+        KeyValue(),
+        node_id=A,
+        storage=MemoryStorage(),
+        transport=network.transport(),
+        rng=FirstRequest5(),
+    )
+    peer = network.transport()
+    await peer.start(B, lambda _, __: None, lambda _: None)
+    async with node:
+        node.submit(Put("k", "1"), answers.append)
+        peer.send(A, encode_message(ForwardReply(1, 0, (Answer(5, FAILED, b"bad \xff"),))))
+        await eventually(lambda: bool(answers))
+    assert str(answers[0]) == "bad \\xff"
+
+
+# --- read and submit_read -----------------------------------------------------------------------
+
+
+async def test_every_member_reads_what_was_acknowledged() -> None:
+    network = MemoryNetwork()
+    async with three(network=network) as members, member("d" * 16, network=network) as learner:
+        await eventually(lambda: learner.status().leader is not None)
+        for number in range(20):
+            await members[number % 3].propose(Put("k", str(number)))
+            for one in (*members, learner):
+                assert await one.read(value) == str(number)
+
+
+async def test_an_isolated_leader_does_not_answer_reads() -> None:
+    network = MemoryNetwork()
+    async with three(network=network) as members:
+        leader, follower = leader_of(members), follower_of(members)
+        await leader.propose(Put("k", "old"))
+        isolate(network, leader, members)
+        assert leader.status().role is Role.LEADER
+        with pytest.raises(NoLeader) as caught:
+            await leader.read(value, timeout=0.01)
+        assert caught.value.leader == leader.node_id
+        await follower.propose(Put("k", "new"), timeout=PATIENCE)
+        for one in members:
+            network.connect(leader.node_id, one.node_id)
+        assert await leader.read(value, timeout=PATIENCE) == "new"
+
+
+async def test_what_a_query_raises_is_raised_by_read() -> None:
+    async with member(bootstrap=True) as node:
+        with pytest.raises(KeyError, match="missing"):
+            await node.read(lambda store: store.items["missing"])
+        assert node.status().problem is None
+
+
+async def test_submit_read_calls_back_with_the_state_or_the_error() -> None:
+    answers: list[object] = []
+    async with member(bootstrap=True) as node:
+        node.submit_read(answers.append)
+    assert answers == [node.state]
+    async with member() as node:
+        node.submit_read(answers.append)
+    assert isinstance(answers[1], Stopped)
+
+
+# --- both ---------------------------------------------------------------------------------------
+
+REQUESTS: list[Callable[[Member, float | None], Awaitable[object]]] = [
+    lambda node, timeout: node.propose(Put("k", "1"), timeout=timeout),
+    lambda node, timeout: node.read(value, timeout=timeout),
+]
+
+
+@pytest.mark.parametrize("request_", REQUESTS, ids=["propose", "read"])
+async def test_without_a_cluster_the_error_says_how_to_start_one(
+    request_: Callable[[Member, float | None], Awaitable[object]],
+) -> None:
+    async with member(config=Config(propose_timeout=0.01)) as node:
+        for timeout in (0.01, None):
+            with pytest.raises(NoLeader, match="this member is in no cluster yet"):
+                await request_(node, timeout)
+
+
+@pytest.mark.parametrize("request_", REQUESTS, ids=["propose", "read"])
+async def test_a_cancelled_request_is_not_pending(
+    request_: Callable[[Member, float | None], Awaitable[object]],
+) -> None:
+    async with member(config=Config(max_inbox=1)) as node:
+        for _ in range(3):
+            with anyio.move_on_after(0.001) as scope:
+                await request_(node, None)
+            assert scope.cancelled_caught
+
+
+@pytest.mark.parametrize("request_", REQUESTS, ids=["propose", "read"])
+async def test_an_answer_may_arrive_during_the_cancellation(
+    request_: Callable[[Member, float | None], Awaitable[object]],
+) -> None:
+    async with member() as node:
+        task = asyncio.ensure_future(request_(node, None))
+        await anyio.lowlevel.checkpoint()
+        task.cancel()
+        # The node stops, and so answers, before the task continues.
+    with pytest.raises(asyncio.CancelledError):
+        await task
+
+
+@pytest.mark.parametrize("request_", REQUESTS, ids=["propose", "read"])
+async def test_a_request_ends_when_the_node_stops(
+    request_: Callable[[Member, float | None], Awaitable[object]],
+) -> None:
+    async with member() as node:
+        task = asyncio.ensure_future(request_(node, None))
+        await anyio.lowlevel.checkpoint()
+    with pytest.raises(Stopped, match="this node was stopped"):
+        await task
+
+
+async def test_what_a_callback_raises_is_logged(caplog: pytest.LogCaptureFixture) -> None:
+    def fail(answer: object) -> None:
+        raise ValueError(f"no {type(answer).__name__}")
+
+    def fail_on_result(answer: int | RaftError) -> None:
+        fail(answer)
+
+    async with summing() as node:
+        node.submit(3, fail_on_result)
+        node.submit_read(fail)
+        assert await node.propose(3) == 6
+    assert "a callback of submit failed" in caplog.text
+    assert "a callback of submit_read failed" in caplog.text
+
+
+# --- the queue ----------------------------------------------------------------------------------
+
+
+async def test_queued_commands_survive_a_restart_without_a_majority() -> None:
+    queue: dict[int, bytes] = {}
+    storages = [MemoryStorage() for _ in range(3)]
+    async with three(storages):
+        pass
+    async with member(A, storage=storages[0], queue=queue) as node:
+        node.enqueue(Put("k", "1"))
+        node.enqueue(Put("k", "2"))
+        assert [item.command for item in node.queued] == [Put("k", "1"), Put("k", "2")]
+    assert len(queue) == 2
+    network = MemoryNetwork()
+    results: list[object] = []
+    async with (
+        member(A, storage=storages[0], network=network, queue=queue) as node,
+        member(B, storage=storages[1], network=network) as other,
+    ):
+        for item in node.queued:
+            item.done = results.append
+        await eventually(lambda: items(other) == {"k": "2"})
+        await eventually(lambda: results == [None, "1"])
+        assert (node.queued, queue) == ((), {})
+
+
+async def test_a_refused_command_stays_queued_until_it_is_discarded() -> None:
+    async with summing() as node:
+        errors: list[object] = []
+        item = node.enqueue(10, errors.append)
+        assert errors == [item.error]
+        assert isinstance(item.error, CommandFailed)
+        assert len(node.queued) == 1
+        node.discard(item)
+        assert not any(node.queued)
+    with pytest.raises(Stopped):
+        node.enqueue(1)

@@ -1,0 +1,237 @@
+"""Members are updated one after the other, to a program with a newer version of the state."""
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from typing import Any, ClassVar, TypeAlias
+
+import pytest
+from msgspec import Struct
+from msgspec.structs import asdict
+
+from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from wraft.core.config import Config
+from wraft.core.errors import (
+    ClusterVersionTooLow,
+    CommandFailed,
+    ConfigurationRefused,
+    OutcomeUnknown,
+    StateFailed,
+)
+from wraft.core.interfaces import State
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.node import Node
+from wraft.core.types import Role
+
+pytestmark = pytest.mark.anyio
+
+
+ENDLESS = 13
+"""The older program never returns from adding this number."""
+
+
+class Add(Struct, frozen=True, tag="add"):
+    """Add a number."""
+
+    number: int
+
+
+class Double(Struct, frozen=True, tag="double"):
+    """Only newer programs know this command."""
+
+    state_version: ClassVar[int] = 2
+
+
+class Old(Struct):
+    """The state of the older program."""
+
+    state_version: ClassVar[int] = 1
+    total: int = 0
+
+    def apply(self, command: Add) -> int:
+        self.total += command.number
+        return self.apply(command) if command.number == ENDLESS else self.total
+
+
+class New(Struct):
+    """That of the newer program, which also corrects the addition: there are no negative sums."""
+
+    state_version: ClassVar[int] = 2
+    total: int = 0
+
+    def apply(self, command: Add | Double, version: int = 2) -> int:
+        if command == Add(ENDLESS):
+            raise ValueError("this number is not allowed")
+        if isinstance(command, Double):
+            self.total *= 2
+        else:
+            self.total += command.number
+            if version >= 2:
+                self.total = max(self.total, 0)
+        return self.total
+
+
+Sum: TypeAlias = Node[Any, int]
+
+
+class Cluster:
+    """Three members that keep their storages over a restart."""
+
+    def __init__(self, config: Config = QUICK) -> None:
+        self.nodes: dict[str, Sum] = {}
+        self._config = config
+        self._network = MemoryNetwork()
+        self._storages = {name: MemoryStorage() for name in (A, B, C)}
+        self._tasks: dict[str, tuple[asyncio.Task[None], asyncio.Event]] = {}
+
+    async def start(self, name: str, state: State[Any, int]) -> Sum:
+        """Start a member with this state. If it runs, stop it before."""
+        await self.stop(name)
+        node: Sum = Node(
+            state,
+            node_id=name,
+            storage=self._storages[name],
+            transport=self._network.transport(),
+            config=self._config,
+            bootstrap=name == A,
+        )
+        started, stop = asyncio.Event(), asyncio.Event()
+
+        async def run() -> None:
+            async with node:
+                started.set()
+                await stop.wait()
+
+        # Each in its own task: the members do not stop in the reverse order of their starts.
+        self._tasks[name] = (asyncio.create_task(run()), stop)
+        await started.wait()
+        self.nodes[name] = node
+        return node
+
+    async def stop(self, name: str) -> None:
+        if name in self._tasks:
+            task, stop = self._tasks.pop(name)
+            stop.set()
+            await task
+
+    async def settle(self, *, version: int) -> None:
+        """Wait until all members know this version and a leader."""
+        await eventually(
+            lambda: all(
+                (status := node.status()).state_version == version
+                and len(status.voters) == 3
+                and status.leader is not None
+                for node in self.nodes.values()
+            )
+        )
+
+    def is_blocked(self, name: str) -> bool:
+        return self.nodes[name].status().state_problem is not None
+
+    def totals(self) -> list[int]:
+        return [node.state.total for node in self.nodes.values()]  # type: ignore[attr-defined]
+
+
+@asynccontextmanager
+async def running(program: type[Old | New], config: Config = QUICK) -> AsyncIterator[Cluster]:
+    """Start three members that all run this program."""
+    cluster = Cluster(config)
+    try:
+        for name in (A, B, C):
+            await cluster.start(name, program())
+        await cluster.settle(version=program.state_version)
+        yield cluster
+    finally:
+        for name in (A, B, C):
+            await cluster.stop(name)
+
+
+async def test_members_are_updated_one_after_the_other_while_all_take_commands() -> None:
+    async with running(Old) as cluster:
+        for name in (A, B):
+            node = await cluster.start(name, New())
+            assert await node.propose(Add(-1)) < 0, "newer members still behave like the older one"
+            assert await cluster.nodes[C].propose(Add(-1)) < 0
+        await cluster.start(C, New())
+        await cluster.settle(version=2)
+        assert await cluster.nodes[B].propose(Add(-1)) == 0
+        assert await cluster.nodes[A].propose(Add(2)) == 2
+        assert await cluster.nodes[C].propose(Double()) == 4
+        await eventually(lambda: cluster.totals() == [4, 4, 4])
+
+
+@pytest.mark.parametrize("leader", [A, B])
+async def test_a_command_that_a_member_cannot_apply_is_refused_at_once(leader: str) -> None:
+    """By a newer leader, and by an older one."""
+    async with running(Old) as cluster:
+        await cluster.start(A, New())
+        await cluster.nodes[A].transfer_leadership(leader)
+        with pytest.raises(ClusterVersionTooLow, match=r"needs version 2.*uses version 1") as error:
+            await cluster.nodes[A].propose(Double())
+        assert error.value.members == {B: 1, C: 1}
+        assert await cluster.nodes[A].propose(Add(1)) == 1
+
+
+async def test_a_command_that_recurses_endlessly_fails_and_the_cluster_goes_on() -> None:
+    async with running(Old) as cluster:
+        await cluster.nodes[A].propose(Add(1))
+        for name in (A, B):
+            with pytest.raises(CommandFailed, match="not applied: every member ran out of"):
+                await cluster.nodes[name].propose(Add(ENDLESS))
+        assert await cluster.nodes[C].propose(Add(2)) == 3
+        await eventually(lambda: cluster.totals() == [3, 3, 3])
+        for name in (A, B, C):
+            node = await cluster.start(name, Old())
+            assert await node.read(lambda state: state.total) == 3
+
+
+@pytest.mark.parametrize("returning", [Old, New])
+async def test_a_command_is_skipped_only_if_the_voter_that_is_away_cannot_apply_it(
+    returning: type[Old | New],
+) -> None:
+    async with running(Old) as cluster:
+        await cluster.nodes[A].propose(Add(1))
+        await cluster.stop(C)
+        with pytest.raises(OutcomeUnknown):
+            await cluster.nodes[B].propose(Add(ENDLESS), timeout=0.3)
+        await cluster.start(A, Old())
+        await cluster.start(C, returning())
+        assert await cluster.nodes[C].propose(Add(2)) == 3
+        problems = [returning is New] * 2
+        await eventually(lambda: [cluster.is_blocked(name) for name in (A, B)] == problems)
+        for name in (A, B):
+            await cluster.start(name, New())
+        await eventually(lambda: cluster.totals() == [3, 3, 3])
+
+
+async def test_an_operator_decides_when_the_cluster_uses_a_new_version() -> None:
+    async with running(Old, Config(**asdict(QUICK) | {"manual_upgrade": True})) as cluster:
+        for name in (A, B):
+            await cluster.start(name, New())
+        with pytest.raises(ConfigurationRefused, match=f"first update {C}"):
+            await cluster.nodes[B].upgrade_state()
+        await cluster.start(C, New())
+        with pytest.raises(ClusterVersionTooLow, match="all members are updated"):
+            await cluster.nodes[A].propose(Double())
+        await cluster.nodes[C].upgrade_state()
+        assert await cluster.nodes[A].propose(Double()) == 0
+
+
+async def test_an_outdated_member_goes_on_storing_and_voting() -> None:
+    async with running(New) as cluster:
+        await cluster.nodes[A].propose(Add(1))
+        old = await cluster.start(C, Old())
+        await eventually(lambda: old.status().state_problem is not None)
+        assert "update this member" in str(old.status().state_problem)
+        assert old.status().problem is None
+        with pytest.raises(StateFailed, match="update this member"):
+            await old.read(lambda state: state.total)
+        with pytest.raises(StateFailed, match="update this member"):
+            old.take_snapshot()
+        assert await old.propose(Add(2)) == 3
+        await cluster.stop(B)
+        assert await cluster.nodes[A].propose(Double()) == 6
+        assert cluster.nodes[A].status().role is Role.LEADER
+        assert cluster.nodes[A].status().outdated_members == (C,)
+        await cluster.start(C, New())
+        assert await cluster.nodes[C].read(lambda state: state.total) == 6

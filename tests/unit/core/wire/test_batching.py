@@ -1,0 +1,53 @@
+"""Items are distributed over messages of limited size."""
+
+from itertools import zip_longest
+
+import msgspec
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from wraft.core.wire.batching import ITEM_OVERHEAD, batches, fitting
+from wraft.core.wire.entries import Entry
+from wraft.core.wire.proposals import Answer, ForwardedProposal
+
+
+def proposals(sizes: list[int]) -> list[ForwardedProposal]:
+    return [ForwardedProposal(number, bytes(size)) for number, size in enumerate(sizes)]
+
+
+@pytest.mark.parametrize(
+    "sizes,limit,count",
+    [
+        ([], 100, 0),
+        ([1000, 1], 100, 1),  # an item above the limit is sent alone
+        ([1, 1000], 100, 1),
+        ([10, 10, 10], 3 * (10 + ITEM_OVERHEAD), 3),
+        ([10, 10, 10], 3 * (10 + ITEM_OVERHEAD) - 1, 2),
+    ],
+)
+def test_how_many_items_fit(sizes: list[int], limit: int, count: int) -> None:
+    assert fitting(proposals(sizes), limit) == count
+
+
+@given(st.lists(st.integers(0, 100), max_size=30), st.integers(1, 400))
+def test_batches_keep_the_order_and_are_as_large_as_allowed(sizes: list[int], limit: int) -> None:
+    items = proposals(sizes)
+    groups = list(batches(items, limit))
+    assert [item for group in groups for item in group] == items
+    for group, following in zip_longest(groups, groups[1:], fillvalue=()):
+        size = sum(len(item.data) + ITEM_OVERHEAD for item in group)
+        assert size <= limit or len(group) == 1
+        assert not following or size + len(following[0].data) + ITEM_OVERHEAD > limit
+
+
+@pytest.mark.parametrize("size", [0, 31, 32, 255, 256, 65535, 65536])
+@pytest.mark.parametrize("number", [0, 2**64 - 1])
+def test_no_encoded_item_exceeds_the_overhead(size: int, number: int) -> None:
+    data = bytes(size)
+    for item in (
+        Entry(number, number, 1, data),
+        Answer(number, 4, data),
+        ForwardedProposal(number, data),
+    ):
+        assert len(msgspec.msgpack.encode(item)) <= size + ITEM_OVERHEAD

@@ -1,0 +1,67 @@
+"""The header before each message."""
+
+import msgspec
+import pytest
+
+from wraft.core.errors import MalformedMessage, PeerError, UnsupportedVersion
+from wraft.core.wire.header import (
+    NO_HEADER,
+    UNNAMED,
+    Header,
+    decode_header,
+    encode_header,
+    header_size,
+)
+from wraft.core.wire.message_codec import decode_message, encode_message
+from wraft.core.wire.messages import TimeoutNow
+
+HEADER = Header("c1", 1, "b", 500, 1000, 2, 3, False, 1, 7)
+BYTES = b"\x02\x12" + msgspec.msgpack.encode(["c1", 1, "b", 500, 1000, 2, 3, False, 1, 7])
+
+
+def test_the_header_stands_before_the_message() -> None:
+    payload = encode_message(TimeoutNow(3), encode_header(HEADER))
+    assert payload == BYTES + msgspec.msgpack.encode([11, 3])
+    assert decode_header(payload) == HEADER
+    assert decode_message(payload) == TimeoutNow(3)
+
+
+def test_a_sender_with_nothing_to_say_sends_no_header() -> None:
+    payload = encode_message(TimeoutNow(3), encode_header(NO_HEADER))
+    assert payload == b"\x01" + msgspec.msgpack.encode([11, 3])
+    assert decode_header(payload) == NO_HEADER
+    assert encode_header(Header(UNNAMED)) == encode_header(NO_HEADER)
+    assert decode_message(payload) == TimeoutNow(3)
+
+
+def test_fields_of_a_later_version_are_ignored() -> None:
+    data = msgspec.msgpack.encode(["c1", 0, "", 0, 0, 0, 0, True, 2, 0, "new"])
+    assert decode_header(b"\x02" + bytes([len(data)]) + data) == Header("c1")
+
+
+@pytest.mark.parametrize(
+    "payload, error, reason",
+    [
+        (b"", MalformedMessage, "0 bytes has no complete header"),
+        (b"\x02", MalformedMessage, "1 bytes has no complete header"),
+        (b"\x02\x05ab", MalformedMessage, "4 bytes has no complete header"),
+        (b"\x02\x01\x05", MalformedMessage, "header of a message cannot be decoded"),
+        (b"\x00\x93", UnsupportedVersion, "version 0, this member 2: update the peer"),
+        (b"\x03\x93", UnsupportedVersion, "version 3, this member 2: update this member"),
+    ],
+)
+def test_an_unreadable_header_is_an_error(
+    payload: bytes, error: type[PeerError], reason: str
+) -> None:
+    with pytest.raises(error, match=reason):
+        decode_header(payload)
+
+
+def test_the_size_of_the_header_is_where_the_message_starts() -> None:
+    assert header_size(BYTES + b"message") == len(BYTES)
+    assert header_size(b"\x01message") == 1
+
+
+def test_the_id_of_a_recovered_cluster_has_its_survivor() -> None:
+    assert Header("c1").cluster_id == "c1"
+    assert Header("c1", 1, "b").cluster_id == "c1/b"

@@ -1,0 +1,150 @@
+"""Messages are encoded with a version, and invalid bytes give a clear error."""
+
+from contextlib import suppress
+from typing import Any
+
+import msgspec
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from msgspec import Struct
+
+from tests.unit.core.strategies import messages
+from wraft.core.errors import MalformedMessage, UnsupportedVersion
+from wraft.core.wire import message_codec
+from wraft.core.wire.datagrams import Datagram, Datagrams
+from wraft.core.wire.depth_limit import MAX_MESSAGE_NESTING
+from wraft.core.wire.entries import Entry
+from wraft.core.wire.message_codec import decode_any_message, decode_message, encode_message
+from wraft.core.wire.messages import AppendEntries, AppendReply, Message, ReadIndex, VoteReply
+from wraft.core.wire.proposals import Answer, Forward, ForwardedProposal, ForwardReply
+
+DEEP = b"\x91" * 100_000 + b"\x01"
+"""An array in an array, and so on."""
+
+
+@given(messages)
+def test_a_message_is_decoded_as_it_was(message: Message) -> None:
+    assert decode_message(encode_message(message)) == message
+
+
+def test_a_message_starts_with_its_version() -> None:
+    assert encode_message(VoteReply(3, granted=True, pre=False)) == b"\x01\x95\x02\x03\xc3\xc2\xc2"
+
+
+@given(st.binary())
+def test_any_bytes_are_a_message_or_an_error(payload: bytes) -> None:
+    with suppress(MalformedMessage, UnsupportedVersion):
+        decode_message(payload)
+
+
+@given(messages, st.data())
+def test_a_damaged_message_is_a_message_or_an_error(message: Message, data: st.DataObject) -> None:
+    payload = bytearray(encode_message(message))
+    position = data.draw(st.integers(0, len(payload) - 1))
+    payload[position] ^= data.draw(st.integers(1, 255))
+    with suppress(MalformedMessage, UnsupportedVersion):
+        decode_message(bytes(payload))
+
+
+@pytest.mark.parametrize(
+    "payload",
+    [
+        b"",
+        b"\x01",
+        b"\x01\x94\x02\x03\xc3\xa1x",
+        b"\x01\x93\x02\x03\xc3",
+        b"\x01\x94\x02\x03\xc3\xc2\x00",
+        b"\x01" + DEEP,
+        b"\x01\x97\x02\x03\xc3\xc2\xc2" + DEEP,
+    ],
+    ids=[
+        "empty",
+        "only a version",
+        "wrong type",
+        "missing field",
+        "bytes behind it",
+        "nested",
+        "nested in an unknown field",
+    ],
+)
+def test_malformed_messages(payload: bytes) -> None:
+    with pytest.raises(MalformedMessage):
+        decode_message(payload)
+
+
+def test_additional_fields_are_ignored_and_missing_ones_have_their_defaults() -> None:
+    assert decode_message(b"\x01\x96\x02\x03\xc3\xc2\xc2\xa5newer") == VoteReply(3, True, False)
+    assert decode_message(b"\x01\x94\x04\x03\xc2\x08") == AppendReply(3, False, 8, 0, 0)
+
+
+@pytest.mark.parametrize("version,old", [(0, "the peer"), (3, "this member")])
+def test_another_version_says_which_member_to_update(version: int, old: str) -> None:
+    with pytest.raises(UnsupportedVersion, match=f"message version {version}.*update {old}"):
+        decode_message(bytes([version]) + b"anything")
+
+
+@pytest.mark.parametrize(
+    "message,unknown",
+    [
+        ([99, "anything"], "a message of kind 99"),
+        ([3, 1, 0, 0, 0, [[1, 1, 1, b"x"], [2, 1, 7, b"y"]]], "an entry of kind 7"),
+        ([6, 1, 0, [[1, 9, b""]]], "an answer of status 9"),
+        ([14, "me.1", 1, 9], "a reply of status 9"),
+    ],
+)
+def test_messages_of_a_newer_version(message: object, unknown: str) -> None:
+    with pytest.raises(UnsupportedVersion, match=f"{unknown}, which is unknown here"):
+        decode_message(b"\x01" + msgspec.msgpack.encode(message))
+
+
+# --- messages with many items -------------------------------------------------------------------
+
+
+def many(item: Struct) -> tuple[Any, ...]:
+    return (item,) * (MAX_MESSAGE_NESTING + 1)
+
+
+large = pytest.mark.parametrize(
+    "message",
+    [
+        AppendEntries(3, 0, 1, 1, many(Entry(1, 1, 0, b"x")), 5),
+        Forward(many(ForwardedProposal(1, b"x"))),
+        ForwardReply(3, 1, many(Answer(1, 3, b"x"))),
+    ],
+    ids=lambda message: type(message).__name__,
+)
+
+
+@large
+def test_the_slow_check_of_the_depth_is_not_needed(
+    message: Message, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.delattr(message_codec, "is_too_deep")
+    assert decode_message(encode_message(message)) == message
+
+
+@large
+@pytest.mark.parametrize("in_item", [False, True])
+def test_the_depth_of_unknown_fields_is_checked(message: Message, *, in_item: bool) -> None:
+    fields = msgspec.msgpack.decode(encode_message(message)[1:])
+    items = next(field for field in fields if isinstance(field, list))
+    (items[7] if in_item else fields).append([])
+    body = msgspec.msgpack.encode(fields)
+    assert decode_message(b"\x01" + body) == message
+    position = body.index(b"\x90")
+    deep = body[:position] + b"\x91" * MAX_MESSAGE_NESTING + body[position:]
+    with pytest.raises(MalformedMessage, match="nested over 2000 levels"):
+        decode_message(b"\x01" + deep)
+
+
+def test_the_size_of_a_known_header_need_not_be_read_again() -> None:
+    payload = b"anything" + encode_message(ReadIndex(3))[1:]
+    assert decode_any_message(payload, 8) == ReadIndex(3)
+
+
+def test_datagrams_are_no_message_of_the_algorithm() -> None:
+    payload = encode_message(Datagrams((Datagram(b"x"),)))
+    assert decode_any_message(payload) == Datagrams((Datagram(b"x"),))
+    with pytest.raises(MalformedMessage, match="not a message of the algorithm"):
+        decode_message(payload)

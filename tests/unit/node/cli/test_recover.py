@@ -1,0 +1,114 @@
+"""`wraft recover` warns, asks for confirmation, and changes nothing without it."""
+
+import asyncio
+import io
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from wraft.core import Config
+from wraft.core.memory import MemoryNetwork
+from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.node.cli.main import main
+from wraft.node.exit_codes import ExitCode
+from wraft.node.member.data_directory import DataDirectory, read_identity
+from wraft.node.member.member import Member
+from wraft.testing.conformance.waiting import until
+
+KEY = "0123456789abcdef0123456789abcdef"
+FAST = Config(heartbeat_interval=0.01, election_timeout=0.1, election_timeout_max=0.2)
+
+
+async def run_three_members(directory: Path) -> None:
+    """Leave the data directories of three voters that have applied one command."""
+    network = MemoryNetwork()
+
+    def make(name: str) -> Member[Any, Any]:
+        return Member(
+            KeyValue(),
+            KEY,
+            transport=network.transport(),
+            data_directory=directory / name,
+            bootstrap=name == "a",
+            config=FAST,
+        )
+
+    async with make("a") as a, make("b"), make("c") as c:
+        await until(lambda: a.node.status().fault_tolerance == 1, "three voters", 60)
+        await a.node.propose(Put("k", "v"))
+        await until(lambda: c.node.state == KeyValue({"k": "v"}), "the value", 60)
+
+
+class Terminal(io.StringIO):
+    """Standard input in which a user types this text."""
+
+    def isatty(self) -> bool:
+        return True
+
+
+@pytest.fixture
+def survivor(tmp_path: Path) -> Path:
+    asyncio.run(run_three_members(tmp_path))
+    return tmp_path / "c"
+
+
+def node_id(directory: Path) -> str:
+    identity = read_identity(directory)
+    assert identity is not None
+    return identity.node_id
+
+
+def test_after_the_confirmation_the_survivor_is_the_only_voter(
+    survivor: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr("sys.stdin", Terminal("recover\n"))
+    assert main(["recover", "--data", str(survivor)]) == ExitCode.DONE
+    output = capsys.readouterr().err
+    for text in (
+        f"Member {node_id(survivor)} has",
+        node_id(survivor.with_name("a")),
+        node_id(survivor.with_name("b")),
+        "must NEVER start again",
+        "are LOST",
+        'Type "recover" to continue:',
+        "is the only voter of generation 1",
+        f"wraft run --data {survivor}",
+    ):
+        assert text in output
+
+    async def write() -> None:
+        transport = MemoryNetwork().transport()
+        async with Member(KeyValue(), KEY, transport=transport, data_directory=survivor) as member:
+            assert await member.node.propose(Put("k", "w")) == "v"
+            assert member.node.status().generation == 1
+
+    asyncio.run(write())
+
+
+def test_without_a_confirmation_nothing_is_changed(
+    survivor: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    recover = ["recover", "--data", str(survivor)]
+    for stdin in Terminal("yes\n"), Terminal(""), io.StringIO("recover\n"):
+        monkeypatch.setattr("sys.stdin", stdin)
+        assert main(recover) == ExitCode.USAGE
+        assert "nothing was changed" in capsys.readouterr().err
+
+    directory = DataDirectory.open(survivor, create=False)
+    assert main([*recover, "--yes"]) == ExitCode.FAILED
+    assert "runs the member in" in capsys.readouterr().err
+    directory.close()
+
+    assert main([*recover, "--yes", "--json"]) == ExitCode.DONE
+    assert json.loads(capsys.readouterr().out)["generation"] == 1
+
+
+def test_a_directory_without_a_member_is_refused(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main(["recover", "--data", str(tmp_path), "--yes"]) == ExitCode.FAILED
+    assert "has no member to recover" in capsys.readouterr().err
+    assert main(["recover", "--data", str(tmp_path / "missing"), "--yes"]) == ExitCode.FAILED
+    assert "cannot be used: No such file" in capsys.readouterr().err

@@ -1,0 +1,59 @@
+"""`wraft run` refuses invalid options before it writes anything."""
+
+from pathlib import Path
+
+import pytest
+
+from wraft.node.cli.main import main
+from wraft.node.exit_codes import ExitCode
+from wraft.node.process import logging_setup
+
+SESSION = ("--key", "f" * 32)
+STATE = ("--state", "coordination")
+
+
+@pytest.fixture(autouse=True)
+def clean_environment(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("WRAFT_KEY", raising=False)
+    monkeypatch.delenv("WRAFT_INTRODUCER", raising=False)
+    monkeypatch.setattr(logging_setup, "configure", lambda *_: None)  # it changes the root logger
+
+
+@pytest.mark.parametrize(
+    "options, code, message",
+    [
+        ([*SESSION, "--state", "unknown"], ExitCode.FAILED, "no State has the name"),
+        (["--key", "hello", *STATE], ExitCode.USAGE, "the session is invalid"),
+        ([*STATE], ExitCode.USAGE, "no cluster key: give"),
+        ([*SESSION], ExitCode.USAGE, "no state: give"),
+        ([*SESSION, *STATE], ExitCode.USAGE, "no way to other members: give --join"),
+        ([*SESSION, *STATE, "--join", "db1"], ExitCode.USAGE, "'db1' is not an address like"),
+        (
+            [*SESSION, *STATE, "--join", "db1:1", "--tls-key", "x"],
+            ExitCode.USAGE,
+            "--tls-cert, --tls-key and --tls-ca together",
+        ),
+        ([*SESSION, *STATE, "--introducer", "localhost"], ExitCode.USAGE, "is not an address like"),
+        (
+            [*SESSION, *STATE, "--introducer", "ws://localhost/v1", "--target-size", "2"],
+            ExitCode.USAGE,
+            "target_size",
+        ),
+        (
+            [*SESSION, *STATE, "--introducer", "ws://localhost/v1", "--bootstrap-expect", "2"],
+            ExitCode.USAGE,
+            "bootstrap_expect is 2, but must be odd",
+        ),
+    ],
+)
+def test_invalid_options_are_refused(
+    tmp_path: Path,
+    capsys: pytest.CaptureFixture[str],
+    options: list[str],
+    code: ExitCode,
+    message: str,
+) -> None:
+    directory = tmp_path / "member"
+    assert main(["run", "--data", str(directory), *options]) == code
+    assert message in capsys.readouterr().err
+    assert not directory.exists()

@@ -1,0 +1,64 @@
+"""Members in this process that serve clients over TCP."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Callable
+from contextlib import AsyncExitStack, asynccontextmanager
+from typing import Any
+
+from tests.unit.core.cluster import eventually
+from wraft.coordination import Coordination
+from wraft.core import State
+from wraft.node import Client, Member
+from wraft.transport.tcp import TcpTransport
+
+KEY = "0123456789abcdef" * 2
+
+
+class Members:
+    """A cluster. Each member can be stopped by itself."""
+
+    def __init__(self) -> None:
+        self.members: list[Member[Any, Any]] = []
+        self.addresses: list[str] = []
+        self._stacks: list[AsyncExitStack] = []
+
+    async def add(self, state: State[Any, Any]) -> None:
+        """Start a member. The first one starts the cluster."""
+        transport = TcpTransport(KEY, listen="127.0.0.1:0", join=self.addresses)
+        member = Member(state, KEY, transport=transport, bootstrap=not self.members)
+        stack = AsyncExitStack()
+        await stack.enter_async_context(member)
+        self._stacks.append(stack)
+        self.members.append(member)
+        self.addresses.append(f"127.0.0.1:{transport.port}")
+
+    async def stop(self, number: int) -> None:
+        """Stop a member."""
+        await self._stacks[number].aclose()
+
+    async def close(self) -> None:
+        """Stop all members."""
+        for stack in self._stacks:
+            await stack.aclose()
+
+    def client(self, number: int = 0, **options: Any) -> Client:
+        """Make a client that knows one member."""
+        return Client(self.addresses[number], KEY, **options)
+
+
+@asynccontextmanager
+async def cluster(
+    size: int = 1, state: Callable[[], State[Any, Any]] = Coordination
+) -> AsyncIterator[Members]:
+    """Run a complete cluster."""
+    members = Members()
+    try:
+        for _ in range(size):
+            await members.add(state())
+        statuses = (member.node.status for member in members.members)
+        for status in statuses:
+            await eventually(lambda s=status: len(s().voters) == size)  # type: ignore[misc]
+        yield members
+    finally:
+        await members.close()

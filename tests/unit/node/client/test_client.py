@@ -1,0 +1,229 @@
+"""A program that is not a member uses a cluster as a member does."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import pytest
+
+from tests.unit.node.client.members import KEY, cluster
+from tests.unit.node.client.memory_links import MemoryConnector
+from tests.unit.transport.tcp.authority import Authority
+from tests.unit.transport.tcp.ports import free_ports
+from wraft.coordination import BlockingCluster, Cluster, Coordination, Entry, NamedStates
+from wraft.core import CommandFailed, NoLeader, ProposalTooLarge, StateFailed, Stopped
+from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.state_machine.sessions import MAX_CLIENTS
+from wraft.node import Client, ClientRefused, Member, NotConnected
+from wraft.node.service import client_server
+
+
+async def test_a_client_has_the_calls_of_a_member() -> None:
+    async with cluster() as members, members.client(owner="me") as client:
+        outside, inside = Cluster(client), Cluster(members.members[0].node)
+        revision = await outside.put("colour", "red")
+        assert await inside.entry("colour") == Entry("colour", "red", revision)
+        changes = outside.watch("colour", after=revision)
+        await inside.put("colour", "blue")
+        assert (await anext(changes)).value == "blue"
+        async with outside.lock("backup") as lock:
+            assert [holder.owner for holder in await inside.holders("backup")] == ["me"]
+            assert lock.token > 0
+        assert await inside.holders("backup") == ()
+        with pytest.raises(CommandFailed, match="no whole number"):
+            await outside.add("colour")
+
+
+async def test_256_writes_at_once_are_applied_once_each() -> None:
+    async with cluster() as members, members.client() as client:
+        sums = await asyncio.gather(*(Cluster(client).add("n") for _ in range(256)))
+        assert sorted(sums) == list(range(1, 257))
+        # They share entries of the log.
+        assert members.members[0].node.status().applied_index < 50
+
+
+async def test_when_its_member_stops_the_client_continues_with_another_one() -> None:
+    """It has learned the address. Each command is applied once."""
+    async with cluster(3) as members, members.client(1) as client:
+        outside = Cluster(client)
+        changes = outside.watch("n", after=0)
+
+        async def count() -> None:
+            for _ in range(100):
+                await outside.add("n")
+
+        counting = [asyncio.create_task(count()) for _ in range(8)]
+        while int((await anext(changes)).value or "0") < 100:
+            pass
+        await members.stop(1)
+        await asyncio.gather(*counting)
+        assert await outside.get("n") == "800"
+        values = [100]
+        while values[-1] < 800:
+            values.append(int((await anext(changes)).value or "0"))
+        assert values == list(range(100, 801))
+
+
+async def test_a_member_that_cannot_apply_the_log_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def fail(_query: object) -> None:
+        raise StateFailed("this member needs a newer program")
+
+    async with cluster(3) as members, members.client(1) as client:
+        await Cluster(client).put("k", "v")
+        monkeypatch.setattr(members.members[1].node, "read", fail)
+        assert await Cluster(client).get("k") == "v"
+
+
+async def test_a_member_that_has_another_state_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
+    """For example one that has an older version than the others."""
+
+    def refuse(*_: object) -> None:
+        monkeypatch.undo()
+        raise TypeError
+
+    async with cluster() as members, members.client(timeout=3) as client:
+        monkeypatch.setattr(client_server, "NodeConnection", refuse)
+        (served,) = members.members[0].client_server._served
+        served.close("the client has to connect again")
+        await Cluster(client).put("k", "v")
+
+
+async def test_after_many_short_clients_an_idle_one_continues() -> None:
+    """The cluster has forgotten its session, and knows that its next command is new."""
+    async with cluster() as members:
+        connector = MemoryConnector([members.members[0].node], Random(1))
+        async with members.client() as idle:
+            await Cluster(idle).add("n")
+            for _ in range(MAX_CLIENTS):
+                other = Client(data_directory="")
+                other._connector = connector
+                async with other:
+                    await Cluster(other).add("n")
+            assert await Cluster(idle).add("n") == MAX_CLIENTS + 2
+
+
+async def test_programs_without_an_event_loop_use_a_thread() -> None:
+    def program(client: Client) -> str | None:
+        with client:
+            blocking = BlockingCluster(client)
+            blocking.put("colour", "red")
+            with blocking.lock("backup") as lock:
+                assert lock.is_held
+            value = blocking.get("colour")
+        with pytest.raises(Stopped):
+            blocking.get("colour")
+        return value
+
+    async with cluster() as members:
+        assert await asyncio.to_thread(program, members.client()) == "red"
+        with pytest.raises(NotConnected):
+            await asyncio.to_thread(program, Client(members.addresses[0], "f" * 32))
+
+
+async def test_without_a_block_a_client_connects_with_its_first_blocking_call() -> None:
+    (port,) = free_ports(1)
+    client = Client(f"127.0.0.1:{port}", KEY, timeout=0.5)
+    program = BlockingCluster(client)
+    with pytest.raises(NotConnected):
+        await asyncio.to_thread(program.get, "n")
+
+    async def add() -> int:
+        while True:  # A busy machine may take longer than the timeout.
+            with suppress(NotConnected, NoLeader):
+                return await asyncio.to_thread(program.add, "n")
+
+    async with Member(Coordination(), KEY, listen=f"127.0.0.1:{port}", bootstrap=True):
+        assert sorted(await asyncio.gather(add(), add())) == [1, 2]
+        await asyncio.to_thread(client.__exit__, None, None, None)
+
+
+async def test_one_of_several_states_has_a_name() -> None:
+    def states() -> NamedStates:
+        return NamedStates({"shop": KeyValue(), "locks": Coordination()})
+
+    async with cluster(state=states) as members:
+        async with members.client(name="locks") as client:
+            assert await Cluster(client).add("n", 7) == 7
+            assert await Cluster(client).get("n") == "7"
+            with pytest.raises(TypeError, match="give the name to the Client"):
+                Cluster(client, name="locks")
+        state: Any = members.members[0].node.state
+        assert state["locks"].store.entries["n"].value == "7"
+
+
+async def test_members_with_certificates_of_their_own_demand_one_of_the_client(
+    tmp_path: Path,
+) -> None:
+    files = Authority().issue(tmp_path)
+    (port,) = free_ports(1)
+    address = f"127.0.0.1:{port}"
+    async with Member(Coordination(), KEY, listen=address, certificates=files, bootstrap=True):
+        async with Client(address, KEY, certificates=files) as client:
+            assert await Cluster(client).add("n") == 1
+        with pytest.raises(ClientRefused, match="certificate of another authority"):
+            async with Client(address, KEY):
+                pass
+
+
+# --- errors ---------------------------------------------------------------------------------------
+
+
+async def test_the_first_connection_says_what_is_wrong() -> None:
+    (port,) = free_ports(1)
+    with pytest.raises(NotConnected, match=f"127.0.0.1:{port}: Connection refused"):
+        async with Client(f"127.0.0.1:{port}", KEY, timeout=0.3):
+            pass
+    async with cluster(state=KeyValue) as members:
+        with pytest.raises(ClientRefused, match="it has another cluster key"):
+            async with Client(members.addresses[0], "f" * 32):
+                pass
+        with pytest.raises(ClientRefused, match="KeyValue, not Coordination"):
+            async with members.client():
+                pass
+    with pytest.raises(ValueError, match="give either"):
+        Client(members.addresses[0])
+
+
+async def test_without_a_majority_nothing_is_written_or_read() -> None:
+    async with cluster(3) as members, members.client(0, timeout=0.5) as client:
+        outside = Cluster(client)
+        await members.stop(1)
+        await members.stop(2)
+        while members.members[0].node.status().leader is not None:  # noqa: ASYNC110 - as short
+            await asyncio.sleep(0.01)
+        with pytest.raises(NoLeader, match="not applied"):
+            await outside.put("k", "v")
+        with pytest.raises(NoLeader, match="nothing was read"):
+            await outside.get("k")
+
+
+async def test_without_a_member_calls_say_so() -> None:
+    async with cluster() as members, members.client(timeout=0.5) as client:
+        await members.stop(0)
+        with pytest.raises(NoLeader, match=r"no member is connected: .*Connection refused"):
+            await Cluster(client).put("k", "v")
+        with pytest.raises(NoLeader, match=r"no member is connected: .*: nothing was read"):
+            await Cluster(client).get("k")
+
+
+async def test_a_large_value_is_refused_before_it_is_sent() -> None:
+    async with cluster() as members, members.client() as client:
+        with pytest.raises(ProposalTooLarge):
+            await Cluster(client).put("k", "v" * 2**20)
+        assert await Cluster(client).get("k") is None
+
+
+async def test_after_its_end_a_client_is_stopped() -> None:
+    async with cluster() as members:
+        async with members.client() as client:
+            outside = Cluster(client)
+            waiting = asyncio.create_task(anext(outside.watch("k", after=0)))
+            await outside.get("k")
+        with pytest.raises(Stopped):
+            await waiting
+        with pytest.raises(Stopped):
+            await outside.put("k", "v")

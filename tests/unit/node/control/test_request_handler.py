@@ -1,0 +1,212 @@
+"""The requests of commands, carried out on a running member."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import AsyncIterator
+from pathlib import Path
+from typing import Any
+
+import msgspec
+import pytest
+
+from wraft.core import Config, State
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.node.control.request_handler import RequestHandler
+from wraft.node.control.requests import (
+    ChangeMembers,
+    Failed,
+    GetState,
+    GetStatus,
+    Propose,
+    Report,
+    Request,
+    Succeeded,
+    TakeSnapshot,
+    Transfer,
+)
+from wraft.node.exit_codes import ExitCode
+from wraft.node.member.member import Member
+from wraft.testing.conformance.waiting import until
+
+KEY = "0123456789abcdef0123456789abcdef"
+FAST = Config(heartbeat_interval=0.01, election_timeout=0.1, election_timeout_max=0.2)
+
+
+def make_member(
+    state: State[Any, Any],
+    network: MemoryNetwork | None = None,
+    *,
+    bootstrap: bool = True,
+    storage: MemoryStorage | None = None,
+) -> Member[Any, Any]:
+    transport = (network or MemoryNetwork()).transport()
+    return Member(
+        state, KEY, transport=transport, bootstrap=bootstrap, storage=storage, config=FAST
+    )
+
+
+@pytest.fixture
+async def handler(tmp_path: Path) -> AsyncIterator[RequestHandler]:
+    """The handler of a key/value store with one member."""
+    async with make_member(KeyValue()) as member:
+        yield RequestHandler(member, tmp_path)
+
+
+async def result(handler: RequestHandler, request: Request) -> Any:
+    response = await handler.handle(request)
+    assert isinstance(response, Succeeded), response
+    return json.loads(bytes(response.result))
+
+
+async def failure(handler: RequestHandler, request: Request) -> Failed:
+    response = await handler.handle(request)
+    assert isinstance(response, Failed), response
+    return response
+
+
+def propose(command: Any, seconds: float = 10) -> Propose:
+    return Propose(msgspec.Raw(msgspec.json.encode(command)), seconds)
+
+
+PUT = {"type": "put", "key": "k", "value": "v"}
+
+
+async def test_a_json_command_returns_the_result_of_apply(handler: RequestHandler) -> None:
+    assert await result(handler, propose(PUT)) is None
+    assert await result(handler, propose(PUT)) == "v"
+    assert await result(handler, GetState(10)) == {"items": {"k": "v"}}
+    assert await result(handler, GetState(10, local=True)) == {"items": {"k": "v"}}
+    failed = await failure(handler, propose({"type": "unknown"}))
+    assert failed.code == ExitCode.FAILED
+    assert "not a command of wraft.core.state_machine.keyvalue:KeyValue: " in failed.message
+
+
+async def test_the_report_describes_the_member_and_its_process(tmp_path: Path) -> None:
+    (tmp_path / "journal.sqlite").write_bytes(b"x" * 100)
+    (tmp_path / "journal.sqlite-wal").write_bytes(b"x" * 20)
+    (tmp_path / "member.json").write_bytes(b"x" * 3)
+    async with make_member(KeyValue()) as member:
+        data = await result(RequestHandler(member, tmp_path), GetStatus())
+    report = msgspec.convert(data, Report)
+    assert report.status.node_id == member.node_id
+    assert report.session == member.session
+    assert report.bootstrap
+    assert report.storage_bytes == 120
+    assert report.introducer is None
+    assert report.links == {}
+
+
+class Ledger(msgspec.Struct):
+    total: int = 0
+
+    def apply(self, add: int) -> int:
+        if add < 0:
+            raise ValueError("must not be negative")
+        self.total += add
+        return self.total
+
+
+async def test_an_error_in_apply_is_the_answer(tmp_path: Path) -> None:
+    async with make_member(Ledger()) as member:
+        handler = RequestHandler(member, tmp_path)
+        assert await result(handler, propose(5)) == 5
+        assert await result(handler, GetState(10)) == {"total": 5}
+        failed = await failure(handler, propose(-1))
+        assert (failed.code, failed.error) == (ExitCode.FAILED, "CommandFailed")
+        assert failed.message == "ValueError: must not be negative"
+
+
+class NotJson:
+    """Returns something that JSON cannot represent, and cannot be stored in a snapshot."""
+
+    def __init__(self) -> None:
+        self.applied = 0
+
+    def apply(self, command: int) -> dict[tuple[int, int], int]:
+        self.applied += command
+        return {(command, command): command}
+
+    def snapshot(self) -> bytes:
+        raise ValueError("this state has no snapshot")
+
+    def restore(self, data: bytes) -> None:
+        pass
+
+
+async def test_a_result_that_json_cannot_represent_does_not_look_like_a_failed_command(
+    tmp_path: Path,
+) -> None:
+    state = NotJson()
+    async with make_member(state) as member:
+        handler = RequestHandler(member, tmp_path)
+        failed = await failure(handler, propose(5))
+        assert state.applied == 5
+        assert failed.code == ExitCode.OUTCOME_UNKNOWN
+        assert "the command was applied, but its result cannot be converted" in failed.message
+        failed = await failure(handler, GetState(10))
+        assert "a state of NotJson cannot be converted to JSON" in failed.message
+
+
+async def test_without_a_leader_only_local_reads_work(tmp_path: Path) -> None:
+    async with make_member(KeyValue(), bootstrap=False) as member:
+        handler = RequestHandler(member, tmp_path)
+        for request in GetState(0.01), propose(PUT, 0.01):
+            assert (await failure(handler, request)).code == ExitCode.NO_LEADER
+        assert await result(handler, GetState(0.01, local=True)) == {"items": {}}
+
+
+async def test_the_outcome_is_unknown_if_the_member_stops_during_a_command(tmp_path: Path) -> None:
+    put = propose(PUT, 60)
+    async with make_member(KeyValue(), bootstrap=False) as member:
+        handler = RequestHandler(member, tmp_path)
+        response = asyncio.create_task(handler.handle(put))
+        await asyncio.sleep(0)
+    failed = await response
+    assert isinstance(failed, Failed)
+    assert failed.code == ExitCode.OUTCOME_UNKNOWN
+    late = await failure(handler, put)
+    assert (late.code, late.error) == (ExitCode.FAILED, "Stopped")
+
+
+async def test_members_and_the_leader_can_be_changed(tmp_path: Path) -> None:
+    network = MemoryNetwork()
+    async with (
+        make_member(KeyValue(), network) as a,
+        make_member(KeyValue(), network, bootstrap=False) as b,
+        make_member(KeyValue(), network, bootstrap=False) as c,
+    ):
+        handler = RequestHandler(b, tmp_path)
+        await until(
+            lambda: len(b.node.status().voters) == 3 and b.node.status().settled, "voters", 60
+        )
+        assert await result(handler, Transfer(10, c.node_id)) == c.node_id
+        assert await result(handler, ChangeMembers(30, demote=(a.node_id,))) > 0
+        assert a.node_id in c.node.status().learners
+        for _ in range(2):  # removing a member again is not an error
+            await result(handler, ChangeMembers(30, remove=(a.node_id,)))
+            assert c.node.status().tombstones == (a.node_id,)
+        failed = await failure(handler, ChangeMembers(30, remove=("0" * 16,)))
+        assert failed.error == "ConfigurationRefused"
+        assert "there is no member 0000000000000000" in failed.message
+
+
+async def test_a_snapshot_is_stored_before_the_response(tmp_path: Path) -> None:
+    storage = MemoryStorage()
+    async with make_member(KeyValue(), storage=storage) as member:
+        handler = RequestHandler(member, tmp_path)
+        await result(handler, propose(PUT))
+        index = await result(handler, TakeSnapshot(10))
+        assert index == member.node.status().applied_index
+        assert storage.stored_checkpoint is not None
+        assert await result(handler, TakeSnapshot(10)) == index
+
+
+async def test_a_snapshot_that_fails_is_reported(tmp_path: Path) -> None:
+    async with make_member(NotJson()) as member:
+        handler = RequestHandler(member, tmp_path)
+        await failure(handler, propose(1))
+        assert "see the member's log" in (await failure(handler, TakeSnapshot(0.01))).message
+    assert (await failure(handler, TakeSnapshot(10))).error == "Stopped"

@@ -1,0 +1,97 @@
+"""What `wraft doctor` says about addresses, clocks and certificates."""
+
+import socket
+import time
+
+import pytest
+
+from tests.unit.transport.tcp.ports import free_ports
+from wraft.node.doctor.addresses import (
+    check_addresses,
+    check_certificates,
+    check_clocks,
+    check_listening,
+)
+from wraft.transport.common.events import AddressReport
+
+
+def test_a_member_is_reached_if_one_of_its_addresses_works() -> None:
+    reports = [
+        AddressReport(address="127.0.0.1:1", owner="a", member="a"),
+        AddressReport(address="127.0.0.2:1", owner="a", problem="no answer"),
+        AddressReport(address="127.0.0.3:1", member="b"),
+    ]
+    findings = list(check_addresses(reports, own="b"))
+    assert [finding.text for finding in findings] == [
+        "a answers at 127.0.0.1:1.",
+        "b (this member) answers at 127.0.0.3:1.",
+    ]
+    assert not any(finding.is_problem for finding in findings)
+
+
+@pytest.mark.parametrize(
+    "problem, advice",
+    [
+        ("Connection refused", "Start the member"),
+        ("no answer", "firewall"),
+        ("Name or service not known", "Correct the name"),
+        ("its certificate has expired, or the clock is wrong", "Replace the certificate"),
+        ("it has another cluster key", "--key-file"),
+        ("something new", "See the log"),
+    ],
+)
+def test_each_problem_has_advice(problem: str, advice: str) -> None:
+    (finding,) = check_addresses([AddressReport(address="127.0.0.1:1", problem=problem)])
+    assert problem in finding.text
+    assert advice in finding.advice
+
+
+def test_a_server_that_is_down_is_named_once() -> None:
+    reports = [
+        AddressReport(address="localhost:1", problem="Connection refused"),
+        AddressReport(address="127.0.0.1:1", owner="a", problem="Connection refused"),
+    ]
+    (finding,) = check_addresses(reports)
+    assert finding.text == "a at 127.0.0.1:1: Connection refused."
+    assert list(check_addresses(reports, own_port=1)) == [], "it is this one, before its start"
+
+
+def test_before_a_start_one_member_that_answers_is_enough() -> None:
+    gone = AddressReport(address="127.0.0.1:1", owner="a", problem="Connection refused")
+    answers = AddressReport(address="127.0.0.1:2", owner="b", member="b")
+    *_, finding = check_addresses([answers, gone], own_port=3)
+    assert finding.text.endswith("It may have been removed.")
+    assert not finding.is_problem
+    assert [finding.is_problem for finding in check_addresses([gone], own_port=3)] == [True]
+
+
+def test_an_address_of_another_member_is_a_problem() -> None:
+    wrong, _ = check_addresses([AddressReport(address="127.0.0.1:1", owner="a", member="b")])
+    assert wrong.text == "b answers at 127.0.0.1:1, the address of a."
+    assert "--advertise" in wrong.advice
+
+
+async def test_a_port_in_use_is_a_problem() -> None:
+    address = f"127.0.0.1:{free_ports(1)[0]}"
+    assert not (await check_listening(address)).is_problem
+    with socket.create_server(("127.0.0.1", int(address.split(":")[1]))):
+        assert "the address is in use" in (await check_listening(address)).text
+
+
+@pytest.mark.parametrize("ahead, text", [(90.0, "90 seconds ahead"), (-90.0, "90 seconds behind")])
+def test_a_wrong_clock_is_a_problem(ahead: float, text: str) -> None:
+    good = AddressReport(address="127.0.0.1:1", member="a", clock_ahead=0.2)
+    wrong = AddressReport(address="127.0.0.1:2", member="b", clock_ahead=ahead)
+    assert not check_clocks([good]).is_problem
+    assert f"The clock of b is {text}" in check_clocks([good, wrong]).text
+
+
+def test_a_certificate_that_expires_soon_is_a_problem() -> None:
+    def expiring(days: float) -> AddressReport:
+        expires = time.time() + days * 86_400
+        return AddressReport(address="127.0.0.1:1", member="a", certificate_expires=expires)
+
+    assert check_certificates([expiring(3_000_000)]).text.endswith("never expire.")
+    assert not check_certificates([expiring(90)]).is_problem
+    assert "in 3 days" in check_certificates([expiring(90), expiring(3)]).text
+    assert check_certificates([expiring(3)]).is_problem

@@ -1,0 +1,37 @@
+"""What `wraft doctor` says about the machine."""
+
+import resource
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.unit.storage.sqlite.small_disk import occupy, small_disk
+from wraft.node.doctor import machine
+from wraft.node.doctor.machine import check_disk_speed, check_free_space, check_open_files
+
+
+def test_a_slow_disk_is_a_problem(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    new = tmp_path / "not" / "created" / "yet"
+    monkeypatch.setattr(machine, "SLOW_WRITE", 1e9)
+    assert not check_disk_speed(new).is_problem
+    monkeypatch.setattr(machine, "SLOW_WRITE", 0)
+    assert check_disk_speed(new).is_problem
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_a_full_disk_is_a_problem(tmp_path: Path) -> None:
+    with small_disk(tmp_path / "disk", 2**20) as disk:
+        assert "Free some space" in check_free_space(disk).advice
+        occupy(disk)
+        assert "No space left on device" in check_disk_speed(disk).text
+
+
+def test_a_process_that_may_open_few_files_is_a_problem() -> None:
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with subprocess.Popen(["sleep", "600"]) as process:
+        resource.prlimit(process.pid, resource.RLIMIT_NOFILE, (64, most))
+        finding = check_open_files(process.pid)
+        process.kill()
+    assert "may open only 64 files" in finding.text
+    assert "ulimit -n" in finding.advice

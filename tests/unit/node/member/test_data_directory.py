@@ -1,0 +1,191 @@
+"""A data directory belongs to one member, one session and one process at a time."""
+
+import itertools
+import os
+import stat
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import msgspec
+import pytest
+
+from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
+from wraft.node.member.data_directory import DataDirectory, Identity, read_identity
+
+MEMBER = Identity(node_id="a" * 16, session="1" * 16, state="m:S", bootstrap=True)
+JOINING = msgspec.structs.replace(MEMBER, bootstrap=False)
+
+
+def test_the_first_member_keeps_the_directory(tmp_path: Path) -> None:
+    path = tmp_path / "new" / "member"
+    directory = DataDirectory.open(path, create=True)
+    assert stat.S_IMODE(path.stat().st_mode) == 0o700
+    assert directory.match_identity(MEMBER) == MEMBER
+    directory.save_identity(MEMBER)
+    directory.journal.touch()
+    directory.close()
+    directory.close()
+
+    directory = DataDirectory.open(path, create=False)
+    assert directory.match_identity(msgspec.structs.replace(JOINING, node_id="b")) == MEMBER
+
+
+def test_a_member_without_a_journal_can_still_bootstrap(tmp_path: Path) -> None:
+    directory = DataDirectory.open(tmp_path, create=True)
+    directory.save_identity(JOINING)
+    assert directory.match_identity(MEMBER) == MEMBER
+    directory.journal.touch()
+    assert directory.match_identity(MEMBER) == JOINING
+
+
+def test_one_process_at_a_time_can_open_a_directory(tmp_path: Path) -> None:
+    first = DataDirectory.open(tmp_path, create=True)
+    with pytest.raises(DataDirectoryInUse, match=f"process {os.getpid()} runs the member in"):
+        DataDirectory.open(tmp_path, create=True)
+    first.close()
+    DataDirectory.open(tmp_path, create=True)
+
+
+def test_a_killed_process_releases_its_directory(tmp_path: Path) -> None:
+    code = (
+        "import os, pathlib, signal, sys\n"
+        "from wraft.node.member.data_directory import DataDirectory\n"
+        "directory = DataDirectory.open(pathlib.Path(sys.argv[1]), create=True)\n"
+        "os.kill(os.getpid(), signal.SIGKILL)\n"
+    )
+    process = subprocess.run([sys.executable, "-c", code, str(tmp_path)], check=False)
+    assert process.returncode == -9
+    DataDirectory.open(tmp_path, create=False).close()
+
+
+def test_a_child_of_a_killed_process_does_not_keep_the_directory(tmp_path: Path) -> None:
+    code = (
+        "import os, pathlib, signal, sys\n"
+        "from wraft.node.member.data_directory import DataDirectory\n"
+        "directory = DataDirectory.open(pathlib.Path(sys.argv[1]), create=True)\n"
+        "if os.fork() == 0:\n"
+        "    directory.close()\n"  # as it does when it leaves the block that it was forked in
+        "    os.kill(os.getppid(), signal.SIGKILL)\n"
+        "    sys.exit(sys.stdin.read())\n"
+        "signal.pause()\n"
+    )
+    command = [sys.executable, "-c", code, str(tmp_path)]
+    with subprocess.Popen(command, stdin=subprocess.PIPE) as process:
+        assert process.wait() == -9
+        DataDirectory.open(tmp_path, create=False).close()
+
+
+@pytest.mark.parametrize(
+    "changes, message",
+    [
+        ({"session": "2" * 16}, "another session: use that cluster key"),
+        ({"state": "m:Other"}, "with the state m:S, not m:Other"),
+    ],
+)
+def test_another_session_or_state_is_refused(
+    tmp_path: Path, changes: dict[str, str], message: str
+) -> None:
+    directory = DataDirectory.open(tmp_path, create=True)
+    directory.save_identity(MEMBER)
+    with pytest.raises(DataDirectoryRefused, match=message):
+        directory.match_identity(msgspec.structs.replace(MEMBER, **changes))
+
+
+def test_the_class_of_the_state_may_move_to_another_module(tmp_path: Path) -> None:
+    directory = DataDirectory.open(tmp_path, create=True)
+    directory.save_identity(MEMBER)
+    directory.match_identity(msgspec.structs.replace(MEMBER, state="other:S"))
+
+
+def filled(path: Path) -> DataDirectory:
+    """Return a directory with a member, a journal and its log of writes."""
+    directory = DataDirectory.open(path, create=True)
+    directory.save_identity(MEMBER)
+    for name in ("journal.sqlite", "journal.sqlite-wal"):
+        (path / name).write_text(name)
+    return directory
+
+
+def test_the_data_of_a_replaced_cluster_is_kept(tmp_path: Path) -> None:
+    for number in (1, 2):
+        directory = filled(tmp_path)
+        kept = directory.set_aside(MEMBER)
+        assert kept == tmp_path / f"replaced-{number}"
+        assert (kept / "journal.sqlite").read_text() == "journal.sqlite"
+        assert (kept / "journal.sqlite-wal").read_text() == "journal.sqlite-wal"
+        assert read_identity(kept) == MEMBER
+        assert directory.match_identity(JOINING) == JOINING, "a new member starts here"
+        directory.close()
+
+
+@pytest.mark.parametrize("call", range(4))
+def test_the_next_start_finishes_setting_data_aside(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, call: int
+) -> None:
+    """A crash can come before or after each change of a file."""
+    directory = filled(tmp_path)
+    count = itertools.count()
+
+    def crashing(change: Callable[..., Any]) -> Callable[..., Any]:
+        def crash_or_change(*arguments: Any, **options: Any) -> Any:
+            if next(count) == call:
+                raise OSError(5, "crash")
+            return change(*arguments, **options)
+
+        return crash_or_change
+
+    with monkeypatch.context() as patch:
+        for name in ("mkdir", "rename", "unlink"):
+            patch.setattr(Path, name, crashing(getattr(Path, name)))
+        with pytest.raises(DataDirectoryRefused, match="crash"):
+            directory.set_aside(MEMBER)
+    directory.close()
+    assert DataDirectory.open(tmp_path, create=False).identity is None
+    assert sorted(path.name for path in tmp_path.iterdir()) == ["lock", "replaced-1"]
+    kept = sorted(path.name for path in (tmp_path / "replaced-1").iterdir())
+    assert kept == ["journal.sqlite", "journal.sqlite-wal", "member.json"]
+
+
+def test_a_path_that_is_missing_or_a_file_is_refused(tmp_path: Path) -> None:
+    with pytest.raises(DataDirectoryRefused, match="No such file"):
+        DataDirectory.open(tmp_path / "missing", create=False)
+    (tmp_path / "file").write_text("")
+    with pytest.raises(DataDirectoryRefused, match="cannot be used: "):
+        DataDirectory.open(tmp_path / "file", create=True)
+
+
+@pytest.mark.parametrize(
+    "text, message",
+    [
+        ("{", "is damaged"),
+        ('{"format": 1}', "is damaged"),
+        (
+            msgspec.json.encode(msgspec.structs.replace(MEMBER, format=2)).decode(),
+            "has format 2, and this program reads 1: update it",
+        ),
+    ],
+)
+def test_an_unreadable_identity_is_refused_and_not_changed(
+    tmp_path: Path, text: str, message: str
+) -> None:
+    (tmp_path / "member.json").write_text(text)
+    for _ in range(2):  # the first error releases the lock
+        with pytest.raises(DataDirectoryRefused, match=message):
+            DataDirectory.open(tmp_path, create=True)
+    assert (tmp_path / "member.json").read_text() == text
+
+
+def test_a_journal_without_an_identity_is_refused(tmp_path: Path) -> None:
+    (tmp_path / "journal.sqlite").write_bytes(b"")
+    with pytest.raises(DataDirectoryRefused, match=r"a journal but no member\.json"):
+        DataDirectory.open(tmp_path, create=True)
+
+
+def test_an_identity_that_cannot_be_written_is_refused(tmp_path: Path) -> None:
+    directory = DataDirectory.open(tmp_path, create=True)
+    (tmp_path / "member.new").mkdir()
+    with pytest.raises(DataDirectoryRefused, match="cannot be written: Is a directory"):
+        directory.save_identity(MEMBER)

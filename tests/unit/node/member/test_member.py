@@ -1,0 +1,133 @@
+"""A `Member` as a program uses it."""
+
+import shutil
+from contextlib import AsyncExitStack
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from wraft.core import Config, InvalidConfig, InvalidState
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.types import name_of
+from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
+from wraft.node.member.member import Member
+from wraft.testing.conformance.waiting import until
+from wraft.transport.common.cluster_key import InvalidInvitationError, cluster_name
+
+KEY = "0123456789abcdef0123456789abcdef"
+LINK = f"http://localhost:8000/todo/#{KEY}/"
+FAST = Config(heartbeat_interval=0.01, election_timeout=0.1, election_timeout_max=0.2)
+
+
+def make_member(key: str = KEY, **options: Any) -> Member[Any, Any]:
+    """Make a member that is alone in its network, unless `options` has a transport."""
+    options.setdefault("transport", MemoryNetwork().transport())
+    return Member(KeyValue(), key, config=FAST, **options)
+
+
+async def test_three_members_form_a_cluster() -> None:
+    network = MemoryNetwork()
+    async with AsyncExitStack() as stack:
+        one, two, three = [
+            await stack.enter_async_context(
+                make_member(LINK, transport=network.transport(), bootstrap=number == 0)
+            )
+            for number in range(3)
+        ]
+        await until(lambda: one.node.status().fault_tolerance == 1, "three voters", 60)
+        assert set(one.node.status().voters) == {one.node_id, two.node_id, three.node_id}
+        await three.node.propose(Put("colour", "red"))
+        assert await two.node.read(lambda state: state.items) == {"colour": "red"}
+    assert one.bootstrapped
+    assert not two.bootstrapped
+    assert two.session == cluster_name(KEY)
+    assert two.introducer_transport is None
+    assert two.peer_stats() == {}
+    assert two.command_type == KeyValueCommand
+    assert two.state_reference == "wraft.core.state_machine.keyvalue:KeyValue"
+
+
+async def test_the_same_storage_and_id_are_the_same_member() -> None:
+    options: dict[str, Any] = {"storage": MemoryStorage(), "node_id": "a" * 16}
+    async with make_member(**options, bootstrap=True) as member:
+        await member.node.propose(Put("k", "v"))
+    async with make_member(**options) as member:
+        assert await member.node.read(lambda state: state.items) == {"k": "v"}
+        assert member.node_id == "a" * 16
+
+
+async def test_a_data_directory_keeps_the_member_and_its_data(tmp_path: Path) -> None:
+    async with make_member(data_directory=tmp_path, bootstrap=True) as first:
+        await first.node.propose(Put("k", "v"))
+        with pytest.raises(DataDirectoryInUse):
+            await make_member(data_directory=tmp_path).__aenter__()
+    with pytest.raises(DataDirectoryRefused, match="another session"):
+        await make_member(KEY[::-1], data_directory=tmp_path).__aenter__()
+    async with make_member(data_directory=str(tmp_path)) as again:
+        assert again.node_id == first.node_id
+        assert again.bootstrapped
+        assert await again.node.read(lambda state: state.items) == {"k": "v"}
+
+
+async def test_an_empty_data_directory_gives_a_new_member_of_the_same_name(tmp_path: Path) -> None:
+    async with make_member(data_directory=tmp_path / "a") as first:
+        pass
+    async with make_member(data_directory=tmp_path / "b", name="db1") as named:
+        assert name_of(named.node_id) == "db1"
+    shutil.rmtree(tmp_path / "a")
+    async with make_member(data_directory=tmp_path / "a") as again:
+        assert again.node_id != first.node_id
+        assert name_of(again.node_id) == name_of(first.node_id) != ""
+    with pytest.raises(InvalidConfig, match="name is 'DB1', but must be 1 to 32 of a-z"):
+        make_member(name="DB1")
+    with pytest.raises(InvalidConfig, match="node_id excludes name"):
+        make_member(name="db1", node_id="db1-12345678")
+
+
+async def test_a_member_that_waited_to_join_cannot_bootstrap_later(tmp_path: Path) -> None:
+    async with make_member(data_directory=tmp_path):
+        pass
+    async with make_member(data_directory=tmp_path, bootstrap=True) as again:
+        assert not again.bootstrapped
+        assert again.node.status().voters == ()
+
+
+class WithoutTypes:
+    def apply(self, command):  # type: ignore[no-untyped-def]
+        return command
+
+
+def test_an_invalid_state_is_refused_before_anything_is_written(tmp_path: Path) -> None:
+    with pytest.raises(InvalidState):
+        Member(WithoutTypes(), KEY, transport=MemoryNetwork().transport(), data_directory=tmp_path)
+    assert list(tmp_path.iterdir()) == []
+
+
+@pytest.mark.parametrize(
+    "options, message",
+    [
+        ({"transport": None}, "give listen and join, or introducer, or transport"),
+        ({"introducer": "ws://h/v1"}, "transport excludes all other options of the network"),
+        ({"listen": ":7400"}, "transport excludes all other options of the network"),
+        ({"data_directory": "x", "storage": MemoryStorage()}, "data_directory excludes"),
+        ({"data_directory": "x", "node_id": "a"}, "data_directory excludes"),
+        ({"key": None}, "session is None, but must be a cluster key"),
+        ({"data_directory": ""}, "data_directory is '', but must name a directory"),
+        ({"storage": "x"}, "storage is 'x', but must be an object with load, append"),
+        ({"transport": "x"}, "transport is 'x', but must be an object with start, send, stop"),
+        ({"on_event": print}, "transport excludes all other options of the network"),
+        ({"metrics": True}, "metrics is True, but must be a Metrics"),
+        ({"bootstrap": "yes"}, "bootstrap is 'yes', but must be True or False"),
+        ({"storage": MemoryStorage(), "node_id": ""}, "node_id is '', but must be"),
+    ],
+)
+def test_invalid_arguments_are_refused(options: dict[str, Any], message: str) -> None:
+    with pytest.raises(InvalidConfig, match=message):
+        make_member(**options)
+
+
+def test_a_text_without_a_cluster_key_is_refused() -> None:
+    with pytest.raises(InvalidInvitationError):
+        make_member("hello")

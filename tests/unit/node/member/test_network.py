@@ -1,0 +1,56 @@
+"""The options of a member decide over which transports it reaches the others."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from wraft.core import InvalidConfig
+from wraft.node.member.network import AddressFile, Network, parts_of
+from wraft.transport.tcp import TcpTransport
+from wraft.transport.webrtc.native.transport import NativeTransport
+
+KEY = "0" * 32
+URL = "ws://127.0.0.1/v1"
+
+
+@pytest.mark.parametrize(
+    "options, kinds",
+    [
+        ({"join": ("db1:7400",)}, [TcpTransport]),
+        ({"listen": "127.0.0.1:0"}, [TcpTransport]),
+        ({"introducer": URL}, [NativeTransport]),
+        ({"introducer": (URL, "wss://b.example/v1")}, [NativeTransport]),
+        ({"join": ("db1:7400",), "introducer": URL}, [TcpTransport, NativeTransport]),
+    ],
+)
+def test_tcp_comes_first(options: dict[str, Any], kinds: list[type]) -> None:
+    transport = Network(**options).make_transport(KEY)
+    assert [type(part) for part in parts_of(transport)] == kinds
+
+
+@pytest.mark.parametrize(
+    "options, message",
+    [
+        ({}, "give listen and join, or introducer, or transport"),
+        ({"introducer": URL, "advertise": ("db1:1",)}, "are for listen, join and discover"),
+        ({"join": ("db1",)}, "'db1' is not an address like"),
+        ({"listen": ":0", "certificates": (Path("a"),)}, "must have three files"),
+        ({"listen": ":0", "certificates": (Path("a"),) * 3}, "No such file or directory: 'a'"),
+    ],
+)
+def test_incomplete_options_are_refused(options: dict[str, Any], message: str) -> None:
+    with pytest.raises(InvalidConfig, match=message):
+        Network(**options).make_transport(KEY)
+
+
+def test_addresses_are_kept_in_a_file(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+    file = AddressFile(tmp_path / "addresses.json")
+    assert file.load() is None
+    file.save(b"1")
+    file.save(b"2")
+    assert file.load() == b"2"
+    AddressFile(tmp_path / "missing" / "addresses.json").save(b"3")
+    assert "cannot be written" in caplog.text

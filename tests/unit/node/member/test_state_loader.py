@@ -1,0 +1,71 @@
+"""A State is loaded by its name or as module:Class, and an error says what is wrong."""
+
+import sys
+from pathlib import Path
+
+import pytest
+
+from bench.state import BenchState
+from todo.state import TodoState
+from wraft.coordination import Coordination
+from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.node.errors import UnknownState
+from wraft.node.member.state_loader import load_state, reference_of
+
+KEY_VALUE = "wraft.core.state_machine.keyvalue:KeyValue"
+
+
+def test_installed_states_have_names() -> None:
+    assert isinstance(load_state("coordination"), Coordination)
+    assert isinstance(load_state("todo"), TodoState)
+    assert isinstance(load_state("bench"), BenchState)
+
+
+def test_each_call_makes_a_new_state() -> None:
+    first, second = load_state(KEY_VALUE), load_state(KEY_VALUE)
+    assert first == second == KeyValue()
+    assert first is not second
+    assert reference_of(first) == KEY_VALUE
+
+
+@pytest.fixture
+def working_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(sys, "path", [*sys.path])
+    return tmp_path
+
+
+def test_modules_in_the_working_directory_are_found(working_directory: Path) -> None:
+    (working_directory / "ledger_of_this_test.py").write_text(
+        "class Outer:\n"
+        "    class Ledger:\n"
+        "        def apply(self, command: int) -> int:\n"
+        "            return command\n"
+    )
+    assert type(load_state("ledger_of_this_test:Outer.Ledger")).__name__ == "Ledger"
+
+
+@pytest.mark.parametrize(
+    "name, message",
+    [
+        ("unknown", r"no State has the name 'unknown': use module:Class, or .*coordination"),
+        ("kv:", "no State has the name"),
+        (":KeyValue", "no State has the name"),
+        ("missing.module:State", "module missing is neither here nor installed"),
+        ("wraft.core.missing:State", "module wraft.core.missing is neither here nor installed"),
+        ("wraft.core:Missing", "module wraft.core has no Missing"),
+        (f"{KEY_VALUE}.items.more", "has no KeyValue.items.more"),
+        ("wraft.core:__doc__", "is not a class or function"),
+        ("wraft.core.state_machine.keyvalue:Put", "cannot be called without arguments: TypeError"),
+        ("wraft.core:Config", "it has no method apply"),
+        ("needs_another:State", "needs missing_package, which is not installed"),
+        ("broken:State", "fails to load: ZeroDivisionError"),
+    ],
+)
+def test_an_error_says_why_there_is_no_state(
+    working_directory: Path, name: str, message: str
+) -> None:
+    (working_directory / "needs_another.py").write_text("import missing_package\n")
+    (working_directory / "broken.py").write_text("1 / 0\n")
+    with pytest.raises(UnknownState, match=message):
+        load_state(name)

@@ -1,0 +1,58 @@
+"""The log has one line for each record, as text or as JSON."""
+
+import io
+import json
+import logging
+from collections.abc import Iterator
+
+import pytest
+
+from wraft.node.process import logging_setup
+
+
+@pytest.fixture(autouse=True)
+def restore_root_logger() -> Iterator[None]:
+    root = logging.getLogger()
+    handlers, level = root.handlers[:], root.level
+    yield
+    root.handlers[:] = handlers
+    root.setLevel(level)
+
+
+def test_a_json_line_has_the_fields_and_the_exception_of_the_record() -> None:
+    stream = io.StringIO()
+    logging_setup.configure("info", "json", stream)
+    logger = logging.getLogger("wraft.node")
+    logger.info("one\ntwo %s", 3, extra={"fields": {"event": "Thing", "number": 4}})
+    logger.debug("not logged")
+    try:
+        1 / 0  # noqa: B018  raises
+    except ZeroDivisionError:
+        logger.exception("failed")
+    first, second = map(json.loads, stream.getvalue().splitlines())
+    assert first.pop("time").endswith("+00:00")
+    assert first == {
+        "level": "info",
+        "logger": "wraft.node",
+        "message": "one\ntwo 3",
+        "event": "Thing",
+        "number": 4,
+    }
+    assert "ZeroDivisionError" in second["exception"]
+
+
+def test_a_text_line_has_the_level_and_the_message() -> None:
+    stream = io.StringIO()
+    logging_setup.configure("WARNING", "text", stream)
+    logging.getLogger("wraft.node").info("not logged")
+    logging.getLogger("wraft.node").warning("look at %s", "this")
+    (line,) = stream.getvalue().splitlines()
+    assert line.endswith(" WARNING look at this")
+
+
+def test_libraries_log_only_warnings() -> None:
+    stream = io.StringIO()
+    logging_setup.configure("debug", "text", stream)
+    logging.getLogger("aioice.ice").info("not logged")
+    logging.getLogger("aiortc").warning("logged")
+    assert [line.split()[-1] for line in stream.getvalue().splitlines()] == ["logged"]

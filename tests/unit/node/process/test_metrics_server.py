@@ -1,0 +1,45 @@
+"""The metrics server has one page, for Prometheus."""
+
+import asyncio
+
+import pytest
+
+from wraft.core import Node
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.observability.metrics import Metrics
+from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.node.process.metrics_server import MetricsServer, PortUnavailable
+
+
+async def fetch(port: int, request_line: bytes) -> tuple[str, str]:
+    """Return the status line and the body."""
+    reader, writer = await asyncio.open_connection("127.0.0.1", port)
+    writer.write(request_line + b"\r\nHost: x\r\n\r\n")
+    response = (await reader.read()).decode()
+    writer.close()
+    await writer.wait_closed()
+    head, _, body = response.partition("\r\n\r\n")
+    assert f"Content-Length: {len(body)}" in head
+    return head.partition("\r\n")[0], body
+
+
+async def test_prometheus_can_read_the_metrics_of_a_node() -> None:
+    metrics = Metrics()
+    node = Node(
+        KeyValue(),
+        node_id="a",
+        storage=MemoryStorage(),
+        transport=MemoryNetwork().transport(),
+        bootstrap=True,
+        metrics=metrics,
+    )
+    async with node, MetricsServer(metrics, node, "127.0.0.1", 0) as server:
+        await node.propose(Put("k", "v"))
+        status, body = await fetch(server.port, b"GET /metrics HTTP/1.1")
+        assert status == "HTTP/1.1 200 OK"
+        assert 'raft_proposals_total{node="a",outcome="applied"} 1' in body
+        for other in (b"GET / HTTP/1.1", b"POST /metrics HTTP/1.1", b""):
+            assert (await fetch(server.port, other))[0] == "HTTP/1.1 404 Not Found"
+
+        with pytest.raises(PortUnavailable, match="choose another --metrics-port"):
+            await MetricsServer(metrics, node, "127.0.0.1", server.port).__aenter__()

@@ -1,0 +1,23 @@
+"""A member needs a file for each connection, and most systems allow 1024 unless a process asks."""
+
+import resource
+
+from wraft.node.process.open_files import WANTED, raise_file_limit
+
+
+def test_the_limit_is_raised_as_far_as_the_system_allows() -> None:
+    before = soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    allowed = WANTED if hard == resource.RLIM_INFINITY else min(WANTED, hard)
+    try:
+        resource.setrlimit(resource.RLIMIT_NOFILE, (min(soft, 1024), hard))
+        for _ in range(2):
+            raise_file_limit()
+            assert resource.getrlimit(resource.RLIMIT_NOFILE) == (allowed, hard)
+    finally:
+        resource.setrlimit(resource.RLIMIT_NOFILE, before)
+
+
+def test_a_higher_limit_stays() -> None:
+    before = resource.getrlimit(resource.RLIMIT_NOFILE)
+    raise_file_limit(1)
+    assert resource.getrlimit(resource.RLIMIT_NOFILE) == before

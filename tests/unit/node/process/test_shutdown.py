@@ -1,0 +1,112 @@
+"""When the process of a member ends, and with which exit code."""
+
+import asyncio
+import logging
+import signal
+import subprocess
+import sys
+from typing import Any
+
+import pytest
+
+from tests.unit.statuses import make_status
+from wraft.core.observability import events
+from wraft.node.exit_codes import ExitCode
+from wraft.node.process.shutdown import Restart, Shutdown
+from wraft.transport.common.events import OlderIncarnationSeen, SupersededBy
+
+
+@pytest.mark.parametrize(
+    "changes, superseded, code",
+    [
+        ({"problem": "the disk is full"}, False, ExitCode.FAILED),
+        ({"problem": "this member was removed", "removed": True}, False, ExitCode.REMOVED),
+        ({"problem": "a clone was started later"}, True, ExitCode.SUPERSEDED),
+    ],
+)
+async def test_the_process_ends_when_the_member_stops_by_itself(
+    changes: dict[str, Any], superseded: bool, code: ExitCode
+) -> None:
+    shutdown = Shutdown()
+    shutdown.on_status(make_status())
+    if superseded:
+        shutdown.on_transport_event(SupersededBy(7))
+    shutdown.on_transport_event(OlderIncarnationSeen(5, was_running=True))
+    assert not shutdown.requested.is_set()
+    shutdown.on_status(make_status(**changes))
+    assert shutdown.requested.is_set()
+    assert shutdown.exit_code is code
+
+
+async def test_a_requested_stop_is_not_an_error(caplog: pytest.LogCaptureFixture) -> None:
+    shutdown = Shutdown()
+    shutdown.requested.set()
+    with caplog.at_level(logging.INFO, logger="wraft.node"):
+        shutdown.on_event(events.Halted("this node was stopped"))
+        shutdown.on_event(events.LeaderChanged("b", 3))
+    assert [record.levelno for record in caplog.records] == [logging.INFO]
+    shutdown.on_status(make_status(problem="this node was stopped"))
+    assert shutdown.exit_code is ExitCode.DONE
+
+
+async def test_the_process_goes_on_if_the_cluster_was_replaced() -> None:
+    shutdown = Shutdown()
+    for _ in range(2):
+        assert not shutdown.restart()
+        shutdown.on_status(make_status(problem="replaced", removed=True, replaced_by="c2"))
+        assert shutdown.requested.is_set()
+        assert shutdown.restart() is Restart.CLUSTER_REPLACED
+        assert not shutdown.requested.is_set()
+    assert shutdown.exit_code is ExitCode.DONE
+
+
+async def test_the_process_goes_on_if_the_disk_refused_a_write() -> None:
+    shutdown = Shutdown()
+    shutdown.on_status(make_status(problem="the disk is full", storage_failed=True))
+    assert shutdown.exit_code is ExitCode.FAILED
+    assert shutdown.restart() is Restart.STORAGE_FAILED
+    shutdown.on_status(make_status(problem="an invariant is broken"))
+    assert shutdown.restart() is None
+
+
+async def test_a_signal_ends_a_process_whose_cluster_was_replaced() -> None:
+    shutdown = Shutdown()
+    interrupt = signal.getsignal(signal.SIGINT)
+    shutdown.handle_signals()
+    shutdown.on_status(make_status(problem="replaced", removed=True, replaced_by="c2"))
+    signal.raise_signal(signal.SIGTERM)
+    while signal.getsignal(signal.SIGTERM) is not signal.SIG_DFL:  # noqa: ASYNC110  no event
+        await asyncio.sleep(0)
+    signal.signal(signal.SIGINT, interrupt)
+    assert not shutdown.restart()
+
+
+BLOCKED = """
+import asyncio
+from wraft.node.process.shutdown import Shutdown
+
+async def main() -> None:
+    shutdown = Shutdown()
+    shutdown.handle_signals()
+    print("ready", flush=True)
+    await shutdown.requested.wait()
+    print("stopping", flush=True)
+    await asyncio.Event().wait()
+
+asyncio.run(main())
+"""
+
+
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT])
+def test_a_second_signal_ends_a_process_that_does_not_stop(number: signal.Signals) -> None:
+    process = subprocess.Popen([sys.executable, "-c", BLOCKED], stdout=subprocess.PIPE, text=True)
+    try:
+        assert process.stdout is not None
+        assert process.stdout.readline() == "ready\n"
+        process.send_signal(number)
+        assert process.stdout.readline() == "stopping\n"
+        process.send_signal(number)
+        assert process.wait(60) == -number
+    finally:
+        process.kill()
+        process.communicate()

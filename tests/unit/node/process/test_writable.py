@@ -1,0 +1,27 @@
+"""A member waits until its disk takes writes."""
+
+import asyncio
+from pathlib import Path
+
+import pytest
+
+from tests.unit.storage.sqlite.small_disk import occupy, small_disk
+from wraft.node.doctor.diagnosis import examine_running
+from wraft.node.process import writable
+
+
+async def test_it_waits_until_there_is_space(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(writable, "INTERVAL", 0.01)
+    with small_disk(tmp_path / "disk", 2 * 2**20) as disk:
+        ballast = occupy(disk)
+        waiting = asyncio.create_task(writable.wait_until_writable(disk))
+        await asyncio.sleep(0.1)
+        assert not waiting.done()
+        findings = await asyncio.to_thread(lambda: list(examine_running(disk)))
+        assert {finding.subject for finding in findings if finding.is_problem} == {"member", "disk"}
+        assert findings[0].text.startswith("The member waits until its disk takes writes")
+        ballast.unlink()
+        await waiting
+        assert list(disk.iterdir()) == []

@@ -1,0 +1,35 @@
+import pytest
+
+from wraft.storage.indexeddb.error_mapping import storage_error
+from wraft.storage.indexeddb.errors import (
+    IndexedDbError,
+    StorageAltered,
+    StorageFull,
+    StorageRefused,
+    UnknownFormat,
+)
+from wraft.storage.indexeddb.fake import FakeJsError
+
+
+@pytest.mark.parametrize(
+    "name, kind",
+    [
+        ("QuotaExceededError", StorageFull),
+        ("ConstraintError", StorageAltered),
+        ("VersionError", UnknownFormat),
+        ("AbortError", StorageRefused),
+        ("UnknownError", StorageRefused),
+    ],
+)
+def test_an_error_of_the_browser_becomes_one_of_ours(name: str, kind: type[IndexedDbError]) -> None:
+    error = FakeJsError(name, "the browser's words")
+    found = storage_error(error)
+    assert type(found) is kind
+    assert found.__cause__ is error
+    assert "eload" in str(found)
+    assert storage_error(found) is found
+
+
+def test_the_reason_of_an_abort_can_be_null() -> None:
+    assert "no reason" in str(storage_error(None))
+    assert storage_error(None).__cause__ is None

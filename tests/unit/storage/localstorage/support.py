@@ -1,0 +1,62 @@
+"""Helpers of the tests of wraft.storage.localstorage."""
+
+from collections.abc import Coroutine
+from typing import Any, TypeVar
+
+from wraft.storage.localstorage import Journal, LocalStorage, journal_prefix
+from wraft.storage.localstorage.fake import FakeArea, FakeJsError
+
+T = TypeVar("T")
+
+APP = "todo"
+SESSION = "0123456789abcdef"
+OTHER_SESSION = "fedcba9876543210"
+MEMBER = "00000000000000aa"
+OTHER_MEMBER = "00000000000000bb"
+PREFIX = journal_prefix(APP, SESSION, MEMBER)
+
+
+def run(coroutine: Coroutine[Any, Any, T]) -> T:
+    """Return the result of a coroutine that must not wait."""
+    try:
+        coroutine.send(None)
+    except StopIteration as stop:
+        result: T = stop.value
+        return result
+    raise AssertionError("the coroutine waits")
+
+
+def opened(area: FakeArea, prefix: str = PREFIX) -> LocalStorage:
+    """A loaded storage."""
+    storage = LocalStorage(area, prefix)
+    run(storage.load())
+    return storage
+
+
+def loaded(area: FakeArea, prefix: str = PREFIX) -> Journal:
+    """What a new storage loads."""
+    return run(LocalStorage(area, prefix).load())
+
+
+def append(storage: LocalStorage, record: bytes) -> Exception | None:
+    answers: list[Exception | None] = []
+    storage.append(record, answers.append)
+    (answer,) = answers
+    return answer
+
+
+def checkpoint(storage: LocalStorage, record: bytes) -> Exception | None:
+    answers: list[Exception | None] = []
+    storage.checkpoint(record, answers.append)
+    (answer,) = answers
+    return answer
+
+
+def fail(area: FakeArea, operation: str, part: str, name: str = "SecurityError") -> None:
+    """From now on, `operation` fails for keys that contain `part`."""
+
+    def before_change(doing: str, key: str) -> None:
+        if doing == operation and part in key:
+            raise FakeJsError(name, "a reason")
+
+    area.before_change = before_change

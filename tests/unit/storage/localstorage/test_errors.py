@@ -1,0 +1,10 @@
+from wraft.storage.localstorage import errors
+
+
+def test_the_docstring_names_every_error() -> None:
+    defined = {
+        name
+        for name, value in vars(errors).items()
+        if isinstance(value, type) and issubclass(value, errors.LocalStorageError)
+    }
+    assert {name for name in defined if name not in (errors.__doc__ or "").split()} == set()

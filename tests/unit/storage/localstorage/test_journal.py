@@ -1,0 +1,92 @@
+import pytest
+
+from tests.unit.storage.localstorage.support import PREFIX
+from wraft.storage.localstorage.errors import StorageDamaged
+from wraft.storage.localstorage.fake import FakeArea, Missing
+from wraft.storage.localstorage.journal import encode_checkpoint, read_journal
+from wraft.storage.localstorage.packing import pack
+
+R1, R2, R3, R4 = (f"r{number:012d}" for number in range(1, 5))
+
+
+def area_with(**items: str) -> FakeArea:
+    """An area with the keys of a journal. The owner key is added."""
+    area = FakeArea()
+    for name, value in ({"owner": "1 x"} | items).items():
+        area.setItem(PREFIX + name, value)
+    return area
+
+
+@pytest.mark.parametrize("area", [FakeArea(), area_with()])
+def test_a_new_journal_is_empty(area: FakeArea) -> None:
+    area.setItem(PREFIX[:-1] + "0/" + R1, "another member's")
+    found = read_journal(area, PREFIX)
+    assert (found.journal.records, found.journal.checkpoint) == ([], None)
+    assert (found.first, found.last, found.used) == (1, 0, 0)
+
+
+def test_records_are_ordered_by_their_numbers() -> None:
+    area = area_with(
+        **{R2: "b\xff", R3: pack(b"packed"), R1: "", "checkpoint": encode_checkpoint(0, b"c")}
+    )
+    found = read_journal(area, PREFIX)
+    assert found.journal.records == [b"", b"b\xff", b"packed"]
+    assert found.journal.checkpoint == b"c"
+    assert (found.first, found.last) == (1, 3)
+
+
+def test_records_that_the_checkpoint_replaced_do_not_count() -> None:
+    """A crash has interrupted their removal, after number 1."""
+    area = area_with(
+        **{"checkpoint": encode_checkpoint(2, b""), R2: "\u20ac", R3: "three", R4: "four"}
+    )
+    found = read_journal(area, PREFIX)
+    assert (found.journal.checkpoint, found.journal.records) == (b"", [b"three", b"four"])
+    assert (found.first, found.last) == (3, 4)
+    assert found.superseded == [PREFIX + R2]
+
+
+@pytest.mark.parametrize(
+    "items,key,what",
+    [
+        ({R1: "a", R3: "c"}, R2, "missing, but later ones are not"),
+        ({R2: "b"}, R1, "missing"),
+        ({"checkpoint": encode_checkpoint(2, b""), R4: "d"}, R3, "missing"),
+        ({R1: "\u20ac"}, R1, "value is no record"),
+        ({R1: "\u0101\u0101"}, R1, "value is no record"),
+        ({"checkpoint": "000000000001"}, "checkpoint", "value is no checkpoint"),
+        ({"checkpoint": "1" + pack(b"x")}, "checkpoint", "value is no checkpoint"),
+        ({"checkpoint": "00000000000\u0663" + pack(b"x")}, "checkpoint", "value is no checkpoint"),
+        ({"checkpoint": "000000000001\u20ac"}, "checkpoint", "value is no record"),
+        ({R1: "a", "r1": "b"}, "r1", "has no such key"),
+        ({"notes": "b"}, "notes", "has no such key"),
+        ({"owner": "2 x", R1: "a"}, "owner", "has format '2', but this program reads format 1"),
+    ],
+)
+def test_missing_and_changed_keys_are_damage(items: dict[str, str], key: str, what: str) -> None:
+    area = area_with(**items)
+    before = dict(area.items)
+    with pytest.raises(StorageDamaged) as caught:
+        read_journal(area, PREFIX)
+    assert f"at the key {PREFIX}{key}: " in str(caught.value)
+    assert what in str(caught.value)
+    assert area.items == before
+
+
+def test_a_journal_without_its_owner_key_is_damaged() -> None:
+    area = area_with(**{R1: "a"})
+    area.removeItem(PREFIX + "owner")
+    with pytest.raises(StorageDamaged, match=r"owner: it is missing, so a part .* was removed"):
+        read_journal(area, PREFIX)
+
+
+@pytest.mark.parametrize("name", ["checkpoint", R1])
+def test_a_key_can_disappear_during_the_load(name: str) -> None:
+    class Fleeting(FakeArea):
+        def getItem(self, key: str) -> str | Missing:
+            return Missing() if key.endswith(name) else super().getItem(key)
+
+    area = Fleeting()
+    area.items = area_with(**{R1: "a", "checkpoint": encode_checkpoint(0, b"c")}).items
+    with pytest.raises(StorageDamaged, match=f"{name}: it is missing"):
+        read_journal(area, PREFIX)

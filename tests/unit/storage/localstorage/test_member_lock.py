@@ -1,0 +1,172 @@
+"""With Web Locks that look like a browser's. `tests/browser` uses real ones."""
+
+import asyncio
+import sys
+from collections.abc import Callable
+from types import ModuleType, SimpleNamespace
+from typing import Any
+
+import pytest
+
+from tests.unit.storage.localstorage.support import APP, MEMBER, OTHER_MEMBER, PREFIX, SESSION
+from wraft.storage.localstorage.errors import InvalidName, LocksUnavailable, MemberInUse
+from wraft.storage.localstorage.fake import FakeJsError, Missing
+from wraft.storage.localstorage.member_lock import lock_member
+
+
+class Proxy:
+    """A function that JavaScript can call until it is destroyed."""
+
+    def __init__(self, function: Callable[[Any], Any]) -> None:
+        self.function = function
+        self.alive = True
+
+    def __call__(self, argument: Any) -> Any:
+        assert self.alive
+        return self.function(argument)
+
+    def destroy(self) -> None:
+        assert self.alive
+        self.alive = False
+
+
+class Promise:
+    def __init__(self) -> None:
+        self.future: asyncio.Future[Any] = asyncio.get_running_loop().create_future()
+
+    def then(self, fulfilled: Callable[[Any], None], rejected: Callable[[Any], None]) -> None:
+        def settle(future: asyncio.Future[Any]) -> None:
+            error = future.exception()
+            if error is None:
+                fulfilled(future.result())
+            else:
+                rejected(error)
+
+        self.future.add_done_callback(settle)
+
+    @staticmethod
+    def withResolvers() -> SimpleNamespace:
+        promise = Promise()
+
+        def resolve(value: object = None) -> None:
+            if not promise.future.done():
+                promise.future.set_result(value)
+
+        return SimpleNamespace(promise=promise, resolve=resolve)
+
+
+class Locks:
+    """The `navigator.locks` of an origin."""
+
+    def __init__(self) -> None:
+        self.held: set[str] = set()
+        self.callbacks: list[Proxy] = []
+        self.promises: list[Promise] = []
+        self.error: Exception | None = None
+
+    def request(self, name: str, options: dict[str, bool], callback: Proxy) -> Promise:
+        assert options == {"ifAvailable": True}
+        self.callbacks.append(callback)
+        self.promises.append(Promise())
+        asyncio.get_running_loop().call_soon(self.answer, name, callback, self.promises[-1])
+        return self.promises[-1]
+
+    def answer(self, name: str, callback: Proxy, promise: Promise) -> None:
+        if self.error is not None:
+            promise.future.set_exception(self.error)
+            return
+        if name in self.held:
+            assert callback(Missing()) is None
+            promise.future.set_result(None)
+            return
+        self.held.add(name)
+        wait = callback(SimpleNamespace(name=name))
+        assert isinstance(wait, Promise)
+
+        def release(_: object) -> None:
+            self.held.discard(name)
+            if not promise.future.done():
+                promise.future.set_result(None)
+
+        wait.future.add_done_callback(release)
+
+
+def open_page(monkeypatch: pytest.MonkeyPatch, navigator: object) -> None:
+    """Install the modules of Pyodide, with this navigator."""
+    js, ffi = ModuleType("js"), ModuleType("pyodide.ffi")
+    vars(js).update(navigator=navigator, Promise=Promise, Object=SimpleNamespace(fromEntries=dict))
+    vars(ffi).update(
+        create_proxy=Proxy, to_js=lambda value, *, dict_converter: dict_converter(value)
+    )
+    monkeypatch.setitem(sys.modules, "js", js)
+    monkeypatch.setitem(sys.modules, "pyodide", ModuleType("pyodide"))
+    monkeypatch.setitem(sys.modules, "pyodide.ffi", ffi)
+
+
+@pytest.fixture
+def locks(monkeypatch: pytest.MonkeyPatch) -> Locks:
+    locks = Locks()
+    open_page(monkeypatch, SimpleNamespace(locks=locks))
+    return locks
+
+
+async def settled() -> None:
+    for _ in range(5):
+        await asyncio.sleep(0)
+
+
+async def test_one_tab_at_a_time_holds_the_lock_of_a_member(locks: Locks) -> None:
+    lock = await lock_member(APP, SESSION, MEMBER)
+    with pytest.raises(MemberInUse, match="Another tab of this browser already runs"):
+        await lock_member(APP, SESSION, MEMBER)
+    assert locks.held == {PREFIX} == {lock.name}
+    lock.release()
+    lock.release()
+    await settled()
+    assert locks.held == set()
+    assert not any(callback.alive for callback in locks.callbacks)
+    await lock_member(APP, SESSION, MEMBER)
+    await lock_member(APP, SESSION, OTHER_MEMBER)
+    await lock_member("bench", SESSION, MEMBER)
+    assert len(locks.held) == 3
+
+
+@pytest.mark.parametrize("navigator", [SimpleNamespace(), SimpleNamespace(locks=Missing())])
+async def test_a_page_without_web_locks_is_refused(
+    monkeypatch: pytest.MonkeyPatch, navigator: object
+) -> None:
+    open_page(monkeypatch, navigator)
+    with pytest.raises(LocksUnavailable, match="only over https and on localhost"):
+        await lock_member(APP, SESSION, MEMBER)
+
+
+async def test_a_page_that_may_not_use_web_locks_is_refused(locks: Locks) -> None:
+    locks.error = FakeJsError("SecurityError", "a reason")
+    with pytest.raises(LocksUnavailable, match="a reason"):
+        await lock_member(APP, SESSION, MEMBER)
+    assert [callback.alive for callback in locks.callbacks] == [False]
+
+
+async def test_a_stolen_lock_raises_no_error(locks: Locks) -> None:
+    lock = await lock_member(APP, SESSION, MEMBER)
+    locks.promises[0].future.set_exception(FakeJsError("AbortError", "stolen"))
+    await settled()
+    lock.release()
+    await settled()
+
+
+async def test_a_cancelled_request_holds_no_lock(locks: Locks) -> None:
+    task = asyncio.get_running_loop().create_task(lock_member(APP, SESSION, MEMBER))
+    await asyncio.sleep(0)
+    task.cancel()
+    with pytest.raises(asyncio.CancelledError):
+        await task
+    await settled()
+    assert len(locks.callbacks) == 1
+    assert locks.held == set()
+
+
+async def test_the_names_are_checked(locks: Locks) -> None:
+    with pytest.raises(InvalidName):
+        await lock_member(APP, "", MEMBER)
+    assert locks.callbacks == []

@@ -1,0 +1,231 @@
+"""What the conformance suite (`tests/conformance/test_localstorage.py`) does not cover."""
+
+from collections.abc import Callable
+
+import pytest
+
+from tests.unit.storage.localstorage.support import (
+    PREFIX,
+    append,
+    checkpoint,
+    fail,
+    loaded,
+    opened,
+    run,
+)
+from wraft.storage.localstorage import LocalStorage
+from wraft.storage.localstorage.errors import (
+    InvalidName,
+    StorageAltered,
+    StorageClosed,
+    StorageDamaged,
+    StorageFull,
+    StorageRefused,
+)
+from wraft.storage.localstorage.fake import FakeArea, FakeJsError, Missing
+
+FIRST = f"{PREFIX}r000000000001"
+
+
+def test_a_record_is_one_key_with_one_code_unit_a_byte() -> None:
+    area = FakeArea()
+    append(opened(area), b"a\xff")
+    del area.items[f"{PREFIX}owner"]
+    assert area.items == {FIRST: "a\xff"}
+
+
+def test_used_counts_keys_and_values() -> None:
+    area = FakeArea()
+    storage = opened(area)
+    assert storage.used == area.used > 0
+    append(storage, b"\xff" * 10)
+    assert storage.used == area.used
+    checkpoint(storage, b"\x3d\xd8\x00\xde!")
+    append(storage, b"")
+    assert storage.used == area.used
+    assert opened(area).used == area.used
+
+
+def test_an_exception_of_done_reaches_the_caller() -> None:
+    def done(error: Exception | None) -> None:
+        raise KeyError(error)
+
+    storage = opened(FakeArea())
+    with pytest.raises(KeyError):
+        storage.append(b"1", done)
+    assert append(storage, b"2") is None
+
+
+def test_a_record_must_be_bytes() -> None:
+    storage = opened(FakeArea())
+    for other in (None, "text", bytearray(b"2")):
+        with pytest.raises(TypeError, match="record must be bytes, not"):
+            append(storage, other)  # type: ignore[arg-type]  # the mistake
+        with pytest.raises(TypeError, match="record must be bytes, not"):
+            storage.checkpoint(other, print)  # type: ignore[arg-type]
+    assert append(storage, b"1") is None
+
+
+def test_the_prefix_must_be_that_of_a_journal() -> None:
+    with pytest.raises(InvalidName):
+        LocalStorage(FakeArea(), PREFIX[:-1])
+
+
+def test_a_storage_loads_once() -> None:
+    for use in (LocalStorage.load, LocalStorage.close):
+        storage = LocalStorage(FakeArea(), PREFIX)
+        run(use(storage))
+        with pytest.raises(RuntimeError, match="loads only once"):
+            run(storage.load())
+
+
+def test_writes_before_load_and_after_close_fail() -> None:
+    area = FakeArea()
+    storage = LocalStorage(area, PREFIX)
+    assert isinstance(append(storage, b"early"), StorageClosed)
+    assert isinstance(checkpoint(storage, b"early"), StorageClosed)
+    assert area.items == {}
+    run(storage.load())
+    run(storage.close())
+    assert isinstance(append(storage, b"late"), StorageClosed)
+    assert isinstance(checkpoint(storage, b"late"), StorageClosed)
+    assert loaded(area).records == []
+
+
+# --- errors of the browser ------------------------------------------------------------------------
+
+
+def test_a_journal_in_a_full_storage_loads_and_writes_fail() -> None:
+    area = FakeArea(quota=10)
+    storage = LocalStorage(area, PREFIX)
+    assert run(storage.load()).records == []
+    assert isinstance(append(storage, b"1"), StorageFull)
+    assert area.items == {}
+
+
+def test_an_area_that_cannot_be_read_is_refused() -> None:
+    class Forbidden(FakeArea):
+        def key(self, index: int) -> str | Missing:
+            raise FakeJsError("SecurityError", "a reason")
+
+    area = Forbidden()
+    area.setItem("k", "v")
+    with pytest.raises(StorageRefused, match="a reason"):
+        run(LocalStorage(area, PREFIX).load())
+
+
+def test_every_error_of_the_browser_fails_the_write() -> None:
+    area = FakeArea()
+    storage = opened(area)
+    del area.items  # now every access fails
+    refused = append(storage, b"1")
+    assert isinstance(refused, StorageRefused)
+    area.items = {}
+    assert append(storage, b"2") is refused
+
+
+def test_a_checkpoint_counts_even_if_the_old_records_cannot_be_removed() -> None:
+    area = FakeArea()
+    storage = opened(area)
+    append(storage, b"1")
+    fail(area, "remove", "/r")
+    assert checkpoint(storage, b"all") is None
+    assert isinstance(append(storage, b"2"), StorageRefused)
+    storage = LocalStorage(area, PREFIX)
+    assert run(storage.load()).checkpoint == b"all"
+    assert isinstance(append(storage, b"2"), StorageRefused)
+    assert FIRST in area.items
+    area.before_change = None
+    assert (loaded(area).checkpoint, loaded(area).records) == (b"all", [])
+    assert FIRST not in area.items
+
+
+# --- other windows --------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("write", [append, checkpoint])
+def test_a_member_notices_that_its_journal_was_removed(
+    write: Callable[[LocalStorage, bytes], Exception | None],
+) -> None:
+    area = FakeArea()
+    storage = opened(area)
+    append(storage, b"1")
+    area.clear()
+    refused = write(storage, b"2")
+    assert isinstance(refused, StorageAltered)
+    assert "was removed" in str(refused)
+    assert append(storage, b"3") is refused
+    assert area.items == {}
+
+
+def test_only_the_window_that_loaded_last_can_write() -> None:
+    area = FakeArea()
+    early, late = opened(area), opened(area)
+    assert append(late, b"1") is None
+    refused = append(early, b"2")
+    assert isinstance(refused, StorageAltered)
+    assert "Another window" in str(refused)
+    assert checkpoint(opened(area), b"all") is None
+    assert isinstance(append(late, b"2"), StorageAltered)
+    assert loaded(area).checkpoint == b"all"
+
+
+def test_a_damaged_journal_is_not_changed() -> None:
+    area = FakeArea()
+    append(opened(area), b"1")
+    area.setItem(FIRST, "\u20ac")
+    before = dict(area.items)
+    storage = LocalStorage(area, PREFIX)
+    with pytest.raises(StorageDamaged):
+        run(storage.load())
+    assert isinstance(append(storage, b"2"), StorageClosed)
+    assert area.items == before
+
+
+# --- clean shutdown -------------------------------------------------------------------------------
+
+
+def test_the_next_load_returns_the_shutdown_marker() -> None:
+    area = FakeArea()
+    storage = opened(area)
+    append(storage, b"one")
+    storage.shut_down("start 7, cleanly")
+    assert isinstance(append(storage, b"late"), StorageClosed)
+    storage.shut_down("start 8")
+    assert loaded(area).shutdown_marker == "start 7, cleanly"
+    assert loaded(area).shutdown_marker is None, "the load before did not shut down"
+
+
+def test_the_marker_does_not_count_for_an_older_journal() -> None:
+    area = FakeArea()
+    storage = opened(area)
+    append(storage, b"one")
+    before = dict(area.items)
+    append(storage, b"two")
+    storage.shut_down("start 7")
+    area.items = {**before, f"{PREFIX}owner": area.items[f"{PREFIX}owner"]}
+    assert loaded(area).shutdown_marker is None
+
+
+def test_a_storage_whose_writes_fail_stores_no_marker() -> None:
+    area = FakeArea()
+    storage = opened(area)
+    fail(area, "set", "owner")
+    storage.shut_down("start 7")
+    assert isinstance(storage.problem, StorageRefused)
+    area.before_change = None
+    assert loaded(area).shutdown_marker is None
+    replaced = opened(area)
+    opened(area)
+    replaced.shut_down("start 8")
+    assert loaded(area).shutdown_marker is None
+
+
+def test_a_shutdown_without_a_marker_can_set_the_error_of_later_writes() -> None:
+    area = FakeArea()
+    storage = opened(area)
+    problem = ValueError("the other storage failed")
+    storage.shut_down(None, problem)
+    storage.shut_down("start 7")
+    assert append(storage, b"late") is problem
+    assert loaded(area).shutdown_marker is None

@@ -1,0 +1,71 @@
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from wraft.storage.sqlite.errors import StorageInUse
+from wraft.storage.sqlite.file_lock import FileLock
+
+
+@pytest.fixture
+def path(tmp_path: Path) -> Path:
+    path = tmp_path / "a file"
+    path.write_bytes(b"something")
+    return path
+
+
+def test_a_file_is_locked_once_until_it_is_released(path: Path) -> None:
+    lock = FileLock(path)
+    with pytest.raises(StorageInUse, match="a file is already open"):
+        FileLock(path)
+    lock.release()
+    FileLock(path).release()
+
+
+def test_the_lock_excludes_other_processes(path: Path) -> None:
+    attempt = (
+        "import pathlib, sys; from wraft.storage.sqlite.file_lock import FileLock; "
+        "FileLock(pathlib.Path(sys.argv[1]))"
+    )
+    lock = FileLock(path)
+    excluded = subprocess.run(
+        [sys.executable, "-c", attempt, path], check=False, capture_output=True, text=True
+    )
+    lock.release()
+    assert "StorageInUse" in excluded.stderr
+    subprocess.run([sys.executable, "-c", attempt, path], check=True)
+
+
+def test_links_to_a_locked_file_are_locked(path: Path) -> None:
+    lock = FileLock(path)
+    for link in (os.symlink, os.link):
+        other = path.with_name(link.__name__)
+        link(path, other)
+        with pytest.raises(StorageInUse):
+            FileLock(other)
+    lock.release()
+
+
+def test_a_lock_is_valid_while_the_path_leads_to_its_file(path: Path) -> None:
+    lock = FileLock(path)
+    assert lock.is_valid()
+    content = path.read_bytes()
+    path.rename(path.with_name("elsewhere"))
+    assert not lock.is_valid()
+    path.write_bytes(content)
+    assert not lock.is_valid()
+    path.with_name("elsewhere").replace(path)
+    assert lock.is_valid()
+    lock.release()
+
+
+def test_a_file_that_cannot_be_opened_is_not_locked(path: Path) -> None:
+    with pytest.raises(FileNotFoundError):
+        FileLock(path.with_name("missing"))
+    folder = path.with_name("folder")
+    folder.mkdir()
+    for _ in range(2):
+        with pytest.raises(IsADirectoryError):
+            FileLock(folder)

@@ -1,0 +1,67 @@
+"""Members, logs and journals in any state, for the tests of the invariants."""
+
+from math import inf
+
+from msgspec import Struct
+
+from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.effects import Output, Write
+from wraft.core.log.log import Log
+from wraft.core.log.progress import PeerProgress
+from wraft.core.types import Role
+from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.wire.records import Step
+from wraft.testing.invariants.durable import Durable
+
+ABC = Configuration.of("abc")
+
+
+class FakeMember(Struct):
+    """A ``MemberView``."""
+
+    node_id: str = "a"
+    role: Role = Role.FOLLOWER
+    term: int = 1
+    voted_for: str | None = None
+    leader: str | None = None
+    commit_index: int = 0
+    durable_index: int = 0
+    log: Log = Log()
+    configuration: Configuration = ABC
+    configuration_index: int = 1
+    tombstones: frozenset[str] = frozenset()
+    removed: bool = False
+    now: float = 0.0
+    config: Config = Config()
+    progress: dict[str, PeerProgress] = {}
+    recovering: bool = False
+    memory_epoch: int = 0
+    cloned: bool = False
+
+
+def leader(node_id: str, term: int, **state: object) -> FakeMember:
+    return FakeMember(node_id, Role.LEADER, term, node_id, **state)  # type: ignore[arg-type]
+
+
+def entry(index: int, term: int, data: bytes = b"x", kind: int = COMMAND) -> Entry:
+    return Entry(index, term, kind, data)  # type: ignore[arg-type]
+
+
+def log(*terms: int) -> Log:
+    return Log([entry(index, term) for index, term in enumerate(terms, 1)])
+
+
+def durable(node_id: str, *terms: int, term: int = 0, vote: str | None = None) -> Durable:
+    """The durable state of a member whose entries have these terms."""
+    state = Durable(node_id)
+    entries = tuple(entry(index, of) for index, of in enumerate(terms, 1))
+    state.add(Step(2, term or max(terms, default=0), vote, 0, entries))
+    return state
+
+
+def wrote(*entries: Entry, truncate_from: int = 0) -> Output:
+    return Output(inf, write=Write(1, 1, None, truncate_from, entries, False))
+
+
+NOTHING = Output(inf)

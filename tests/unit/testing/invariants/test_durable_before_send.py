@@ -1,0 +1,45 @@
+import pytest
+
+from tests.unit.testing.invariants.support import durable, entry
+from wraft.core.wire.messages import AppendEntries, AppendReply, Message, RequestVote, VoteReply
+from wraft.core.wire.proposals import Forward, ForwardReply
+from wraft.testing.invariants import InvariantViolated
+from wraft.testing.invariants.durable_before_send import DurableBeforeSend
+
+SENDER = durable("a", 1, 1, term=2, vote="b")
+
+
+@pytest.mark.parametrize(
+    "to,message",
+    [
+        ("b", AppendEntries(3, 0, 0, 0, ())),
+        ("b", ForwardReply(3, 0, ())),
+        ("b", AppendReply(3, False, 0)),
+        ("b", AppendReply(2, True, 3)),
+        ("b", VoteReply(3, False, False)),
+        ("b", VoteReply(3, True, False)),
+        ("c", VoteReply(2, True, False)),
+        ("b", VoteReply(3, False, True)),
+        ("b", RequestVote(2, 2, 1, False)),
+        ("b", RequestVote(3, 2, 1, False)),
+    ],
+)
+def test_what_a_message_reports_must_be_durable(to: str, message: Message) -> None:
+    with pytest.raises(InvariantViolated, match="only term 2, vote b and entries up to 2"):
+        DurableBeforeSend().transmitted(SENDER, to, message)
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        AppendEntries(2, 2, 1, 0, (entry(3, 2),)),
+        AppendReply(2, True, 2),
+        AppendReply(2, False, 9),
+        VoteReply(2, True, False),
+        VoteReply(3, True, True),
+        RequestVote(3, 2, 1, True),
+        Forward(()),
+    ],
+)
+def test_other_messages_may_leave(message: Message) -> None:
+    DurableBeforeSend().transmitted(SENDER, "b", message)

@@ -1,0 +1,40 @@
+import pytest
+
+from tests.unit.testing.invariants.support import (
+    NOTHING,
+    FakeMember,
+    durable,
+    entry,
+    leader,
+    log,
+    wrote,
+)
+from wraft.core.consensus.effects import Output
+from wraft.core.log.log import Log
+from wraft.testing.invariants import InvariantViolated
+from wraft.testing.invariants.leader_append_only import LeaderAppendOnly
+
+
+@pytest.mark.parametrize(
+    "after,output,problem",
+    [
+        (log(1), NOTHING, "had entry 2 of term 2"),
+        (log(1, 1), NOTHING, "had entry 2 of term 2"),
+        (log(1, 2), wrote(entry(2, 2), truncate_from=2), "truncates its journal from entry 2"),
+    ],
+)
+def test_a_leader_does_not_truncate(after: Log, output: Output, problem: str) -> None:
+    invariant = LeaderAppendOnly()
+    invariant.stepped(leader("a", 2, log=log(1)), NOTHING)
+    invariant.stepped(leader("a", 2, log=log(1, 2)), NOTHING)
+    with pytest.raises(InvariantViolated, match=problem):
+        invariant.stepped(leader("a", 2, log=after), output)
+
+
+def test_a_deposed_leader_may_truncate_and_lead_again() -> None:
+    invariant = LeaderAppendOnly()
+    invariant.stepped(leader("a", 2, log=log(1, 2)), NOTHING)
+    invariant.stepped(FakeMember("a", term=3, log=log(1)), NOTHING)
+    invariant.stepped(leader("a", 4, log=log(1)), wrote(truncate_from=2))
+    invariant.started(FakeMember("a"), durable("a"))
+    invariant.stepped(leader("a", 4, log=log()), NOTHING)

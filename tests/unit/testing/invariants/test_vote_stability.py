@@ -1,0 +1,84 @@
+import pytest
+
+from tests.unit.testing.invariants.support import NOTHING, FakeMember, durable, leader
+from wraft.core.wire.messages import RequestVote, VoteReply
+from wraft.testing.invariants import InvariantViolated
+from wraft.testing.invariants.vote_stability import VoteStability
+
+VOTE = VoteReply(1, granted=True, pre=False)
+
+
+def test_a_member_does_not_change_its_vote_in_memory() -> None:
+    invariant = VoteStability()
+    invariant.started(FakeMember(voted_for=None), durable("a"))
+    invariant.stepped(FakeMember(voted_for="b"), NOTHING)
+    with pytest.raises(InvariantViolated, match="from b to c"):
+        invariant.stepped(FakeMember(voted_for="c"), NOTHING)
+
+
+def test_a_member_does_not_change_a_sent_vote_in_a_restart() -> None:
+    invariant = VoteStability()
+    invariant.transmitted(durable("a"), "b", VOTE)
+    invariant.transmitted(durable("a"), "b", VOTE)
+    invariant.started(FakeMember(), durable("a"))
+    with pytest.raises(InvariantViolated, match="a votes for b and for c in term 1"):
+        invariant.transmitted(durable("a"), "c", VOTE)
+
+
+@pytest.mark.parametrize("requests", [True, False])
+def test_a_candidate_votes_for_itself(requests: bool) -> None:
+    invariant = VoteStability()
+    invariant.started(FakeMember(voted_for="a"), durable("a"))
+    if requests:
+        invariant.transmitted(durable("a"), "b", RequestVote(1, 0, 0, False))
+    else:
+        invariant.stepped(leader("a", 1), NOTHING)
+    with pytest.raises(InvariantViolated, match="a votes for a and for c"):
+        invariant.transmitted(durable("a"), "c", VOTE)
+
+
+def test_pre_votes_and_rejections_are_no_votes() -> None:
+    invariant = VoteStability()
+    for to in "bc":
+        invariant.transmitted(durable("a"), to, VoteReply(1, True, True))
+        invariant.transmitted(durable("a"), to, VoteReply(1, False, False))
+    invariant.transmitted(durable("a"), "b", RequestVote(1, 0, 0, True))
+
+
+def cloned_after_election() -> VoteStability:
+    """ "b" is the leader of term 2 by the vote of "a", which then becomes a clone."""
+    invariant = VoteStability()
+    invariant.transmitted(durable("a", term=2), "b", VoteReply(2, granted=True, pre=False))
+    invariant.started(leader("b", 2), durable("b"))
+    invariant.stepped(leader("b", 2), NOTHING)
+    invariant.cloned(durable("a", term=1))
+    invariant.started(FakeMember("a"), durable("a"))
+    return invariant
+
+
+def test_a_clone_may_vote_again_only_if_the_original_has_elected_nobody() -> None:
+    invariant = VoteStability()
+    invariant.transmitted(durable("a", term=2), "b", VoteReply(2, granted=True, pre=False))
+    invariant.cloned(durable("a", term=1))
+    invariant.transmitted(durable("a"), "c", VoteReply(2, granted=True, pre=False))
+    with pytest.raises(InvariantViolated, match="votes for b and for c in term 2"):
+        cloned_after_election().transmitted(durable("a"), "c", VoteReply(2, True, False))
+
+
+def test_a_clone_recovers_in_no_lower_term_than_that_of_a_leader_it_has_elected() -> None:
+    for term in (1, 2):
+        invariant = cloned_after_election()
+        invariant.stepped(FakeMember("a"), NOTHING)
+        invariant.stepped(FakeMember("a", recovering=True, cloned=True), NOTHING)
+        if term == 2:
+            invariant.stepped(FakeMember("a", term=term), NOTHING)
+        else:
+            with pytest.raises(InvariantViolated, match="recovers in term 1, but the original"):
+                invariant.stepped(FakeMember("a", term=term), NOTHING)
+
+
+def test_a_clone_that_crashes_early_does_not_know_that_it_is_one() -> None:
+    invariant = cloned_after_election()
+    invariant.stepped(FakeMember("a", recovering=True, cloned=True), NOTHING)
+    invariant.started(FakeMember("a"), durable("a"))
+    invariant.stepped(FakeMember("a"), NOTHING)

@@ -1,0 +1,76 @@
+from hypothesis import given
+from hypothesis import strategies as st
+
+from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, KeyValue, KeyValueCommand, Put
+from wraft.testing.linearizability import (
+    UNKNOWN,
+    Append,
+    CounterModel,
+    Get,
+    KeyValueModel,
+    ListModel,
+    Model,
+    Operation,
+    ReadAll,
+    Result,
+    StateModel,
+    check,
+)
+
+commands = st.one_of(
+    st.builds(Put, st.just("x"), st.sampled_from("12")),
+    st.builds(Delete, st.just("x")),
+    st.builds(CompareAndSet, st.just("x"), st.none() | st.sampled_from("12"), st.just("3")),
+)
+
+
+@given(st.lists(commands))
+def test_the_models_of_keyvalue_behave_like_it(sequence: list[KeyValueCommand]) -> None:
+    real, model = KeyValue(), KeyValueModel()
+    own: StateModel[KeyValueCommand, str | None] = StateModel(KeyValue)
+    state, encoded = model.initial, own.initial
+    for command in sequence:
+        expected = real.apply(command)
+        state, output = model.apply(state, command)
+        assert output == expected
+        assert model.apply(state, Get("x")) == (state, real.items.get("x"))
+        assert own.step(encoded, command, "another output") is None
+        after = own.step(encoded, command, expected)
+        assert after is not None
+        encoded = after
+
+
+def test_a_counter_returns_its_sum() -> None:
+    assert CounterModel().apply(3, 4) == (7, 7)
+
+
+def test_a_list_shows_a_duplicated_write() -> None:
+    assert ListModel().apply(("a",), Append("b")) == (("a", "b"), 2)
+    history: list[Operation[Append | ReadAll, int | tuple[str, ...]]] = [
+        Operation("a", "list", Append("x"), 1, 0, 1),
+        Operation("b", "list", ReadAll(), ("x", "x"), 2, 3),
+    ]
+    assert check(ListModel(), history).result is Result.NOT_LINEARIZABLE
+
+
+def test_an_unknown_output_fits_always() -> None:
+    assert KeyValueModel().step(("1",), Put("x", "2"), UNKNOWN) == ("2",)
+    assert KeyValueModel().step(("1",), Put("x", "2"), None) is None
+
+
+class StaleReads:
+    """A counter whose reads, which add 0, may return an earlier sum."""
+
+    initial = 0
+
+    def step(self, state: int, wanted: int, output: object) -> int | None:
+        if wanted == 0 and isinstance(output, int):
+            return state if output <= state else None
+        return state + wanted
+
+
+def test_a_model_can_permit_several_outputs() -> None:
+    model: Model[int, int, int] = StaleReads()
+    history = [Operation("a", 0, 5, 5, 0, 1), Operation("b", 0, 0, 0, 2, 3)]
+    assert check(model, history).result is Result.LINEARIZABLE
+    assert check(CounterModel(), history).result is Result.NOT_LINEARIZABLE

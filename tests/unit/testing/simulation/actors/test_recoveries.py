@@ -1,0 +1,42 @@
+import logging
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.testing.simulation.support import leader_of, running
+from wraft.testing import PROFILES, simulate
+from wraft.testing.invariants import InvariantViolated
+
+RECOVERY = PROFILES["recovery"]
+
+
+@pytest.fixture(autouse=True)
+def _quiet(caplog: pytest.LogCaptureFixture) -> None:
+    caplog.set_level(logging.CRITICAL, logger="wraft.core")
+
+
+def test_a_recovery_starts_a_new_generation_and_old_members_may_return() -> None:
+    occurred: set[str] = set()
+    for seed in range(6):
+        cluster = simulate(seed, profile=RECOVERY).cluster
+        occurred.update(cluster.counts)
+        assert len(cluster.histories) == cluster.counts["recovery"] + 1
+        assert not any(cluster.members[name].running for name in cluster.retired)
+    assert occurred >= {
+        "recovery",
+        "recovery refused",
+        "old member lost",
+        "old member returns",
+        "old member learned of its removal",
+    }
+
+
+def test_a_recovery_within_the_old_generation_is_a_violation(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    world = running(replace(RECOVERY, established=1.0), 0.0)
+    survivor = leader_of(world.cluster)
+    monkeypatch.setattr("wraft.core.journal.recovery.next_generation", lambda term: term + 1)
+    world.cluster.crash(survivor)
+    with pytest.raises(InvariantViolated, match="recovery: "):
+        world.recoveries.recover(world.cluster.members[survivor])

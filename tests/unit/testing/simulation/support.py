@@ -1,0 +1,53 @@
+"""Simulated clusters without random faults, for tests that cause faults themselves."""
+
+from wraft.core.consensus.raft import Raft
+from wraft.testing.simulation.cluster import SimulatedCluster
+from wraft.testing.simulation.profile import Profile
+from wraft.testing.simulation.world import SimulatedWorld
+
+QUIET = Profile(
+    name="quiet",
+    established=1.0,
+    asynchronous_storage=0.0,
+    torn_writes=0.0,
+    timer_early=0.0,
+    busy=0.0,
+)
+
+
+WITH_CLONES = Profile(
+    name="clones",
+    established=1.0,
+    few_sessions=0.0,
+    torn_writes=0.0,
+    timer_early=0.0,
+    busy=0.0,
+    notice_delay=0.01,
+    clone_every=1e9,
+)
+
+
+def running(profile: Profile = QUIET, seconds: float = 2.0) -> SimulatedWorld:
+    """A world whose cluster has run for a while and has a leader. Its actors have not started."""
+    world = SimulatedWorld(1, profile)
+    while world.cluster.now < seconds or not world.cluster.leaders:
+        world.cluster.schedule.run_next()
+    return world
+
+
+def run(cluster: SimulatedCluster, seconds: float) -> None:
+    """Let time pass."""
+    end = cluster.now + seconds
+    while cluster.now < end:
+        cluster.schedule.run_next()
+
+
+def raft_of(cluster: SimulatedCluster, name: str) -> Raft:
+    raft = cluster.members[name].raft
+    assert raft is not None
+    return raft
+
+
+def leader_of(cluster: SimulatedCluster) -> str:
+    (name,) = cluster.leaders
+    return name

@@ -1,0 +1,70 @@
+"""Large messages in chunks."""
+
+import struct
+
+import msgspec
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from wraft.transport.common.link.chunks import MAX_CHUNK, Assembler, digest_of, split
+from wraft.transport.common.link.framing import CHUNK_HEADER, MAX_FRAME, Chunk, FrameError, decode
+
+
+def chunks_of(payload: bytes, *, message: int = 1, size: int = MAX_CHUNK) -> list[Chunk]:
+    chunks = [decode(frame) for frame in split(message, payload, size=size)]
+    assert all(isinstance(chunk, Chunk) for chunk in chunks)
+    return chunks  # type: ignore[return-value]
+
+
+def test_a_chunk_has_the_bytes_of_the_protocol() -> None:
+    (frame,) = split(9, b"abc")
+    assert frame == b"\x02" + struct.pack(">III", 9, 0, 3) + digest_of(b"abc") + b"abc"
+
+
+def test_a_message_is_cut_into_frames_of_the_largest_size() -> None:
+    frames = list(split(1, bytes(2 * MAX_CHUNK + 1)))
+    assert [len(frame) for frame in frames] == [MAX_FRAME, MAX_FRAME, CHUNK_HEADER.size + 1]
+
+
+@given(st.lists(st.binary(min_size=1, max_size=100), max_size=5), st.integers(1, 120))
+def test_messages_are_put_together_again(payloads: list[bytes], size: int) -> None:
+    assembler = Assembler(100)
+    done = [
+        assembler.add(chunk)
+        for number, payload in enumerate(payloads)
+        for chunk in chunks_of(payload, message=number, size=size)
+    ]
+    assert [payload for payload in done if payload is not None] == payloads
+
+
+@given(st.data())
+def test_chunks_in_another_order_are_rejected(data: st.DataObject) -> None:
+    chunks = chunks_of(bytes(range(100)), size=9)
+    order = data.draw(st.permutations(chunks).filter(lambda order: order != chunks))
+    assembler = Assembler(100)
+    with pytest.raises(FrameError):
+        list(map(assembler.add, order))
+
+
+FIRST, SECOND, THIRD = chunks_of(bytes(30), size=10)
+
+
+@pytest.mark.parametrize(
+    "chunks,problem",
+    [
+        ([FIRST, THIRD], "a chunk at offset 20 instead of 10"),
+        ([FIRST, SECOND, msgspec.structs.replace(THIRD, data=b"1" + bytes(9))], "digest"),
+        ([FIRST, chunks_of(bytes(30), message=2)[0]], "message 2 begins inside message 1"),
+        ([msgspec.structs.replace(FIRST, length=5)], "length or digest"),
+        ([chunks_of(bytes(101), size=1)[0]], "101 bytes, but the limit is 100"),
+        ([Chunk(1, 0, 0, digest_of(b""), b"")], "offset 0"),
+    ],
+    ids=["missing", "changed", "mixed", "longer than announced", "over the limit", "empty"],
+)
+def test_invalid_chunks_are_rejected(chunks: list[Chunk], problem: str) -> None:
+    assembler = Assembler(100)
+    *valid, invalid = chunks
+    assert not any(map(assembler.add, valid))
+    with pytest.raises(FrameError, match=problem):
+        assembler.add(invalid)

@@ -1,0 +1,87 @@
+"""Cluster keys, and the texts that users paste."""
+
+import hashlib
+
+import pytest
+
+from wraft.transport.common.cluster_key import (
+    Durability,
+    InvalidInvitationError,
+    cluster_name,
+    durability_of,
+    is_key,
+    key_bytes,
+    new_key,
+    parse_invitation,
+    room_id,
+)
+
+KEY = "0123456789abcdef0123456789abcdef"
+
+
+@pytest.mark.parametrize("durability,firsts", [("disk", "01234567"), ("browser", "89abcdef")])
+def test_the_first_digit_of_a_new_key_has_the_durability(durability: str, firsts: str) -> None:
+    keys = {new_key(Durability(durability)) for _ in range(500)}
+    assert len(keys) == 500
+    assert all(map(is_key, keys))
+    assert {key[0] for key in keys} == set(firsts)
+    for first in firsts + firsts.upper():
+        assert durability_of(first + KEY[1:]) == durability
+
+
+def test_a_durability_can_be_given_by_its_name_and_nothing_else() -> None:
+    assert durability_of(new_key("browser")) is Durability.BROWSER  # type: ignore[arg-type]
+    with pytest.raises(ValueError, match="'memory' is not a valid Durability"):
+        new_key("memory")  # type: ignore[arg-type]
+
+
+def test_the_names_of_a_cluster_are_hashes_of_its_key() -> None:
+    assert room_id(KEY) == hashlib.sha256(b"raft room " + bytes.fromhex(KEY)).hexdigest()
+    assert cluster_name(KEY) == room_id(KEY)[:16]
+
+
+@pytest.mark.parametrize("text", ["", KEY[:-1], KEY + "0", f"{KEY}\n", "g" * 32])
+def test_anything_else_is_no_key(text: str) -> None:
+    assert not is_key(text)
+    for use in durability_of, key_bytes:
+        with pytest.raises(ValueError, match="not a cluster key: it has 32"):
+            use(text)
+
+
+def test_capital_letters_are_accepted_only_from_users() -> None:
+    assert is_key(KEY.upper())
+    with pytest.raises(ValueError, match="lower-case"):
+        key_bytes(KEY.upper())
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        KEY,
+        KEY.upper(),
+        f"  {KEY}\n",
+        f"#{KEY}",
+        f"http://wraft1.localhost:8000/todo/#{KEY}/",
+        f"https://example.org/todo/#{KEY}/active",
+        f"Join us: <http://wraft1.localhost:8000/todo/#{KEY}/>.",
+        f"http://a/#{KEY}/ http://b/#{KEY}/",
+    ],
+)
+def test_the_key_is_found_in_a_link_or_a_text(text: str) -> None:
+    assert parse_invitation(text) == KEY
+
+
+@pytest.mark.parametrize(
+    "text,sentence",
+    [
+        ("", "Give the cluster key"),
+        ("  ", "Give the cluster key"),
+        ("hello", "neither a cluster key nor a member's link"),
+        (KEY[:-1], "neither"),
+        ("http://wraft1.localhost:8000/todo/", "neither"),
+        (f"{KEY} {KEY[::-1]}", "more than one"),
+    ],
+)
+def test_a_text_without_exactly_one_key_is_rejected(text: str, sentence: str) -> None:
+    with pytest.raises(InvalidInvitationError, match=sentence):
+        parse_invitation(text)

@@ -1,0 +1,74 @@
+"""Incarnations: which one of a member is the newest."""
+
+import itertools
+
+import pytest
+
+from wraft.transport.common.incarnations import (
+    Comparison,
+    Incarnation,
+    IncarnationHistory,
+    IncarnationsSeen,
+)
+
+ONE, TWO = "1" * 16, "2" * 16
+
+
+def make(number: int, nonce: str = "a", proof: str = "0") -> Incarnation:
+    return Incarnation(number, nonce * 16, proof * 64)
+
+
+def test_the_number_decides_and_then_the_nonce_but_never_the_proof() -> None:
+    in_order = [make(1, "f"), make(2, "1"), make(2, "2"), make(3, "0")]
+    for (place, one), (other, two) in itertools.product(enumerate(in_order), repeat=2):
+        assert one.is_newer_than(two) is (place > other)
+    assert not make(2, proof="1").is_newer_than(make(2))
+
+
+@pytest.mark.parametrize("order", list(itertools.permutations([make(1), make(2), make(2, "b")])))
+def test_the_newest_one_is_found_in_any_order(order: tuple[Incarnation, ...]) -> None:
+    seen = IncarnationsSeen()
+    for incarnation in order:
+        seen.add(ONE, incarnation)
+    assert seen.newest(ONE) == make(2, "b")
+
+
+def test_each_incarnation_is_compared_with_the_newest_one() -> None:
+    seen = IncarnationsSeen()
+    numbers = [2, 2, 3, 2, 3]
+    names = [seen.add(ONE, make(number)).name for number in numbers]
+    assert names == ["CURRENT", "CURRENT", "NEWER", "OLDER", "CURRENT"]
+    assert seen.add(ONE, None) is seen.add(TWO, make(1)) is Comparison.CURRENT
+
+
+def test_older_ones_are_kept_until_the_next_incarnation_is_connected() -> None:
+    seen = IncarnationsSeen()
+    for number in (1, 2, 5, 3, 6):
+        seen.add(ONE, make(number))
+    assert seen.earlier(TWO) == ()
+    for _ in range(2):  # its link can be made again
+        assert seen.earlier(ONE) == (make(1), make(2), make(5))
+    seen.add(ONE, make(7))
+    seen.add(ONE, make(8))
+    assert seen.earlier(ONE) == (make(6), make(7))
+
+
+def test_memory_is_limited() -> None:
+    seen = IncarnationsSeen()
+    for number in range(1, 101):
+        seen.add(ONE, make(number))
+    assert seen.earlier(ONE) == tuple(map(make, range(92, 100)))
+    for number in range(1000):
+        seen.add(f"{number:016x}", make(1))
+    assert seen.newest(ONE) is seen.newest(f"{0:016x}") is None
+    assert seen.newest(f"{999:016x}") == make(1)
+
+
+def test_a_history_has_the_incarnations_that_the_storage_recorded() -> None:
+    history = IncarnationHistory(7, ("a" * 16, "b" * 16, "c" * 16))
+    found = {
+        (number, nonce)
+        for number, nonce in itertools.product(range(1, 12), "abcd")
+        if history.has(make(number, nonce))
+    }
+    assert found == {(5, "a"), (6, "b"), (7, "c")}

@@ -1,0 +1,110 @@
+"""Members in this process that record what their `TcpTransport` reports.
+
+`python -m tests.unit.transport.tcp.members ADDRESSES` runs one in a process of its own.
+"""
+
+import asyncio
+import secrets
+import sys
+from collections import defaultdict
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+from wraft.transport.common.events import PeerLost
+from wraft.transport.common.link.link import LinkSettings
+from wraft.transport.tcp import TcpEvent, TcpSettings, TcpTransport
+
+KEY = "0123456789abcdef" * 2
+TIMEOUT = 30
+"""Seconds until a test that waits in vain fails."""
+PATIENT = TcpSettings(link=LinkSettings(dead_after=3600))
+"""Silence ends no link."""
+
+
+async def until(condition: Callable[[], object], description: str) -> None:
+    """Wait until the condition holds."""
+    try:
+        async with asyncio.timeout(TIMEOUT):
+            while not condition():  # noqa: ASYNC110 - nothing reports it
+                await asyncio.sleep(0.002)
+    except TimeoutError:
+        raise AssertionError(f"timeout: {description}") from None
+
+
+class Member:
+    """A member. Options are those of `TcpTransport`."""
+
+    def __init__(self, number: int | str, *, key: str = KEY, **options: Any) -> None:
+        self.node_id = str(number) * 16 if len(str(number)) == 1 else str(number)
+        self.events: list[TcpEvent] = []
+        self.changes: list[frozenset[str]] = []
+        self.received: dict[str, list[bytes]] = defaultdict(list)
+        self.superseded = 0
+        self.cloned = 0
+        options = {"listen": "127.0.0.1:0", "settings": PATIENT, **options}
+        self.transport = TcpTransport(key, on_event=self.events.append, **options)
+
+    def count_incarnation(self, number: int) -> None:
+        """Number this start, as a journal does that recorded no earlier one."""
+
+        def superseded() -> None:
+            self.superseded += 1
+
+        def cloned() -> None:
+            self.cloned += 1
+
+        self.transport.set_incarnation(number, (secrets.token_hex(8),), superseded, cloned)
+
+    @property
+    def peers(self) -> frozenset[str]:
+        return self.changes[-1] if self.changes else frozenset()
+
+    @property
+    def address(self) -> str:
+        return f"127.0.0.1:{self.transport.port}"
+
+    @property
+    def lost(self) -> list[tuple[str, str]]:
+        return [(event.peer, event.reason) for event in self.events if isinstance(event, PeerLost)]
+
+    async def start(self) -> None:
+        await self.transport.start(self.node_id, self._deliver, self.changes.append)
+
+    def _deliver(self, peer: str, payload: bytes) -> None:
+        assert peer in self.peers, "a message of a peer that is not connected"
+        self.received[peer].append(payload)
+
+
+async def connected(*members: Member) -> None:
+    """Wait until each member is connected to exactly the others."""
+    everyone = {member.node_id for member in members}
+    for member in members:
+        others = everyone - {member.node_id}
+        await until(lambda m=member, o=others: m.peers == o, f"{member.node_id} has {others}")  # type: ignore[misc]
+
+
+async def check_messages(*members: Member) -> None:
+    """Check that a message of each member arrives at each other one."""
+    for sender in members:
+        for receiver in members:
+            if sender is not receiver:
+                received = receiver.received[sender.node_id]
+                before = len(received)
+                assert sender.transport.send(receiver.node_id, b"hello")
+                await until(lambda r=received, b=before: len(r) > b, "a message")  # type: ignore[misc]
+
+
+async def run_program(module: str, argument: str) -> asyncio.subprocess.Process:
+    """Run a module of the tests. Kill the process in the end."""
+    root = Path(__file__).parents[3]
+    return await asyncio.create_subprocess_exec(sys.executable, "-m", module, argument, cwd=root)
+
+
+async def _main(addresses: str) -> None:
+    await Member(3, join=addresses).start()
+    await asyncio.Event().wait()
+
+
+if __name__ == "__main__":
+    asyncio.run(_main(sys.argv[1]))

@@ -1,0 +1,35 @@
+"""Addresses are a host and a port."""
+
+import pytest
+
+from wraft.transport.tcp.addresses import Address, parse_address
+
+
+@pytest.mark.parametrize(
+    "text, address",
+    [
+        ("db1.example:7400", Address("db1.example", 7400)),
+        ("192.0.2.1:1", Address("192.0.2.1", 1)),
+        ("[2001:db8::1]:65535", Address("2001:db8::1", 65535)),
+    ],
+)
+def test_an_address_can_be_parsed_and_printed(text: str, address: Address) -> None:
+    assert parse_address(text) == address
+    assert str(address) == text
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        *("", "db1", "db1:", ":7400", "db1:0", "db1:65536", "db1:x", "db1:-1", "db1:٣"),
+        *("2001:db8::1:7400", "[db1]:7400", "http://db1:7400", "db 1:7400", "x" * 300 + ":1"),
+        *("db1..example:7400", "x" * 64 + ".example:7400"),  # `getaddrinfo` raises a UnicodeError.
+    ],
+)
+def test_others_are_refused(text: str) -> None:
+    with pytest.raises(ValueError, match="is not an address like"):
+        parse_address(text)
+
+
+def test_a_listener_can_use_all_interfaces_and_any_port() -> None:
+    assert parse_address(":0", listen=True) == Address("", 0)

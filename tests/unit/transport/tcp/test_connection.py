@@ -1,0 +1,38 @@
+"""Strangers have little time and few bytes, and a peer that breaks the protocol is lost."""
+
+import asyncio
+
+from tests.unit.transport.tcp.conftest import StartMember
+from tests.unit.transport.tcp.members import connected, until
+from wraft.transport.common.events import AddressFailed
+from wraft.transport.common.link.framing import MAX_FRAME
+from wraft.transport.tcp import ConnectSettings, TcpSettings
+from wraft.transport.tcp.control_frames import LENGTH
+
+
+async def test_a_silent_stranger_is_disconnected(start: StartMember) -> None:
+    member = await start(1, settings=TcpSettings(connect=ConnectSettings(timeout=0.1)))
+    reader, writer = await asyncio.open_connection("127.0.0.1", member.transport.port)
+    assert await reader.read() == b""
+    writer.close()
+
+
+async def test_who_sends_much_before_the_proof_is_disconnected(start: StartMember) -> None:
+    """Here the limit is so low that not even a member can keep it."""
+    member = await start(1, settings=TcpSettings(connect=ConnectSettings(max_unproved=1000)))
+    other = await start(2, join=member.address)
+    await until(lambda: other.events, "it is refused")
+    assert isinstance(other.events[0], AddressFailed)
+    assert member.changes == []
+
+
+async def test_a_peer_with_a_malformed_frame_is_lost_and_connects_again(start: StartMember) -> None:
+    one = await start(1)
+    two = await start(2, join=one.address)
+    await connected(one, two)
+    mesh = two.transport._mesh
+    assert mesh is not None
+    mesh.links.current[one.node_id].connection._write(LENGTH.pack(MAX_FRAME + 1))
+    await until(lambda: one.lost, "the connection ends")
+    assert f"a frame of {MAX_FRAME + 1} bytes" in str(one.events)
+    await connected(one, two)

@@ -1,0 +1,85 @@
+"""Members may share a certificate. Who has it, but not the cluster key, is no member.
+
+For example a member of another cluster with the same certificate.
+"""
+
+import asyncio
+import ssl
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import asynccontextmanager
+from pathlib import Path
+
+import pytest
+
+from tests.unit.transport.tcp.authority import Authority
+from tests.unit.transport.tcp.conftest import StartMember
+from tests.unit.transport.tcp.members import KEY, until
+from wraft.transport.common.events import AddressFailed
+from wraft.transport.tcp import CertificateFiles, NoMemberFound, TcpClient
+
+Handle = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
+
+
+@asynccontextmanager
+async def attacker(certificates: CertificateFiles, handle: Handle) -> AsyncIterator[str]:
+    """Accept connections in place of a member. Yield the address."""
+    tasks: set[asyncio.Task[None]] = set()
+
+    async def accept(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        task = asyncio.current_task()
+        assert task is not None
+        tasks.add(task)
+        try:
+            await handle(reader, writer)
+        except (OSError, asyncio.CancelledError):
+            pass
+        finally:
+            writer.transport.abort()
+
+    server = await asyncio.start_server(
+        accept, "127.0.0.1", 0, ssl=certificates.current().server, ssl_shutdown_timeout=0.1
+    )
+    try:
+        yield f"127.0.0.1:{server.sockets[0].getsockname()[1]}"
+    finally:
+        server.close()
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks)
+
+
+async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+    """Pass on everything."""
+    while data := await reader.read(65_536):
+        writer.write(data)
+    writer.close()
+
+
+async def test_nobody_can_pass_on_the_proofs_of_two_members(
+    start: StartMember, tmp_path: Path
+) -> None:
+    certificates = CertificateFiles(*Authority().issue(tmp_path))
+    one = await start(1, certificates=certificates)
+
+    async def relay(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        tls: ssl.SSLContext = certificates.current().client
+        there = await asyncio.open_connection("127.0.0.1", one.transport.port, ssl=tls)
+        try:
+            await asyncio.gather(copy(reader, there[1]), copy(there[0], writer))
+        finally:
+            there[1].transport.abort()
+
+    async with attacker(certificates, relay) as address:
+        two = await start(2, certificates=certificates, join=address, listen=None)
+        await until(lambda: two.events, "it is told")
+        assert isinstance(two.events[0], AddressFailed)
+        assert one.changes == []
+        await two.transport.stop()
+
+
+async def test_a_client_does_not_accept_its_own_proof(start: StartMember, tmp_path: Path) -> None:
+    certificates = CertificateFiles(*Authority().issue(tmp_path))
+    async with attacker(certificates, copy) as address:
+        client = TcpClient(KEY, address, certificates=certificates)
+        with pytest.raises(NoMemberFound, match="another cluster key"):
+            await client.connect(print, print)

@@ -1,0 +1,156 @@
+"""Members connect over TCP, notice each other's end, and connect again."""
+
+import asyncio
+import datetime as dt
+from pathlib import Path
+
+import pytest
+
+from tests.unit.transport.tcp.authority import Authority
+from tests.unit.transport.tcp.conftest import StartMember
+from tests.unit.transport.tcp.members import (
+    KEY,
+    Member,
+    check_messages,
+    connected,
+    run_program,
+    until,
+)
+from tests.unit.transport.tcp.ports import free_ports
+from wraft.transport.common.events import OlderIncarnationSeen, SupersededBy
+from wraft.transport.tcp import AddressFailed, CertificateFiles, TcpTransport, certificates
+
+OTHER_KEY = "f" * 32
+
+
+async def test_one_known_address_is_enough(start: StartMember) -> None:
+    first = await start(5)
+    others = [await start(number, join=first.address) for number in (1, 2, 8, 9)]
+    await connected(first, *others)
+    await check_messages(first, *others)
+
+
+async def test_members_that_connect_to_each_other_at_once_keep_one_connection(
+    start: StartMember,
+) -> None:
+    for _ in range(10):
+        addresses = [f"127.0.0.1:{port}" for port in free_ports(2)]
+        one = Member(1, listen=addresses[0], join=addresses)
+        two = Member(2, listen=addresses[1], join=addresses)
+        await asyncio.gather(one.start(), two.start())
+        await connected(one, two)
+        await check_messages(one, two)
+        assert one.changes == [{two.node_id}]
+        assert two.changes == [{one.node_id}]
+        await one.transport.stop()
+        await two.transport.stop()
+
+
+async def test_a_killed_process_is_lost_at_once(start: StartMember) -> None:
+    """Silence ends no link here: the others learn it from the closed connection."""
+    one, two = await start(1), await start(2)
+    addresses = f"{one.address},{two.address}"
+    process = await run_program("tests.unit.transport.tcp.members", addresses)
+    try:
+        await until(lambda: "3" * 16 in one.peers & two.peers, "the process is connected")
+    finally:
+        process.kill()
+        await process.wait()
+    await connected(one, two)
+    assert one.lost == two.lost == [("3" * 16, "closed")]
+
+
+@pytest.mark.parametrize("number", [1, 9])
+async def test_a_restarted_member_replaces_its_old_connection(
+    start: StartMember, number: int
+) -> None:
+    """The old connection stays open, as after a power failure."""
+    peer = await start(5)
+    old = await start(number, join=peer.address, incarnation=1)
+    await connected(peer, old)
+    new = await start(number, join=peer.address, incarnation=2)
+    await until(lambda: old.superseded, "the old one stops")
+    await connected(peer, new)
+    await check_messages(peer, new)
+    assert peer.lost == [(new.node_id, "restarted")]
+
+
+@pytest.mark.parametrize("number", [0, 1])
+async def test_a_lost_connection_is_made_again(start: StartMember, number: int) -> None:
+    one = await start(1)
+    two = await start(2, join=one.address)
+    await connected(one, two)
+    member, other = (one, two) if number else (two, one)
+    mesh = member.transport._mesh
+    assert mesh is not None
+    mesh.links.current[other.node_id].connection._transport.abort()
+    await until(lambda: len(one.changes) == len(two.changes) == 3, "it is lost and made again")
+    await connected(one, two)
+    await check_messages(one, two)
+
+
+async def test_a_member_with_another_key_learns_nothing(start: StartMember) -> None:
+    one = await start(1)
+    stranger = await start(2, key=OTHER_KEY, join=one.address)
+    await until(lambda: stranger.events, "it is refused")
+    (event,) = stranger.events
+    assert isinstance(event, AddressFailed)
+    assert "another cluster key" in event.reason
+    assert one.events == []
+
+
+async def test_an_expired_certificate_is_named_at_both_ends(
+    start: StartMember, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    authority = Authority()
+    valid = CertificateFiles(*authority.issue(tmp_path / "valid"))
+    _, _, ca = authority.issue(tmp_path / "ca")
+    monkeypatch.setattr(certificates, "_NEVER", dt.datetime(1971, 1, 1, tzinfo=dt.UTC))
+    certificate, key, _ = authority.issue(tmp_path / "expired")
+    expired = CertificateFiles(certificate, key, ca)
+    one = await start(1, certificates=valid)
+    two = await start(2, certificates=expired, join=one.address)
+    three = await start(3, certificates=valid, join=two.address)
+    await until(lambda: two.events and three.events, "both are told")
+    assert "the certificate used here has expired" in two.events[0].reason
+    assert "its certificate has expired" in three.events[0].reason
+
+
+@pytest.mark.parametrize("older_listens", [True, False])
+async def test_a_clone_stops_and_the_newer_one_learns_of_it(
+    start: StartMember, older_listens: bool
+) -> None:
+    """The two meet each other directly: there is no other member."""
+    first = await start(1, incarnation=4 if older_listens else 5)
+    second = await start(1, incarnation=5 if older_listens else 4, join=first.address)
+    older, newer = (first, second) if older_listens else (second, first)
+    await until(lambda: older.superseded and newer.cloned, "both learn it")
+    assert SupersededBy(5) in older.events
+    assert OlderIncarnationSeen(4, was_running=True) in newer.events
+    assert newer.superseded == older.cloned == 0
+
+
+async def test_only_needed_peers_are_connected(start: StartMember) -> None:
+    one = await start(1)
+    two = await start(2, join=one.address)
+    three = await start(3, join=one.address)
+    await connected(one, two, three)
+    for member in two, three:
+        member.transport.choose_peers(frozenset({one.node_id}), accept_others=True)
+    await until(lambda: two.peers == three.peers == {one.node_id}, "the others disconnect")
+    assert one.peers == {two.node_id, three.node_id}
+    three.transport.choose_peers(frozenset({two.node_id}), accept_others=True)
+    await until(lambda: two.node_id in three.peers, "one of them needs the other again")
+
+
+async def test_an_address_in_use_is_named(start: StartMember) -> None:
+    one = await start(1)
+    with pytest.raises(OSError, match=f"cannot listen on {one.address}: the address is in use"):
+        await start(2, listen=one.address)
+
+
+def test_arguments_are_checked() -> None:
+    with pytest.raises(ValueError, match="cluster key"):
+        TcpTransport("secret")
+    with pytest.raises(ValueError, match="'db1' is not an address like"):
+        TcpTransport(KEY, join="db1")

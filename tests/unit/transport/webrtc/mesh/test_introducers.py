@@ -1,0 +1,103 @@
+"""Members with several introducers."""
+
+from tests.unit.transport.webrtc.simulated_member import (
+    ONE,
+    THREE,
+    TWO,
+    SimulatedMember,
+    all_connected,
+    check_messages,
+    connect,
+)
+from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
+from wraft.transport.webrtc.events import IntroducerChanged, IntroducerState, PeerJoined, PeerLeft
+
+
+def test_members_meet_at_the_introducer_that_both_reach() -> None:
+    network = SimulatedNetwork(introducers=3)
+    first, _, last = network.introducers.values()
+    first.is_up = False
+    one = SimulatedMember(network, ONE).start()
+    network.clock.run_for(1)
+    first.is_up, last.is_up = True, False
+    two = SimulatedMember(network, TWO).start()
+    network.clock.wait_for(lambda: all_connected([one, two]), within=5)
+    check_messages(one, two)
+
+
+def test_a_peer_joins_and_leaves_once() -> None:
+    network = SimulatedNetwork(introducers=3)
+    one, two = connect(network, ONE, TWO)
+    network.clock.run_for(1)
+    two.mesh.stop()
+    network.clock.run_for(1)
+    assert one.events_of(PeerJoined) == [PeerJoined(TWO)]
+    assert one.events_of(PeerLeft) == [PeerLeft(TWO, "left")]
+
+
+def test_when_an_introducer_fails_the_next_one_carries_the_signals() -> None:
+    network = SimulatedNetwork(introducers=2)
+    one, two = connect(network, ONE, TWO)
+    network.introducer.kill()
+    network.clock.run_for(1)
+    assert one.mesh.introducers.state is IntroducerState.JOINED
+    assert one.losses() == two.losses() == []
+    three = SimulatedMember(network, THREE).start()
+    one.mesh.drop(TWO)
+    network.clock.wait_for(lambda: all_connected([one, two, three]), within=5)
+
+
+def test_an_attempt_begins_anew_if_its_introducer_fails() -> None:
+    network = SimulatedNetwork(introducers=2)
+    network.introducer.signal_loss = 1.0
+    one, two = SimulatedMember(network, ONE).start(), SimulatedMember(network, TWO).start()
+    network.clock.run_for(1)
+    assert not one.peers
+    network.introducer.kill()
+    network.clock.wait_for(lambda: all_connected([one, two]), within=1)
+
+
+def test_members_that_are_asked_to_connect_again_notice_nothing() -> None:
+    network = SimulatedNetwork()
+    one = SimulatedMember(network, ONE).start()
+    network.clock.run_for(1)
+    two = SimulatedMember(network, TWO).start()
+    for _ in range(10):  # also while they exchange signals
+        for name in ONE, TWO:
+            network.introducer.ask_to_reconnect(name)
+            network.clock.run_for(0.011)
+    network.clock.wait_for(lambda: all_connected([one, two]), within=1)
+    network.clock.run_for(10)
+    for member in one, two:
+        assert len(member.events_of(PeerJoined)) == 1
+        assert member.events_of(PeerLeft) == []
+        assert [event.state for event in member.events_of(IntroducerChanged)] == ["joined"]
+
+
+def test_each_change_is_reported_and_the_best_state_counts() -> None:
+    network = SimulatedNetwork(introducers=2)
+    first, second = network.introducers.values()
+    one = SimulatedMember(network, ONE).start()
+    network.clock.run_for(1)
+    first.kill()
+    network.clock.run_for(1)
+    second.kill()
+    network.clock.run_for(1)
+    second.is_up = True
+    network.clock.run_for(10)
+    changes = one.events_of(IntroducerChanged)
+    for number, states in enumerate([["joined", "connecting", "lost"], ["joined", "connecting"]]):
+        address = f"ws://introducer{number}.example"
+        assert [one.state for one in changes if one.address == address][: len(states)] == states
+    assert one.mesh.introducers.state is IntroducerState.JOINED
+    assert [one.state for one in one.mesh.introducers.statuses] == ["lost", "joined"]
+    assert one.mesh.introducers.problem is None
+
+
+def test_ice_servers_of_all_introducers_are_used_once() -> None:
+    network = SimulatedNetwork(introducers=3)
+    for introducer, name in zip(network.introducers.values(), "aab", strict=True):
+        introducer.ice_servers = [{"urls": f"stun:{name}"}]
+    one = SimulatedMember(network, ONE).start()
+    network.clock.run_for(1)
+    assert [server.urls for server in one.mesh.introducers.ice_servers] == ["stun:a", "stun:b"]

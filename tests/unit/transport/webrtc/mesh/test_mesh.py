@@ -1,0 +1,233 @@
+"""Whole members in a simulated network."""
+
+import json
+
+import pytest
+
+from tests.unit.transport.webrtc.simulated_member import (
+    ONE,
+    THREE,
+    TWO,
+    SimulatedMember,
+    all_connected,
+    check_messages,
+    connect,
+)
+from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
+from wraft.transport.common.events import ConnectionFailed, LossReason, PeerConnected, PeerState
+from wraft.transport.common.link.link import LinkSettings
+from wraft.transport.webrtc import IceServer, MeshSettings
+from wraft.transport.webrtc.events import (
+    IntroducerChanged,
+    IntroducerRefused,
+    IntroducerState,
+    PeerJoined,
+    PeerLeft,
+    SignalIgnored,
+)
+
+ADDRESS = "ws://introducer0.example"
+
+# -------------------------------------------------------------------------------- members connect
+
+
+def test_members_connect_and_exchange_messages() -> None:
+    network = SimulatedNetwork()
+    members = connect(network, ONE, TWO, THREE)
+    check_messages(*members)
+    events = members[0].events
+    assert events[:3] == [
+        IntroducerChanged(ADDRESS, IntroducerState.JOINED),
+        PeerJoined(TWO),
+        PeerJoined(THREE),
+    ]
+    assert {event.peer for event in members[0].events_of(PeerConnected)} == {TWO, THREE}
+
+
+def test_stats_show_the_state_of_a_peer() -> None:
+    network = SimulatedNetwork()
+    one, two = SimulatedMember(network, ONE).start(), SimulatedMember(network, TWO)
+    assert not one.mesh.send(TWO, b"hello")
+    assert one.mesh.stats() == {}
+    network.clock.run_until(1)
+    two.start()
+    states = set[PeerState]()
+
+    def has_round_trip() -> bool:
+        stats = one.mesh.stats().get(TWO)
+        if stats is not None:
+            states.add(stats.state)
+        return stats is not None and stats.round_trip is not None
+
+    network.clock.wait_for(has_round_trip, within=5)
+    assert states == {PeerState.CONNECTING, PeerState.CONNECTED}
+    assert 0 < (one.mesh.stats()[TWO].round_trip or 0) < 0.1
+
+
+def test_a_failed_attempt_is_reported_with_a_likely_cause() -> None:
+    network = SimulatedNetwork()
+    network.connection_failures = 1.0
+    relay = IceServer(["stun:relay.example", "turn:relay.example"], "u", "c")
+    members = [
+        SimulatedMember(network, ONE),
+        SimulatedMember(network, TWO, ice_servers=[relay]),
+        SimulatedMember(network, THREE, ice_servers=[relay]),
+    ]
+    members[2].hint = "The relay rejects the credentials."
+    for member in members:
+        member.start()
+    network.clock.run_until(20)
+    hints = [{event.hint for event in member.events_of(ConnectionFailed)} for member in members]
+    assert "No TURN server" in str(hints[0])
+    assert hints[1:] == [{None}, {"The relay rejects the credentials."}]
+
+
+def test_an_attempt_that_the_peer_ends_has_no_hint() -> None:
+    network = SimulatedNetwork()
+    one, two = SimulatedMember(network, ONE).start(), SimulatedMember(network, TWO).start()
+    network.connection_failures = 1.0
+    network.clock.wait_for(lambda: TWO in one.mesh._links._peerings, within=5)
+    two.mesh.stop()
+    network.clock.run_for(5)
+    (failed,) = one.events_of(ConnectionFailed)
+    assert (failed.reason, failed.hint) == (LossReason.LEFT, None)
+
+
+def test_a_backend_that_makes_no_connection_is_asked_again() -> None:
+    network = SimulatedNetwork()
+    one, two = SimulatedMember(network, ONE), SimulatedMember(network, TWO).start()
+    one.makes_no_connections = True
+    one.start()
+    failure = ConnectionFailed(TWO, LossReason.CLOSED, "no connection today")
+    network.clock.wait_for(lambda: one.events.count(failure) == 2, within=10)
+    one.makes_no_connections = False
+    network.clock.wait_for(lambda: all_connected([one, two]), within=30)
+
+
+def test_new_connections_use_the_latest_ice_servers() -> None:
+    network = SimulatedNetwork()
+    its = {"urls": ["turn:its.example"], "username": "u", "credential": "c"}
+    network.introducer.ice_servers = [its]
+    own, named = IceServer("stun:own.example"), IceServer(["turn:its.example"], "u", "c")
+    one = SimulatedMember(network, ONE, ice_servers=[own]).start()
+    two = SimulatedMember(network, TWO).start()
+    network.clock.wait_for(lambda: all_connected([one, two]), within=5)
+    assert (one.used_ice_servers, two.used_ice_servers) == ((own, named), (named,))
+    newer = {"urls": "turn:its.example", "username": "later", "credential": "c"}
+    one.socket.owner.on_received(json.dumps({"type": "ice_servers", "ice_servers": [newer]}))
+    three = SimulatedMember(network, THREE).start()
+    network.clock.wait_for(lambda: all_connected([one, two, three]), within=5)
+    assert one.used_ice_servers == (own, IceServer("turn:its.example", "later", "c"))
+
+
+# --------------------------------------------------------------------------------- members are lost
+
+
+def test_a_dropped_link_is_made_again() -> None:
+    network = SimulatedNetwork()
+    one, two = connect(network, ONE, TWO)
+    assert list(one.mesh.connections()) == [TWO]
+    assert [one.mesh.drop(peer) for peer in (THREE, TWO, TWO)] == [False, True, False]
+    assert one.mesh.connections() == {}
+    network.clock.wait_for(lambda: two.losses() != [], within=1)
+    assert (one.losses(), two.losses()) == ([(TWO, LossReason.CLOSED)], [(ONE, LossReason.BYE)])
+    network.clock.wait_for(lambda: all_connected([one, two]), within=5)
+    check_messages(one, two)
+
+
+def test_a_stopped_member_is_lost_at_once_and_calls_nothing_any_more() -> None:
+    network = SimulatedNetwork()
+    one, two, three = connect(network, ONE, TWO, THREE)
+    events = len(two.events)
+    two.mesh.stop()
+    two.mesh.stop()
+    network.clock.wait_for(lambda: all_connected([one, three]), within=0.1)
+    assert one.losses() == [(TWO, LossReason.BYE)]
+    assert not two.mesh.send(ONE, b"hello")
+    network.clock.run_until(60)
+    assert PeerLeft(TWO, "left") in one.events
+    assert len(two.events) == events
+    assert two.peers == {ONE, THREE}
+    assert one.mesh.stats().keys() == {THREE}
+
+
+def test_a_suspended_member_resumes_without_losing_a_link() -> None:
+    network = SimulatedNetwork()
+    settings = MeshSettings(link=LinkSettings(dead_after=3600))
+    one = SimulatedMember(network, ONE).start()
+    two = SimulatedMember(network, TWO, settings=settings).start()
+    network.clock.wait_for(lambda: all_connected([one, two]), within=5)
+    one.freeze()
+    network.clock.run_for(100)
+    one.thaw()
+    network.clock.run_for(60)
+    assert one.losses() == two.losses() == []
+    check_messages(one, two)
+
+
+@pytest.mark.parametrize("number", range(1, 16))
+def test_any_callback_may_stop_the_mesh_and_is_the_last_one(number: int) -> None:
+    network = SimulatedNetwork()
+    one, two = SimulatedMember(network, ONE), SimulatedMember(network, TWO).start()
+    three = SimulatedMember(network, THREE).start()
+    one.stops_at_callback = number
+    one.start()
+    network.clock.run_until(5)
+    for other in two, three:
+        if ONE in other.mesh._links._peerings:
+            other.peering(ONE).connection.transmit(b"\xff")
+    network.clock.run_until(60)
+    assert one.callbacks == number
+    assert all_connected([two, three])
+    assert not one.mesh.send(TWO, b"hello")
+
+
+# ----------------------------------------------------------------------------------- the introducer
+
+
+def test_links_continue_while_the_introducer_is_down() -> None:
+    network = SimulatedNetwork()
+    one, two = connect(network, ONE, TWO)
+    offer = one.peering(TWO).offer
+    network.introducer.kill()
+    network.clock.run_until(300)
+    assert one.mesh.introducers.state is IntroducerState.LOST
+    check_messages(one, two)
+    network.introducer.is_up = True
+    three = SimulatedMember(network, THREE).start()
+    network.clock.wait_for(lambda: all_connected([one, two, three]), within=30)
+    network.clock.wait_for(lambda: len(network.introducer.room) == 3, within=30)
+    two.lose_sockets()
+    network.clock.wait_for(lambda: PeerLeft(TWO, "lost") in one.events, within=1)
+    network.clock.run_for(60)
+    assert one.peering(TWO).offer == two.peering(ONE).offer == offer
+    assert one.losses() == two.losses() == []
+
+
+def test_a_refusal_is_reported_with_its_message() -> None:
+    network = SimulatedNetwork()
+    one = SimulatedMember(network, ONE).start()
+    network.clock.run_until(1)
+    message = "This room is full."
+    frame = {"type": "refused", "code": "room_full", "message": message, "fatal": True}
+    network.introducer.room[ONE].deliver(frame)
+    network.clock.run_for(1)
+    assert one.events[-2:] == [
+        IntroducerRefused(ADDRESS, "room_full", message, fatal=True),
+        IntroducerChanged(ADDRESS, IntroducerState.REFUSED, message, "room_full"),
+    ]
+    assert one.mesh.introducers.problem == message
+    network.clock.wait_for(lambda: one.mesh.introducers.state is IntroducerState.JOINED, within=70)
+    assert one.mesh.introducers.problem is None
+
+
+@pytest.mark.parametrize(
+    "text, sender",
+    [("{", "introducer"), (json.dumps({"type": "signal", "sender": TWO, "body": {}}), TWO)],
+)
+def test_an_invalid_frame_or_signal_is_reported(text: str, sender: str) -> None:
+    network = SimulatedNetwork()
+    one = SimulatedMember(network, ONE).start()
+    network.clock.run_until(1)
+    one.socket.owner.on_received(text)
+    assert [event.sender for event in one.events_of(SignalIgnored)] == [sender]

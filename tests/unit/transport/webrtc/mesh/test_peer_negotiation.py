@@ -1,0 +1,328 @@
+"""The negotiation with one peer, rule by rule."""
+
+from random import Random
+
+import pytest
+
+from wraft.transport.common.events import LossReason
+from wraft.transport.webrtc.mesh.negotiation_actions import (
+    Action,
+    Drop,
+    DropOlder,
+    Ignored,
+    MakeAnswer,
+    MakeOffer,
+    SendBody,
+    TakeAnswer,
+    TakeCandidate,
+)
+from wraft.transport.webrtc.mesh.offer_ids import OfferIds
+from wraft.transport.webrtc.mesh.peer_negotiation import NegotiationSettings, PeerNegotiation, Stage
+from wraft.transport.webrtc.signalling.signal_bodies import (
+    Answer,
+    Candidate,
+    Check,
+    Gone,
+    Offer,
+    Wanted,
+)
+
+SETTINGS = NegotiationSettings()
+
+
+def make(*, is_offerer: bool) -> PeerNegotiation:
+    """Make the negotiation with a peer that has just joined the room."""
+    rng = Random(0)
+    ids = OfferIds(rng)
+    made = PeerNegotiation("peer", is_offerer=is_offerer, ids=ids, rng=rng, settings=SETTINGS)
+    assert made.on_joined(0.0) == []
+    return made
+
+
+def make_offering() -> PeerNegotiation:
+    offerer = make(is_offerer=True)
+    assert offerer.tick(0.0) == [MakeOffer("peer", offerer.offer)]
+    return offerer
+
+
+def make_connected(*, is_offerer: bool) -> PeerNegotiation:
+    if is_offerer:
+        made = make_offering()
+        made.on_answer(Answer(made.offer, "sdp"))
+    else:
+        made = make(is_offerer=False)
+        made.on_offer(0.0, Offer("x-1", "sdp"))
+    made.on_connected(0.0, made.offer)
+    assert (made.stage, made.deadline) == (Stage.CONNECTED, None)
+    return made
+
+
+def wait(negotiation: PeerNegotiation) -> tuple[float, list[Action]]:
+    """Wait until something is due. Return the time and the actions."""
+    assert negotiation.deadline is not None
+    return negotiation.deadline, negotiation.tick(negotiation.deadline)
+
+
+def drop(negotiation: PeerNegotiation, reason: LossReason, detail: str) -> Drop:
+    return Drop("peer", negotiation.offer, reason, detail)
+
+
+# ------------------------------------------------------------------------------- offers and answers
+
+
+def test_an_offer_is_made_answered_and_taken() -> None:
+    one, two = make_offering(), make(is_offerer=False)
+    offer = one.offer
+    assert one.on_local_description(offer, "offer sdp") == [
+        SendBody("peer", Offer(offer, "offer sdp"))
+    ]
+    assert two.on_offer(0.0, Offer(offer, "offer sdp")) == [MakeAnswer("peer", offer, "offer sdp")]
+    assert two.on_local_description(offer, "answer sdp") == [
+        SendBody("peer", Answer(offer, "answer sdp"))
+    ]
+    assert one.on_answer(Answer(offer, "answer sdp")) == [TakeAnswer("peer", offer, "answer sdp")]
+    assert one.stage is two.stage is Stage.CONNECTING
+
+
+def test_the_answerer_requests_an_offer_when_none_arrives() -> None:
+    two = make(is_offerer=False)
+    times = []
+    for _ in range(20):
+        now, actions = wait(two)
+        assert actions == [SendBody("peer", Wanted())]
+        times.append(now)
+    assert 0 < times[0] <= 1.5 * SETTINGS.wanted_delay
+    assert times[1] - times[0] < 3
+    longest = SETTINGS.max_delay + 1.5 * SETTINGS.wanted_delay
+    assert SETTINGS.max_delay / 2 < times[-1] - times[-2] <= longest
+
+
+def test_offers_and_requests_from_the_wrong_side_are_ignored() -> None:
+    (ignored,) = make_offering().on_offer(0.0, Offer("x-1", "sdp"))
+    assert isinstance(ignored, Ignored)
+    (ignored,) = make(is_offerer=False).on_wanted(0.0)
+    assert isinstance(ignored, Ignored)
+
+
+def test_duplicate_and_late_signals_are_ignored() -> None:
+    one, two = make_offering(), make(is_offerer=False)
+    assert one.on_answer(Answer("x-1", "sdp")) == []
+    answer = Answer(one.offer, "sdp")
+    assert len(one.on_answer(answer)) == 1
+    assert one.on_answer(answer) == []
+    one.on_lost(1.0, one.offer)
+    assert one.on_answer(answer) == []
+    two.on_offer(0.0, Offer("x-5", "sdp"))
+    for offer in "x-4", "x-5":
+        assert two.on_offer(0.0, Offer(offer, "sdp")) == []
+    assert two.stage is Stage.CONNECTING
+
+
+# --------------------------------------------------------------------------------------- candidates
+
+
+def test_a_local_candidate_is_sent_if_it_belongs_to_the_current_offer() -> None:
+    one = make_offering()
+    candidate = Candidate(one.offer, "a", "0", 0)
+    assert one.on_local_candidate(candidate) == [SendBody("peer", candidate)]
+    assert one.on_local_candidate(Candidate("x-1", "a")) == []
+
+
+def test_a_candidate_waits_for_its_offer_or_answer() -> None:
+    one, two = make_offering(), make(is_offerer=False)
+    early = Candidate(one.offer, "early")
+    assert one.on_candidate(early) == two.on_candidate(early) == []
+    taken = TakeCandidate("peer", one.offer, early)
+    assert one.on_answer(Answer(one.offer, "sdp"))[1:] == [taken]
+    assert two.on_offer(0.0, Offer(one.offer, "sdp"))[1:] == [taken]
+    assert one.on_candidate(early) == [taken]
+
+
+def test_a_candidate_of_an_old_offer_is_dropped() -> None:
+    two = make(is_offerer=False)
+    two.on_offer(1.0, Offer("x-5", "sdp"))
+    assert two.on_candidate(Candidate("x-4", "late")) == []
+    assert two._early.take("x-4") == []
+
+
+# -------------------------------------------------------------------------------- failures, retries
+
+
+def test_after_a_failure_the_next_offer_has_a_new_id_and_a_growing_delay() -> None:
+    one = make_offering()
+    offers, delays, now = [one.offer], [], 0.0
+    for _ in range(12):
+        one.on_lost(now, one.offer)
+        when, (action,) = wait(one)
+        assert isinstance(action, MakeOffer)
+        offers.append(action.offer)
+        delays.append(when - now)
+        now = when
+    assert len(set(offers)) == len(offers)
+    assert delays[0] <= SETTINGS.first_delay
+    assert SETTINGS.max_delay / 2 <= delays[-1] <= SETTINGS.max_delay
+
+
+@pytest.mark.parametrize("lasted,is_steady", [(1.0, False), (SETTINGS.reset_backoff_after, True)])
+def test_only_a_steady_link_resets_the_delay(lasted: float, is_steady: bool) -> None:
+    one = make_offering()
+    now = delay = 0.0
+    for _ in range(12):
+        one.on_connected(now, one.offer)
+        one.on_lost(now + lasted, one.offer)
+        when, _ = wait(one)
+        delay, now = when - now - lasted, when
+    assert (delay <= SETTINGS.first_delay) is is_steady
+    assert (delay >= SETTINGS.max_delay / 2) is not is_steady
+
+
+@pytest.mark.parametrize("is_offerer", [False, True])
+def test_an_attempt_that_takes_too_long_is_dropped(is_offerer: bool) -> None:
+    made = make(is_offerer=is_offerer)
+    if is_offerer:
+        made.tick(0.0)
+    else:
+        made.on_offer(0.0, Offer("x-1", "sdp"))
+    dropped = drop(made, LossReason.TIMEOUT, "not connected after 15 seconds")
+    assert wait(made) == (SETTINGS.connect_timeout, [dropped])
+    _, (action,) = wait(made)
+    assert isinstance(action, MakeOffer if is_offerer else SendBody)
+
+
+def test_reports_about_an_old_connection_change_nothing() -> None:
+    one = make_connected(is_offerer=True)
+    one.on_lost(1.0, "x-1")
+    one.on_connected(1.0, "x-1")
+    assert one.stage is Stage.CONNECTED
+    one.on_lost(1.0, one.offer)
+    due = one.deadline
+    one.on_lost(2.0, one.offer)
+    one.on_connected(2.0, one.offer)
+    assert one.on_local_description(one.offer, "sdp") == []
+    assert (one.stage, one.deadline) == (Stage.IDLE, due)
+
+
+# ------------------------------------------------------------------ a peer that lost the connection
+
+
+def test_a_new_offer_replaces_the_connection_when_the_peer_confirms_that_it_is_gone() -> None:
+    two = make_connected(is_offerer=False)
+    assert two.on_offer(50.0, Offer("y-1", "sdp")) == [SendBody("peer", Check("x-1"))]
+    early = Candidate("y-1", "early")
+    assert two.on_candidate(early) == []
+    dropped = drop(two, LossReason.RESTARTED, "the peer no longer has this connection")
+    assert two.on_gone(50.0, Gone("x-1")) == [dropped]
+    assert wait(two) == (
+        50.0,
+        [MakeAnswer("peer", "y-1", "sdp"), TakeCandidate("peer", "y-1", early)],
+    )
+
+
+def test_a_request_replaces_the_connection_when_the_peer_confirms_that_it_is_gone() -> None:
+    one = make_connected(is_offerer=True)
+    offer = one.offer
+    assert one.on_wanted(50.0) == [SendBody("peer", Check(offer))]
+    assert one.on_gone(50.0, Gone("x-1")) == []
+    assert len(one.on_gone(50.0, Gone(offer))) == 1
+    now, (action,) = wait(one)
+    assert isinstance(action, MakeOffer)
+    assert (now, action.offer != offer) == (50.0, True)
+
+
+def test_old_offers_and_requests_end_no_connection() -> None:
+    one, two = make_connected(is_offerer=True), make_connected(is_offerer=False)
+    for number in range(40):
+        assert one.on_wanted(50.0) == [SendBody("peer", Check(one.offer))]
+        old = Offer(f"origin{number}-1", "sdp")
+        assert two.on_offer(50.0, old) == [SendBody("peer", Check("x-1"))]
+    assert one.stage is two.stage is Stage.CONNECTED
+    assert one.deadline is two.deadline is None
+
+
+def test_a_check_is_answered_only_if_the_connection_is_gone() -> None:
+    two = make_connected(is_offerer=False)
+    assert two.on_check(Check("x-1")) == []
+    assert two.on_check(Check("y-1")) == [SendBody("peer", Gone("y-1"))]
+    two.on_lost(1.0, "x-1")
+    assert two.on_check(Check("x-1")) == [SendBody("peer", Gone("x-1"))]
+
+
+@pytest.mark.parametrize(
+    "waited,is_accepted", [(1.0, True), (SETTINGS.connect_timeout, False)], ids=["soon", "late"]
+)
+def test_a_pending_offer_is_accepted_when_the_connection_is_lost(
+    waited: float, is_accepted: bool
+) -> None:
+    two = make_connected(is_offerer=False)
+    two.on_offer(50.0, Offer("y-1", "sdp"))
+    two.on_lost(50.0 + waited, "x-1")
+    action = MakeAnswer("peer", "y-1", "sdp") if is_accepted else SendBody("peer", Wanted())
+    assert wait(two) == (50.0 + waited, [action])
+
+
+def test_a_pending_offer_is_forgotten_when_the_peer_leaves() -> None:
+    two = make_connected(is_offerer=False)
+    two.on_offer(50.0, Offer("y-1", "sdp"))
+    two.on_left("lost")
+    two.on_joined(51.0)
+    two.on_lost(51.0, "x-1")
+    assert two.deadline is not None
+    assert two.deadline > 51.0
+
+
+def test_a_request_that_crosses_an_offer_is_ignored_for_a_while() -> None:
+    one = make_offering()
+    assert one.on_wanted(1.0) == []
+    dropped = drop(one, LossReason.RESTARTED, "the peer requests a new offer")
+    assert one.on_wanted(SETTINGS.ignore_wanted_for) == [dropped]
+
+
+def test_many_requests_do_not_lead_to_more_offers() -> None:
+    one = make_offering()
+    offers, now = 1, 0.0
+    while now < 60.0:
+        now += 0.05
+        due = one.tick(now) if one.deadline is not None and one.deadline <= now else []
+        for action in [*due, *one.on_wanted(now)]:
+            if isinstance(action, MakeOffer):
+                offers += 1
+                one.on_answer(Answer(action.offer, "sdp"))
+    assert offers < 20
+
+
+# ----------------------------------------------------------------------------------------- the room
+
+
+def test_leaving_the_room_ends_an_attempt_but_no_connection() -> None:
+    one = make_offering()
+    assert one.on_left("left") == [drop(one, LossReason.LEFT, "the introducer reports: left")]
+    assert one.is_over
+    one = make_connected(is_offerer=True)
+    assert one.on_left("left") == []
+    assert not one.is_over
+    assert one.on_joined(1.0) == []
+    one.on_left("left")
+    one.on_lost(2.0, one.offer)
+    assert (one.is_over, one.deadline) == (True, None)
+
+
+def test_an_unanswered_offer_is_made_again_when_the_peer_joins_again() -> None:
+    one = make_offering()
+    assert one.on_joined(1.0) == [drop(one, LossReason.RESTARTED, "the peer joined again")]
+    assert one.deadline == 1.0
+
+
+def test_a_newer_incarnation_replaces_the_connection_at_once() -> None:
+    one = make_connected(is_offerer=True)
+    assert one.restart(50.0) == [DropOlder("peer", one.offer)]
+    assert one.deadline == 50.0
+
+
+def test_a_changed_network_brings_the_next_attempt_forward() -> None:
+    one = make_offering()
+    for _ in range(10):
+        one.on_lost(0.0, one.offer)
+        one.tick(0.0)
+    one.on_lost(0.0, one.offer)
+    one.retry_soon(0.1)
+    assert one.deadline == 0.1

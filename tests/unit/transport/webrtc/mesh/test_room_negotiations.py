@@ -1,0 +1,109 @@
+"""The negotiations with all members of the room."""
+
+from random import Random
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.transport.webrtc.simulated_member import ONE, THREE, TWO
+from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.webrtc.mesh.negotiation_actions import Action, Ignored, MakeOffer, SendBody
+from wraft.transport.webrtc.mesh.peer_negotiation import Stage
+from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
+from wraft.transport.webrtc.signalling.signal_bodies import (
+    Answer,
+    Body,
+    Candidate,
+    Check,
+    Gone,
+    Offer,
+    Superseded,
+    Wanted,
+)
+
+
+def make(member: str) -> Negotiator:
+    return Negotiator(member, rng=Random(0))
+
+
+def offer_of(actions: list[Action]) -> str:
+    """Return the id of the only offer that is to be made."""
+    (offer,) = [action.offer for action in actions if isinstance(action, MakeOffer)]
+    return offer
+
+
+def make_connected() -> tuple[Negotiator, str]:
+    one = make(ONE)
+    offer = offer_of(one.on_joined(0.0, TWO))
+    one.on_signal(0.0, TWO, Answer(offer, "sdp"))
+    one.on_connected(0.0, TWO, offer)
+    assert one.stage(TWO) is Stage.CONNECTED
+    return one, offer
+
+
+def test_the_member_with_the_smaller_id_makes_the_offer() -> None:
+    two = make(TWO)
+    actions = two.on_found(0.0, [ONE, THREE, TWO]) + two.on_joined(1.0, "4" * 16)
+    assert [(type(it), it.peer) for it in actions] == [(MakeOffer, THREE), (MakeOffer, "4" * 16)]
+    assert two.present == {ONE, THREE, "4" * 16}
+    assert two.deadline is not None
+    assert two.tick(two.deadline) == [SendBody(ONE, Wanted())]
+
+
+@pytest.mark.parametrize("reason", ["left", "lost", "replaced", "anything"])
+def test_the_introducers_word_ends_no_connection(reason: str) -> None:
+    one, offer = make_connected()
+    assert one.on_left(TWO, reason) == []
+    assert one.on_joined(1.0, TWO) == []
+    one.on_unreachable([TWO])
+    assert one.present == set()
+    assert one.stage(TWO) is Stage.CONNECTED
+    one.on_lost(2.0, TWO, offer)
+    assert one.deadline is None, "the peer cannot be reached"
+    assert offer_of(one.on_found(3.0, [TWO])) != offer
+
+
+def test_attempts_continue_without_the_introducer_but_none_begins() -> None:
+    one = make(ONE)
+    offer = offer_of(one.on_joined(0.0, TWO))
+    one.on_signal(0.0, TWO, Answer(offer, "sdp"))
+    one.on_lost(1.0, THREE, offer_of(one.on_joined(0.0, THREE)))
+    one.on_unreachable([TWO, THREE])
+    one.on_connected(1.0, TWO, offer)
+    assert one.stage(TWO) is Stage.CONNECTED
+    assert one.deadline is None
+
+
+def test_members_that_are_gone_are_forgotten() -> None:
+    one, offer = make_connected()
+    one.on_joined(0.0, THREE)
+    one.on_unreachable([TWO])
+    assert one.present == {THREE}
+    assert one.stage(TWO) is Stage.CONNECTED
+    one.on_lost(2.0, TWO, offer)
+    assert one._peers.keys() == {THREE}
+
+
+def test_signals_of_too_many_members_and_of_the_member_itself_are_ignored() -> None:
+    one = make("0" * 16)
+    one.on_found(0.0, [f"{number:016x}" for number in range(1, 1000)])
+    assert len(one._peers) == 256
+    assert one.on_joined(0.0, "f" * 16) == []
+    for sender in "f" * 16, "0" * 16:
+        (ignored,) = one.on_signal(0.0, sender, Wanted())
+        assert isinstance(ignored, Ignored)
+
+
+@pytest.mark.parametrize(
+    "body",
+    [Offer("y-1", "sdp"), Candidate("x-1", "candidate"), Check("x-1"), Gone("x-1"), Wanted()],
+    ids=lambda body: type(body).__name__,
+)
+def test_every_signal_of_an_older_incarnation_is_answered_with_the_newest(body: Body) -> None:
+    older, newer = (Incarnation(number, "a" * 16, "0" * 64) for number in (5, 6))
+    two = make(TWO)
+    two.on_signal(0.0, ONE, Offer("x-1", "sdp", incarnation=newer))
+    two.on_connected(0.0, ONE, "x-1")
+    answer = two.on_signal(1.0, ONE, replace(body, incarnation=older))
+    assert answer == [SendBody(ONE, Superseded(newer))]
+    assert (two.stage(ONE), two.deadline) == (Stage.CONNECTED, None)

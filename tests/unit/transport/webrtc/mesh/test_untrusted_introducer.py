@@ -1,0 +1,177 @@
+"""A malicious introducer can keep members apart, and nothing else.
+
+It changes, forges, holds back and repeats signals.
+"""
+
+from collections.abc import Callable
+from random import Random
+from typing import Any
+
+import pytest
+
+from tests.unit.transport.common.virtual_clock import VirtualClock
+from tests.unit.transport.webrtc.simulated_introducer import SimulatedIntroducer, SimulatedSocket
+from tests.unit.transport.webrtc.simulated_member import (
+    ONE,
+    THREE,
+    TWO,
+    SimulatedMember,
+    all_connected,
+    check_messages,
+    connect,
+)
+from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
+from wraft.transport.common.events import PeerConnected
+from wraft.transport.webrtc.events import NotAuthenticated
+
+Signal = tuple[str, str, dict[str, Any]]
+"""Sender, receiver and body."""
+Attack = Callable[[Signal], list[Signal]]
+
+
+def relay_unchanged(signal: Signal) -> list[Signal]:
+    return [signal]
+
+
+class MaliciousIntroducer(SimulatedIntroducer):
+    """Relays what `attack` makes of each signal, and records all signals."""
+
+    attack: Attack
+
+    def __init__(self, clock: VirtualClock, rng: Random) -> None:
+        super().__init__(clock, rng)
+        self.recorded: list[Signal] = []
+
+    def relay(self, sender: str, to: str, body: object) -> None:
+        assert isinstance(body, dict)
+        self.recorded.append((sender, to, body))
+        for signal in self.attack((sender, to, body)):
+            super().relay(*signal)
+
+    def forge(self, *signals: Signal) -> None:
+        """Send these signals and let them arrive."""
+        for signal in signals:
+            super().relay(*signal)
+        self.clock.run_for(1)
+
+
+class MaliciousNetwork(SimulatedNetwork):
+    """A network with a malicious introducer."""
+
+    def __init__(self, attack: Attack = relay_unchanged) -> None:
+        super().__init__()
+        self.attacker = MaliciousIntroducer(self.clock, self.rng)
+        self.attacker.attack = attack
+        self.introducers = dict.fromkeys(self.introducers, self.attacker)
+
+
+def replace_sdp(kind: str) -> Attack:
+    """Replace the SDP, which has the certificate's fingerprint, in one kind of signals."""
+
+    def attack(signal: Signal) -> list[Signal]:
+        sender, to, body = signal
+        if body["kind"] == kind:
+            body = {**body, "sdp": "a connection of the introducer"}
+        return [(sender, to, body)]
+
+    return attack
+
+
+def remove_mac(signal: Signal) -> list[Signal]:
+    sender, to, body = signal
+    return [(sender, to, {name: value for name, value in body.items() if name != "mac"})]
+
+
+def reflect(signal: Signal) -> list[Signal]:
+    sender, to, body = signal
+    return [(to, sender, body)]
+
+
+def misdirect(signal: Signal) -> list[Signal]:
+    sender, to, body = signal
+    (third,) = {ONE, TWO, THREE} - {sender, to}
+    return [(sender, third, body), (third, to, body)]
+
+
+@pytest.mark.parametrize(
+    "attack,reporting",
+    [
+        (replace_sdp("offer"), {TWO}),
+        (replace_sdp("answer"), {ONE}),
+        (remove_mac, {TWO}),
+        (reflect, {ONE, TWO}),
+        (misdirect, {TWO, THREE}),
+    ],
+    ids=["changed offer", "changed answer", "no mac", "reflected", "misdirected"],
+)
+def test_changed_signals_connect_nobody_and_are_reported(
+    attack: Attack, reporting: set[str]
+) -> None:
+    network = MaliciousNetwork(attack)
+    members = [SimulatedMember(network, name).start() for name in (ONE, TWO, THREE)]
+    network.clock.run_until(100)
+    assert not any(member.events_of(PeerConnected) for member in members)
+    reports = {member.member: member.events_of(NotAuthenticated) for member in members}
+    assert all(reports[name] for name in reporting)
+    network.attacker.attack = relay_unchanged
+    network.clock.wait_for(lambda: all_connected(members), within=60)
+
+
+def test_forged_signals_affect_no_link() -> None:
+    network = MaliciousNetwork()
+    one, two = connect(network, ONE, TWO)
+    offer = one.peering(TWO).offer
+    bodies: list[dict[str, Any]] = [
+        {"kind": "wanted"},
+        {"kind": "gone", "offer": offer, "mac": "0" * 64},
+        {"kind": "offer", "offer": "y-1", "sdp": "v=0", "mac": "0" * 64},
+        {"kind": "answer", "offer": offer, "sdp": "v=0"},
+        {"kind": "candidate", "offer": offer, "candidate": "here"},
+    ]
+    for body in bodies:
+        network.attacker.forge(
+            (ONE, TWO, body), (TWO, ONE, body), (THREE, ONE, body), (ONE, ONE, body)
+        )
+    assert one.losses() == two.losses() == []
+    assert one.mesh.stats().keys() == {TWO}
+    assert {report.sender for report in one.events_of(NotAuthenticated)} == {ONE, TWO, THREE}
+    check_messages(one, two)
+
+
+@pytest.mark.parametrize("restarted", [ONE, TWO])
+def test_repeated_signals_end_no_link(restarted: str) -> None:
+    network = MaliciousNetwork()
+    members = {member.member: member for member in connect(network, ONE, TWO)}
+    for victim in ONE, TWO, ONE, restarted:
+        members[victim].kill()
+        members[victim] = SimulatedMember(network, victim).start()
+        network.attacker.forge(*network.attacker.recorded)  # costs one attempt at most
+        network.clock.wait_for(lambda: all_connected([*members.values()]), within=30)
+    one, two = members[ONE], members[TWO]
+    network.attacker.attack = lambda signal: [signal, signal]
+    connection, losses = one.peering(TWO).connection, (one.losses(), two.losses())
+    rng = Random(restarted)
+    for _ in range(20):
+        recorded = network.attacker.recorded
+        network.attacker.forge(*rng.sample(recorded, min(200, len(recorded))))
+    network.clock.run_for(100)
+    assert (one.losses(), two.losses()) == losses
+    assert one.peering(TWO).connection is connection
+    check_messages(one, two)
+
+
+def test_the_introducer_does_not_learn_the_cluster_key() -> None:
+    network = SimulatedNetwork()
+    key = "0123456789abcdef" * 2
+    frames: list[str] = []
+    receive = network.introducer.receive
+
+    def record(socket: SimulatedSocket, text: str) -> None:
+        frames.append(text)
+        receive(socket, text)
+
+    network.introducer.receive = record  # type: ignore[method-assign]
+    members = [SimulatedMember(network, name, key=key).start() for name in (ONE, TWO)]
+    network.clock.wait_for(lambda: all_connected(members), within=5)
+    assert len(frames) > 4
+    assert not any(key in text for text in frames)

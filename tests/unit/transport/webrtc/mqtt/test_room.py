@@ -1,0 +1,253 @@
+"""The room at a broker, as one member sees it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import msgspec
+
+from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.webrtc.mqtt.messages import Message, decode, encode
+from wraft.transport.webrtc.mqtt.room import Action, BrokerRoom, Publish, Report
+from wraft.transport.webrtc.mqtt.room_keys import RoomKeys
+from wraft.transport.webrtc.signalling.introducer_frames import IceServer
+
+KEYS = RoomKeys("0" * 32)
+ONE, TWO, THREE = "1" * 16, "2" * 16, "3" * 16
+OLDER, NEWER = (Incarnation(number, "0" * 16, "0" * 64) for number in (1, 2))
+
+
+class Room:
+    """The room of `ONE`, and what it has reported and published since the last look."""
+
+    def __init__(self, incarnation: Incarnation | None = None) -> None:
+        join = msgspec.json.encode({"type": "join", "member": ONE, "start": incarnation})
+        self.room = BrokerRoom(join.decode(), KEYS, "own", ice_servers=[IceServer("stun:example")])
+        self.now = 0.0
+        self.published: list[Publish] = []
+        self.reported: list[dict[str, Any]] = []
+        self.take(self.room.on_subscribed(0.0))
+
+    def take(self, actions: list[Action]) -> None:
+        for action in actions:
+            if isinstance(action, Report):
+                self.reported.append(msgspec.json.decode(action.text))
+            else:
+                self.published.append(action)
+
+    def receive(self, topic: str, message: Message | None, *, retained: bool = False) -> None:
+        data = b"" if message is None else encode(message)
+        self.take(self.room.on_message(self.now, topic, data, retained=retained))
+
+    def find(self, member: str, connection: str = "first", *, retained: bool = False) -> None:
+        """Receive the presence of a member."""
+        self.receive(KEYS.presence(member), Message(member, connection), retained=retained)
+
+    def echo(self) -> None:
+        """Receive the member's own presence."""
+        self.find(ONE, "own")
+
+    def run(self, seconds: float) -> None:
+        end = self.now + seconds
+        while self.room.deadline is not None and self.room.deadline <= end:
+            self.now = self.room.deadline
+            self.take(self.room.tick(self.now))
+        self.now = end
+
+    def reports(self) -> list[dict[str, Any]]:
+        reported, self.reported = self.reported, []
+        return reported
+
+    def messages(self) -> list[tuple[str, Message | None]]:
+        published, self.published = self.published, []
+        return [(one.topic, decode(one.payload) if one.payload else None) for one in published]
+
+
+def enter(incarnation: Incarnation | None = None) -> Room:
+    """Enter the room, in which `TWO` is."""
+    room = Room(incarnation)
+    room.find(TWO, retained=True)
+    room.echo()
+    room.receive(KEYS.inbox(ONE), Message(TWO, "first"))
+    room.reports()
+    room.messages()
+    return room
+
+
+def test_the_welcome_names_all_whose_presence_came_before_the_own_one() -> None:
+    room = Room()
+    room.find(TWO, retained=True)
+    room.find(THREE, retained=True)
+    assert room.reports() == []
+    room.echo()
+    (welcome,) = room.reports()
+    assert welcome["type"] == "welcome"
+    assert welcome["members"] == [TWO, THREE]
+    assert welcome["ice_servers"] == [{"urls": "stun:example"}]
+
+
+def test_a_member_that_finds_nobody_waits_for_answers_for_a_moment() -> None:
+    alone, answered = Room(), Room()
+    for room in alone, answered:
+        room.echo()
+        assert room.reports() == []
+    alone.run(2)
+    assert [report["members"] for report in alone.reports()] == [[]]
+    answered.receive(KEYS.inbox(ONE), Message(TWO, "first"))
+    assert [report["members"] for report in answered.reports()] == [[TWO]]
+
+
+def test_a_new_member_is_reported_and_answered_once() -> None:
+    room = enter()
+    room.find(THREE)
+    room.find(THREE)
+    assert room.reports() == [{"type": "joined", "member": THREE}]
+    assert room.messages() == [(KEYS.inbox(THREE), Message(ONE, "own"))]
+
+
+def test_a_member_with_a_new_connection_has_joined_again() -> None:
+    room = enter()
+    room.find(TWO, "second")
+    assert room.reports() == [{"type": "joined", "member": TWO}]
+    assert room.messages() == [(KEYS.inbox(TWO), Message(ONE, "own"))]
+    room.find(TWO, "first", retained=True)  # old news
+    assert room.reports() == []
+
+
+def test_a_member_whose_presence_is_deleted_has_left() -> None:
+    room = enter()
+    room.receive(KEYS.presence(TWO), None)
+    room.receive(KEYS.presence(TWO), None)
+    assert room.reports() == [{"type": "left", "member": TWO, "reason": "left"}]
+
+
+def test_a_member_whose_own_presence_is_deleted_publishes_it_again() -> None:
+    room = enter()
+    room.receive(KEYS.presence(ONE), None)
+    assert room.messages() == [(KEYS.presence(ONE), Message(ONE, "own"))]
+
+
+def test_who_does_not_answer_a_new_member_is_forgotten() -> None:
+    room = Room()
+    room.find(TWO, retained=True)
+    room.find(THREE, retained=True)
+    room.echo()
+    room.receive(KEYS.inbox(ONE), Message(TWO, "first"))
+    room.reports()
+    room.messages()
+    room.run(20)
+    assert room.reports() == [{"type": "left", "member": THREE, "reason": "lost"}]
+    assert room.messages() == [(KEYS.presence(THREE), None)]
+
+
+def test_who_does_not_answer_signals_any_more_is_forgotten() -> None:
+    room = enter()
+    room.run(60)
+    assert room.reports() == []  # nobody has asked it
+    signal = msgspec.json.encode({"type": "signal", "to": TWO, "body": {"n": 1}}).decode()
+    for _ in range(2):
+        room.take(room.room.on_frame(room.now, signal))
+    first, second = [message for _, message in room.messages()]
+    assert first == Message(ONE, "own", asks=True, body={"n": 1})
+    assert second == Message(ONE, "own", body={"n": 1})
+    room.run(20)
+    assert room.reports() == [{"type": "left", "member": TWO, "reason": "lost"}]
+
+
+def test_a_question_is_answered() -> None:
+    room = enter()
+    room.receive(KEYS.inbox(ONE), Message(TWO, "first", asks=True, body={"n": 1}))
+    assert room.reports() == [{"type": "signal", "sender": TWO, "body": {"n": 1}}]
+    assert room.messages() == [(KEYS.inbox(TWO), Message(ONE, "own"))]
+
+
+def test_a_signal_shows_that_its_sender_is_there() -> None:
+    room = Room()
+    room.receive(KEYS.inbox(ONE), Message(TWO, "first", body={}))
+    welcome, signal = room.reports()
+    assert welcome["members"] == [TWO]
+    assert signal["sender"] == TWO
+
+
+def test_a_member_says_now_and_then_that_it_is_there() -> None:
+    room = enter()
+    room.run(650)
+    assert room.messages() == [(KEYS.presence(ONE), Message(ONE, "own"))] * 2
+
+
+def test_a_member_stops_when_a_newer_incarnation_of_it_is_there() -> None:
+    room = enter(OLDER)
+    room.receive(KEYS.presence(ONE), Message(ONE, "other", NEWER))
+    (refusal,) = room.reports()
+    assert refusal["code"] == "superseded"
+    assert refusal["by"] == msgspec.to_builtins(NEWER)
+    # The newer one learns of this one, and keeps its presence.
+    assert room.messages() == [(KEYS.inbox(ONE), Message(ONE, "own", OLDER))]
+    assert room.room.on_leaving() == []
+    room.receive(KEYS.presence(ONE), None)
+    assert room.messages() == []
+
+
+def test_an_older_incarnation_that_joins_later_is_reported_and_told() -> None:
+    room = enter(NEWER)
+    room.receive(KEYS.presence(ONE), Message(ONE, "other", OLDER))
+    assert room.reports() == [{"type": "elsewhere", "start": msgspec.to_builtins(OLDER)}]
+    assert room.messages() == [(KEYS.presence(ONE), Message(ONE, "own", NEWER))]
+
+
+def test_an_older_incarnation_that_still_ran_is_in_the_welcome() -> None:
+    room = Room(NEWER)
+    # Perhaps this one ended long ago, and only the broker still knows it.
+    room.receive(KEYS.presence(ONE), Message(ONE, "old", OLDER), retained=True)
+    room.echo()
+    room.receive(KEYS.inbox(ONE), Message(ONE, "other", OLDER))
+    room.run(2)
+    (welcome,) = room.reports()
+    assert welcome["replaced"] == msgspec.to_builtins(OLDER)
+
+
+def test_what_is_no_message_is_ignored() -> None:
+    room = enter()
+    for data in b"{}", b"\xff", b"[" * 5000:
+        room.take(room.room.on_message(0.0, KEYS.inbox(ONE), data, retained=False))
+    assert room.reports() == []
+    assert room.messages() == []
+
+
+def test_a_message_to_another_member_is_ignored() -> None:
+    room = enter()
+    for topic in KEYS.inbox(THREE), KEYS.presence(THREE):
+        room.receive(topic, Message(TWO, "second", asks=True, body={"n": 1}))
+    assert room.reports() == []
+    assert room.messages() == []
+
+
+def test_forged_messages_do_not_stay_at_the_broker() -> None:
+    room = enter()
+    room.take(room.room.on_forged(0.0, "other", retained=True))
+    assert room.messages() == [("other", None)]
+    room.take(room.room.on_forged(0.0, "other", retained=False))
+    assert room.messages() == []
+    room.take(room.room.on_forged(0.0, KEYS.presence(ONE), retained=False))
+    assert room.messages() == [(KEYS.presence(ONE), Message(ONE, "own"))]
+
+
+def test_a_presence_that_is_deleted_again_and_again_returns_once_a_second() -> None:
+    room = enter()
+    for _ in range(100):
+        room.receive(KEYS.presence(ONE), None)
+        room.run(0.1)
+    assert 10 <= len(room.messages()) <= 11
+
+
+def test_a_member_that_finds_nobody_asks_again() -> None:
+    room = Room()
+    room.echo()
+    room.run(100)
+    (_, first), *others = room.messages()
+    assert first == Message(ONE, "own")
+    assert others == [(KEYS.presence(ONE), Message(ONE, "own", asks=True))] * 2
+    room.receive(KEYS.inbox(ONE), Message(TWO, "first"))
+    room.messages()
+    room.run(200)
+    assert room.messages() == []

@@ -1,0 +1,105 @@
+"""The MQTT client of processes, with a real broker."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import signal
+from pathlib import Path
+
+import pytest
+
+from tests.conformance.introducer_sockets import KEY, ONE, TIMEOUT, Client
+from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.certificates import self_signed
+from tools.harness.mosquitto import Mosquitto
+from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
+from wraft.transport.webrtc.native.mqtt import NativeCipher, NativePlatform
+
+
+class Member(Client):
+    """A member that joins as soon as it can."""
+
+    def __init__(self, url: str) -> None:
+        super().__init__()
+        self.closing: list[asyncio.Task[None]] = []
+        self.socket = BrokerSocket(url, KEY, self, NativePlatform(), on_closing=self.closing.append)
+
+    def on_opened(self) -> None:
+        super().on_opened()
+        self.send("join", member=ONE)
+
+    async def close(self) -> None:
+        self.socket.close()
+        async with asyncio.timeout(TIMEOUT):
+            await asyncio.gather(*self.closing)
+
+
+async def test_a_broker_with_tls_and_users(
+    broker: Mosquitto, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    files = self_signed(tmp_path, "localhost")
+    monkeypatch.setenv("SSL_CERT_FILE", str(files.certificate))
+    secure = Mosquitto(tmp_path, f"certfile {files.certificate}", f"keyfile {files.key}")
+    secure.start()
+    member = Member(f"mqtts://user:password@localhost:{secure.port}/mqtt")
+    assert (await member.next("welcome", "refused"))["type"] == "welcome"
+    await member.close()
+    secure.kill()
+
+
+async def test_a_broker_that_allows_only_some_topics(broker: Mosquitto, tmp_path: Path) -> None:
+    (tmp_path / "topics").write_text("topic readwrite team/#\n")
+    strict = Mosquitto(tmp_path, f"acl_file {tmp_path / 'topics'}")
+    strict.start()
+    member, other = Member(f"{strict.url}?prefix=team/"), Member(strict.url)
+    await member.next("welcome")
+    assert other.frames.empty()
+    await member.close()
+    await other.close()
+    strict.kill()
+
+
+async def test_a_broker_that_is_killed_is_reported(broker: Mosquitto) -> None:
+    member = Member(broker.url)
+    await member.next("welcome")
+    broker.kill()
+    async with asyncio.timeout(TIMEOUT):
+        await member.closed.wait()
+    await member.close()
+
+
+async def test_close_does_not_wait_for_a_silent_broker(broker: Mosquitto) -> None:
+    member = Member(broker.url)
+    await member.next("welcome")
+    os.kill(broker.pid, signal.SIGSTOP)
+    await member.close()
+    # A socket or task that is left behind fails the test as a warning.
+
+
+# paho-mqtt leaves a socket on which no WebSocket opens to the garbage collector.
+@pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
+async def test_a_member_can_be_closed_while_it_connects(broker: Mosquitto) -> None:
+    os.kill(broker.pid, signal.SIGSTOP)
+    member = Member(broker.url)
+    await member.opened.wait()
+    await member.close()
+    assert member.frames.empty()
+
+
+async def test_no_broker_is_reported_as_closed() -> None:
+    (port,) = free_ports(1)
+    member = Member(f"mqtt://localhost:{port}")
+    async with asyncio.timeout(TIMEOUT):
+        await member.closed.wait()
+    await member.close()
+
+
+async def test_only_what_was_encrypted_for_this_context_is_decrypted() -> None:
+    cipher = NativeCipher(bytes(32))
+    sealed = await cipher.encrypt(b"text", b"topic")
+    assert await cipher.decrypt(sealed, b"topic") == b"text"
+    assert await cipher.decrypt(sealed, b"other") is None
+    assert await NativeCipher(bytes(31) + b"1").decrypt(sealed, b"topic") is None
+    for wrong in b"", b"short", bytes(len(sealed)), sealed[:-1]:
+        assert await cipher.decrypt(wrong, b"topic") is None

@@ -1,0 +1,92 @@
+"""`NativeTransport` without any other member."""
+
+import subprocess
+import sys
+from typing import Any
+
+import pytest
+
+from wraft.transport.common.link.link import LinkSettings
+from wraft.transport.webrtc import IceServer, MeshSettings
+from wraft.transport.webrtc.native.transport import NativeTransport
+
+URL, KEY = "ws://127.0.0.1:9/v1", "0" * 32
+
+
+@pytest.mark.parametrize(
+    "url,key,problem",
+    [
+        ("http://127.0.0.1/v1", KEY, "introducers has 'http.*', not a URL that starts with wss:"),
+        ("", KEY, "introducers has ''"),
+        (URL, "G" * 32, "32 lower-case hexadecimal digits"),
+    ],
+)
+def test_a_malformed_argument_is_rejected(url: str, key: str, problem: str) -> None:
+    with pytest.raises(ValueError, match=problem):
+        NativeTransport(url, key)
+
+
+async def test_before_start_and_after_stop_it_sends_nothing() -> None:
+    transport = NativeTransport(URL, KEY)
+    assert not transport.send("1" * 16, b"x")
+    assert transport.stats() == {}
+    assert (transport.introducer_state, transport.problem) == ("connecting", None)
+    transport.leave()
+    await transport.stop()
+    assert not transport.send("1" * 16, b"x")
+
+
+@pytest.mark.parametrize(
+    "option,problem",
+    [
+        ({"ice_servers": ["stun:a"]}, "ice_servers has 'stun:a', but must have IceServer objects"),
+        ({"ice_servers": [IceServer("a")]}, "ice_servers has .'a'., but must have URLs like stun:"),
+        ({"ice_servers": [IceServer([])]}, "ice_servers has .., but must have URLs"),
+        ({"on_event": "print"}, "on_event is 'print', but must be a function"),
+        ({"settings": LinkSettings()}, "settings is LinkSettings.*, but must be a MeshSettings"),
+    ],
+)
+def test_a_wrong_option_is_rejected(option: dict[str, Any], problem: str) -> None:
+    with pytest.raises((TypeError, ValueError), match=problem):
+        NativeTransport(URL, KEY, **option)
+
+
+async def test_a_malformed_id_or_incarnation_is_rejected() -> None:
+    transport = NativeTransport(URL, KEY)
+    with pytest.raises(ValueError, match="node_id is 'one', but must have 16"):
+        await transport.start("one", lambda *_: None, lambda *_: None)
+    for number, nonces, problem in [
+        (0, ("a" * 16,), "number is 0"),
+        (1, (), "nonces is "),
+        (1, ("a",), "nonces is "),
+    ]:
+        with pytest.raises(ValueError, match=problem):
+            transport.set_incarnation(number, nonces, lambda: None, lambda: None)
+
+
+async def test_it_can_be_started_only_once() -> None:
+    transport = NativeTransport(URL, KEY)
+    await transport.start("1" * 16, lambda *_: None, lambda *_: None)
+    try:
+        with pytest.raises(RuntimeError, match="only once"):
+            await transport.start("1" * 16, lambda *_: None, lambda *_: None)
+    finally:
+        await transport.stop()
+
+
+def test_a_payload_over_the_limit_is_rejected() -> None:
+    settings = MeshSettings(link=LinkSettings(max_payload=1000))
+    transport = NativeTransport(URL, KEY, settings=settings)
+    assert transport.max_payload == 1000
+    with pytest.raises(ValueError, match="1001 bytes, but at most 1000 are allowed"):
+        transport.send("1" * 16, bytes(1001))
+
+
+@pytest.mark.parametrize("missing", ["aiortc", "websockets"])
+def test_without_the_extra_the_error_says_what_to_install(missing: str) -> None:
+    module = "wraft.transport.webrtc.native.transport"
+    code = f"import sys; sys.modules[{missing!r}] = None; import {module}"
+    result = subprocess.run(
+        [sys.executable, "-c", code], capture_output=True, text=True, check=False
+    )
+    assert f"needs {missing}: pip install 'wraft-transport-webrtc[native]'" in result.stderr

@@ -1,0 +1,338 @@
+"""The introducer's client: joining, reconnecting and refusals."""
+
+import json
+from collections import Counter
+from collections.abc import Sequence
+from random import Random
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from wraft.transport.webrtc.events import IntroducerState
+from wraft.transport.webrtc.signalling.client import (
+    Action,
+    CloseSocket,
+    IntroducerClient,
+    InvalidFrame,
+    OpenSocket,
+    SendText,
+    SignallingSettings,
+    StateChanged,
+)
+from wraft.transport.webrtc.signalling.introducer_frames import (
+    IceServer,
+    IceServers,
+    Joined,
+    Left,
+    Refusal,
+    Signal,
+    Welcome,
+)
+
+ME, OTHER = "1" * 16, "2" * 16
+ROOM = "a" * 64
+SETTINGS = SignallingSettings()
+WELCOME = json.dumps(
+    {
+        "type": "welcome",
+        "protocol": 1,
+        "member": ME,
+        "members": [OTHER],
+        "ice_servers": [{"urls": "stun:example.org"}],
+        "limits": {"message_bytes": 65536},
+    }
+)
+
+
+def make(seed: int = 0) -> IntroducerClient:
+    client = IntroducerClient(ME, ROOM, rng=Random(seed))
+    assert client.state is IntroducerState.CONNECTING
+    assert client.start(0.0) == [OpenSocket()]
+    return client
+
+
+def make_joined() -> IntroducerClient:
+    client = make()
+    join(client, 0.0)
+    return client
+
+
+def join(client: IntroducerClient, now: float) -> None:
+    client.on_opened()
+    assert states(client.on_received(now, WELCOME)) == [IntroducerState.JOINED]
+
+
+def refused(code: str, *, fatal: bool = True) -> str:
+    frame = {"type": "refused", "code": code, "message": "Do something.", "fatal": fatal}
+    return json.dumps(frame)
+
+
+def wait(client: IntroducerClient) -> float:
+    """Wait for the next attempt. Return its time."""
+    deadline = client.deadline
+    assert deadline is not None
+    assert client.tick(deadline - 1e-6) == []
+    assert client.tick(deadline) == [OpenSocket()]
+    return deadline
+
+
+def states(actions: Sequence[Action]) -> list[IntroducerState]:
+    return [action.state for action in actions if isinstance(action, StateChanged)]
+
+
+def sent(actions: Sequence[Action]) -> list[object]:
+    return [json.loads(action.text) for action in actions if isinstance(action, SendText)]
+
+
+# ----------------------------------------------------------------------------------------- the room
+
+
+def test_it_joins_the_room() -> None:
+    client = make()
+    assert sent(client.on_opened()) == [{"type": "join", "protocol": 1, "room": ROOM, "member": ME}]
+    assert client.on_received(0.1, WELCOME) == [
+        StateChanged(IntroducerState.JOINED, None),
+        Welcome([OTHER], [IceServer("stun:example.org")]),
+    ]
+    assert client.deadline is None
+
+
+def test_frames_of_the_room_are_returned() -> None:
+    client = make_joined()
+    for frame, expected in [
+        ({"type": "joined", "member": OTHER}, Joined(OTHER)),
+        ({"type": "left", "member": OTHER, "reason": "lost"}, Left(OTHER, "lost")),
+        (
+            {"type": "ice_servers", "ice_servers": [{"urls": "stun:example.org"}]},
+            IceServers([IceServer("stun:example.org")]),
+        ),
+        ({"type": "signal", "sender": OTHER, "body": {"a": [1]}}, Signal(OTHER, {"a": [1]})),
+    ]:
+        assert client.on_received(1.0, json.dumps(frame)) == [expected]
+
+
+def test_signals_are_sent_only_in_the_room() -> None:
+    body = {"kind": "wanted"}
+    assert make().signal(OTHER, body) == []
+    client = make_joined()
+    assert sent(client.signal(OTHER, body)) == [{"type": "signal", "to": OTHER, "body": body}]
+    client.on_closed(1.0)
+    assert client.signal(OTHER, body) == []
+
+
+def test_leave_is_final() -> None:
+    assert make().leave() == [CloseSocket()]
+    client = make_joined()
+    actions = client.leave()
+    assert (sent(actions), actions[-1]) == ([{"type": "leave"}], CloseSocket())
+    assert client.leave() == client.on_closed(1.0) == client.tick(1000.0) == []
+    assert client.deadline is None
+
+
+# ------------------------------------------------------------------------------------- reconnecting
+
+
+def test_it_reconnects_for_ever_with_growing_delays() -> None:
+    client = make_joined()
+    now = SETTINGS.reset_backoff_after
+    assert states(client.on_closed(now)) == [IntroducerState.CONNECTING]
+    delays = []
+    for _ in range(50):
+        when = wait(client)
+        delays.append(when - now)
+        now = when + 0.1
+        reported = states(client.on_closed(now))
+        assert reported == ([IntroducerState.LOST] if len(delays) == 1 else [])
+        assert "trying again" in (client.problem or "")
+    assert delays[0] <= SETTINGS.lost_delay
+    assert SETTINGS.max_delay / 2 <= delays[-1] <= SETTINGS.max_delay
+    wait(client)
+    join(client, now)
+    assert client.problem is None
+
+
+@pytest.mark.parametrize("lasted,is_steady", [(0.1, False), (SETTINGS.reset_backoff_after, True)])
+def test_only_a_steady_connection_resets_the_delay(lasted: float, is_steady: bool) -> None:
+    client = make()
+    now = 0.0
+    for _ in range(10):
+        client.on_closed(client.deadline or 0.0)
+        now = wait(client)
+    join(client, now)
+    client.on_closed(now + lasted)
+    delay = (client.deadline or 0.0) - now - lasted
+    assert (delay <= SETTINGS.max_delay / 2) is is_steady
+
+
+def returns(outage: float) -> list[int]:
+    """Let 1000 members lose their introducer. Return how many join in each second after it."""
+    joined = Counter[int]()
+    for seed in range(1000):
+        client = make(seed)
+        join(client, 0.0)
+        client.on_closed(60.0)
+        while (now := wait(client) - 60.0) < outage:
+            client.on_closed(60.0 + now)
+        joined[int(now - outage)] += 1
+    return [joined[second] for second in range(max(joined) + 1)]
+
+
+@pytest.mark.parametrize("outage,most,last", [(0.0, 250, 5), (1.5, 350, 6), (30.0, 200, 10)])
+def test_members_that_lost_their_introducer_together_return_one_after_the_other(
+    outage: float, most: int, last: int
+) -> None:
+    found = returns(outage)
+    assert max(found) <= most
+    assert len(found) <= last
+
+
+def test_who_opens_a_page_or_changes_the_network_waits_only_a_moment() -> None:
+    client = make()
+    client.on_closed(1.0)
+    assert wait(client) <= 1.0 + SETTINGS.first_delay
+    join(client, 2.0)
+    assert client.reconnect(60.0) == [CloseSocket(), OpenSocket()]
+    client.on_closed(61.0)
+    assert wait(client) <= 61.0 + SETTINGS.first_delay
+
+
+# ---------------------------------------------------------------------------- planned reconnections
+
+
+def make_asked() -> IntroducerClient:
+    client = make_joined()
+    assert client.on_received(60.0, '{"type":"reconnect"}') == [OpenSocket(is_planned=True)]
+    return client
+
+
+def test_when_asked_it_connects_again_and_loses_nothing() -> None:
+    client = make_asked()
+    assert client.signal(OTHER, {"number": 1}) == []
+    client.on_opened()
+    assert client.signal(OTHER, {"number": 2}) == []
+    resumed = json.dumps(json.loads(WELCOME) | {"resumed": True})
+    servers, *signals = client.on_received(60.1, resumed)
+    assert servers == IceServers([IceServer("stun:example.org")])
+    assert sent(signals) == [
+        {"type": "signal", "to": OTHER, "body": {"number": number}} for number in (1, 2)
+    ]
+    assert len(client.signal(OTHER, {"number": 3})) == 1
+
+
+def test_when_asked_it_can_meet_others_elsewhere() -> None:
+    client = make_asked()
+    client.signal(OTHER, {"number": 1})
+    client.on_opened()
+    assert client.on_received(60.1, WELCOME) == [
+        Welcome([OTHER], [IceServer("stun:example.org")]),
+    ], "signals that waited are lost, as the others are told that this member joins"
+    assert client.state is IntroducerState.JOINED
+
+
+def test_when_asked_and_it_cannot_connect_the_introducer_is_lost() -> None:
+    client = make_asked()
+    assert states(client.on_closed(60.1)) == [IntroducerState.CONNECTING]
+    assert client.signal(OTHER, {}) == []
+    wait(client)
+
+
+@pytest.mark.parametrize("opens", [False, True])
+def test_an_attempt_that_takes_too_long_is_given_up(opens: bool) -> None:
+    client = make()
+    if opens:
+        client.on_opened()
+    assert client.deadline == SETTINGS.join_timeout
+    actions = client.tick(SETTINGS.join_timeout)
+    assert actions[0] == CloseSocket()
+    assert states(actions) == [IntroducerState.LOST]
+    wait(client)
+
+
+# ----------------------------------------------------------------------------------------- refusals
+
+
+def test_a_refusal_that_is_not_fatal_is_only_returned() -> None:
+    client = make_joined()
+    expected = Refusal("unknown_peer", "Do something.", fatal=False)
+    assert client.on_received(1.0, refused("unknown_peer", fatal=False)) == [expected]
+    assert client.state is IntroducerState.JOINED
+
+
+@pytest.mark.parametrize("code", ["room_full", "too_many_rooms", "too_many_connections", "new"])
+def test_after_a_refusal_that_can_change_it_tries_again_slowly(code: str) -> None:
+    client = make()
+    client.on_opened()
+    assert client.on_received(1.0, refused(code)) == [
+        Refusal(code, "Do something.", fatal=True),
+        CloseSocket(),
+        StateChanged(IntroducerState.REFUSED, "Do something."),
+    ]
+    when = wait(client)
+    assert SETTINGS.slow_delay / 2 <= when - 1.0 <= SETTINGS.slow_delay
+    assert client.on_closed(when) == []
+    assert (client.state, client.problem) == (IntroducerState.REFUSED, "Do something.")
+    when = wait(client)
+    join(client, when)
+    assert states(client.on_closed(when + 1.0)) == [IntroducerState.CONNECTING]
+
+
+@pytest.mark.parametrize(
+    "code", ["replaced", "superseded", "bad_protocol", "bad_room", "bad_member", "bad_frame"]
+)
+def test_after_a_refusal_that_cannot_change_it_does_not_try_again(code: str) -> None:
+    client = make_joined()
+    assert states(client.on_received(1.0, refused(code))) == [IntroducerState.REFUSED]
+    assert client.deadline is None
+    assert client.on_closed(2.0) == client.tick(1e6) == client.reconnect(1e6) == []
+    assert client.problem == "Do something."
+
+
+@pytest.mark.parametrize(
+    "code", ["too_fast", "too_large", "slow_reader", "not_joined", "already_joined"]
+)
+def test_after_a_refusal_of_one_connection_it_tries_again_soon(code: str) -> None:
+    client = make_joined()
+    actions = client.on_received(20.0, refused(code))
+    assert states(actions) == [IntroducerState.CONNECTING]
+    assert CloseSocket() in actions
+    assert wait(client) - 20.0 <= SETTINGS.lost_delay
+
+
+# ----------------------------------------------------------------------------------- invalid frames
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "{",
+        "[]",
+        '{"type":"unknown"}',
+        '{"type":"joined"}',
+        '{"type":"joined","member":"not hexadecimal"}',
+        '{"type":"refused","code":"x","message":"' + "m" * 2000 + '","fatal":true}',
+        '{"type":"joined","member":"\ud800"}',
+        '{"type":"signal","sender":"2222222222222222","body":' + "[" * 100_000,
+        WELCOME,
+    ],
+)
+def test_an_invalid_frame_is_ignored(text: str) -> None:
+    client = make_joined()
+    (ignored,) = client.on_received(1.0, text)
+    assert isinstance(ignored, InvalidFrame)
+    assert client.state is IntroducerState.JOINED
+
+
+def test_a_frame_before_the_welcome_is_ignored() -> None:
+    client = make()
+    joined = json.dumps({"type": "joined", "member": OTHER})
+    ignored = [*client.on_received(0.0, WELCOME)]
+    client.on_opened()
+    assert client.on_opened() == []
+    ignored += client.on_received(0.0, joined)
+    assert [type(action) for action in ignored] == [InvalidFrame, InvalidFrame]
+
+
+@given(st.text())
+def test_no_text_raises(text: str) -> None:
+    make_joined().on_received(1.0, text)

@@ -1,0 +1,51 @@
+"""The address at which a member opens its WebSocket."""
+
+import re
+
+import pytest
+
+from wraft.transport.webrtc.signalling.introducer_address import (
+    address_for_room,
+    is_introducer_address,
+    public_address,
+    room_hash,
+)
+
+ROOM = "0123456789abcdef" * 4
+
+
+def test_the_address_has_a_hash_of_the_room() -> None:
+    assert (
+        address_for_room("wss://a.example/v1", ROOM) == f"wss://a.example/v1?room={room_hash(ROOM)}"
+    )
+    assert address_for_room("wss://a/v1?x=1", ROOM) == f"wss://a/v1?x=1&room={room_hash(ROOM)}"
+
+
+@pytest.mark.parametrize(
+    "address", ["ws://a", "wss://a.example:8765/v1?x=1", "ws://[::1]:8765/v1", "mqtts://a/mqtt"]
+)
+def test_addresses_of_introducers_and_brokers(address: str) -> None:
+    assert is_introducer_address(address)
+
+
+@pytest.mark.parametrize(
+    "address",
+    [
+        *("http://a", "a:8765", "ws://", "ws://:8765", "ws://a b", "ws://a/v1#b", "mqtt://a:b@"),
+        *("ws://a:0", "ws://a:99999/v1", "ws://[::1:8765/v1", "ws://::1:8765/v1", "mqtts://a:x"),
+        None,
+    ],
+)
+def test_others_are_malformed(address: object) -> None:
+    assert not is_introducer_address(address)
+
+
+def test_a_shown_address_has_no_secrets() -> None:
+    address = "mqtts://user:secret@broker.example:8084/mqtt?prefix=secret"
+    assert public_address(address) == "mqtts://broker.example:8084/mqtt"
+
+
+def test_the_hash_does_not_reveal_the_room() -> None:
+    assert re.fullmatch("[0-9a-f]{16}", room_hash(ROOM))
+    assert room_hash(ROOM) not in ROOM
+    assert room_hash(ROOM) != room_hash(ROOM[::-1])

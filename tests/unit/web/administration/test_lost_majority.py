@@ -1,0 +1,93 @@
+"""Detecting that the majority is lost."""
+
+import pytest
+
+from tests.unit.statuses import make_status
+from wraft.core import Status
+from wraft.web.administration.lost_majority import (
+    ASK_ALONE_AFTER,
+    OFFER_AFTER,
+    SURVEY_INTERVAL,
+    MajorityWatch,
+    is_majority_lost,
+)
+
+
+@pytest.fixture
+def alone() -> Status:
+    """One of three voters; the others are not connected."""
+    return make_status(leader=None, connected=())
+
+
+@pytest.mark.parametrize(
+    "changes, lost",
+    [
+        ({"connected": ()}, True),
+        ({"connected": ("b",)}, False),
+        ({"connected": ("x", "y")}, True),  # non-members
+        ({"recovering_members": ("b", "c")}, True),
+        ({"recovering_members": ("b",)}, False),
+        ({"recovering_members": ("a", "b", "c"), "recovering": True}, True),
+        ({"recovering_members": ("b",), "connected": ("b",)}, True),
+        ({"voters": ("a",), "connected": ("l",), "learners": ("l",)}, False),
+        ({"voters": ("a",), "learners": ("l",), "recovering_members": ("a",)}, True),
+        ({"node_id": "l", "learners": ("l",), "connected": ("a",)}, True),
+        ({"node_id": "l", "learners": ("l",), "connected": ("a", "b")}, False),
+        ({"voters": ("a", "b"), "outgoing": ("a", "c"), "connected": ("b",)}, True),
+        ({"voters": ("a", "b"), "outgoing": ("a", "c"), "connected": ("b", "c")}, False),
+        ({"node_id": "x", "connected": ("b",)}, False),  # this window is no member
+        ({"voters": (), "connected": ()}, False),
+        ({"connected": (), "problem": "its storage is full"}, False),
+        ({"connected": (), "removed": True}, False),
+        ({"connected": (), "leader": "b"}, False),
+    ],
+)
+def test_a_majority_needs_connected_voters_that_lost_no_data(
+    changes: dict[str, object], lost: bool
+) -> None:
+    assert is_majority_lost(make_status(**{"leader": None, **changes})) is lost
+
+
+def test_a_recovery_is_offered_after_a_while_and_withdrawn_at_once(alone: Status) -> None:
+    watch = MajorityWatch(lambda: None)
+    assert not watch.update(alone, 100.0)
+    assert not watch.update(alone, 100.0 + OFFER_AFTER - 0.1)
+    assert watch.update(alone, 100.0 + OFFER_AFTER)
+    assert not watch.update(make_status(), 101.0 + OFFER_AFTER)
+    assert not watch.update(alone, 102.0 + OFFER_AFTER)
+
+
+@pytest.mark.parametrize(
+    "changes, seconds",
+    [
+        ({"connected": ()}, ASK_ALONE_AFTER),  # The others have probably closed the page.
+        ({"connected": ("x",)}, OFFER_AFTER),  # Somebody new waits, too.
+        ({"recovering_members": ("a", "b")}, OFFER_AFTER),  # Waiting may not help.
+    ],
+)
+def test_a_device_that_is_alone_asks_later(changes: dict[str, object], seconds: float) -> None:
+    watch, status = MajorityWatch(lambda: None), make_status(**{"leader": None, **changes})
+    asked = []
+    for now in (100.0, 99.9 + seconds, 100.0 + seconds):
+        watch.update(status, now)
+        asked.append(watch.asks)
+    assert asked == [False, False, True]
+
+
+def test_logs_are_surveyed_at_intervals_while_there_is_no_leader() -> None:
+    """Even if all voters are connected: they may all recover, and then none starts an election."""
+    leaderless, times = make_status(leader=None), list[float]()
+    watch = MajorityWatch(lambda: times.append(now))
+    for half_seconds in range(12):
+        now = half_seconds / 2
+        watch.update(leaderless, now)
+    assert times == [SURVEY_INTERVAL, 2 * SURVEY_INTERVAL]
+    watch.update(make_status(), 100.0)
+    watch.update(leaderless, 100.0)
+    assert len(times) == 2, "a short election needs no survey"
+
+
+def test_a_non_member_surveys_nothing() -> None:
+    watch = MajorityWatch(pytest.fail)
+    for now in (0.0, 10.0):
+        watch.update(make_status(node_id="x", leader=None), now)

@@ -1,0 +1,281 @@
+"""The administration panel: what it shows, and what clicks do."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Coroutine
+from types import SimpleNamespace
+from typing import Any
+
+import anyio
+import anyio.lowlevel
+import pytest
+
+from tests.unit.statuses import make_status
+from tests.unit.web.fake_page import FakePage
+from wraft.core import Status
+from wraft.core.driver.peer_headers import OtherCluster
+from wraft.web.administration.lost_majority import ASK_ALONE_AFTER, OFFER_AFTER
+from wraft.web.administration.panel import (
+    BRIEF,
+    STORAGE_INTERVAL,
+    AdministrationPanel,
+    AfterStop,
+    PageFunctions,
+)
+from wraft.web.administration.panel_view import PanelView
+from wraft.web.administration.split_session import CHOSEN
+from wraft.web.page.dialog import ConfirmDialog
+from wraft.web.page.message_bar import MessageBar
+from wraft.web.storage.storage_manager import StorageManager
+
+X_LEARNS = {"connected": ("b", "x"), "learners": ("x",)}
+
+
+class Node:
+    """A node with the status that the test sets."""
+
+    def __init__(self, status: Status) -> None:
+        self.current = status
+        self.changes: list[dict[str, str] | None] = []
+        self.replaced: list[str] = []
+        self.released = anyio.Event()
+
+    def status(self) -> Status:
+        return self.current
+
+    def survey_logs(self) -> None:
+        pass
+
+    async def change_members(
+        self, *, remove: tuple[str, ...] = (), replace: dict[str, str] | None = None
+    ) -> int:
+        self.changes.append(replace)
+        await self.released.wait()
+        return 1
+
+    async def replace_cluster(self, cluster: str) -> int:
+        self.replaced.append(cluster)
+        return 1
+
+
+class Window:
+    """A panel with its page."""
+
+    def __init__(self, status: Status, *, local_space: int | None = None) -> None:
+        self.node = Node(status)
+        self.page = FakePage()
+        self.now = 100.0
+        self.tasks: list[Coroutine[Any, Any, None]] = []
+        self.timers: list[tuple[float, Callable[[], None]]] = []
+        self.restarts: list[AfterStop] = []
+        self.persistence_requests = 0
+        self.names: dict[str, str] = {}
+        self.messages = MessageBar(self.page.shell)
+        self.dialog = ConfirmDialog(self.page.shell)
+        self.storage_manager = StorageManager(None, None)
+        self.panel = AdministrationPanel(
+            self.node,
+            PanelView(self.page.shell),
+            messages=self.messages,
+            dialog=self.dialog,
+            storage_manager=self.storage_manager,
+            page=PageFunctions(
+                clock=lambda: self.now,
+                spawn=self.tasks.append,
+                call_later=lambda seconds, callback: self.timers.append((seconds, callback)),
+                redraw=lambda: None,
+                restart=self.restarts.append,
+                request_persistence=self._request_persistence,
+                local_space=lambda: local_space,
+                with_names=lambda text: self.names.get(text, text),
+            ),
+        )
+
+    def _request_persistence(self) -> None:
+        self.persistence_requests += 1
+
+    def wait(self, seconds: float) -> None:
+        for _ in range(int(seconds * 2)):
+            self.now += 0.5
+            self.panel.poll(self.node.current)
+        self.panel.draw(self.node.current)
+
+    def click(self, action: str) -> None:
+        """Click the first button with this action."""
+        button = self.page.buttons(action)[0]
+        self.panel.act(action, lambda name: str(getattr(button.dataset, name)))
+
+    async def run_tasks(self) -> None:
+        for task in self.tasks:
+            await task
+        self.tasks.clear()
+
+    def drop_tasks(self) -> None:
+        for task in self.tasks:
+            task.close()
+        self.tasks.clear()
+
+    def is_shown(self, part: str) -> bool:
+        return self.page.shell.is_shown(part)
+
+    @property
+    def asks(self) -> bool:
+        return bool(self.page.find("part", "question").open)
+
+    @property
+    def texts(self) -> list[str]:
+        return [message.text for message in self.messages.messages]
+
+
+@pytest.fixture
+def alone() -> Window:
+    """One of three members; the others have been gone for long enough."""
+    window = Window(make_status(leader=None, connected=()))
+    window.wait(OFFER_AFTER + 1)
+    window.drop_tasks()
+    return window
+
+
+def test_a_recovery_is_offered_and_needs_a_confirmation(alone: Window) -> None:
+    assert (alone.is_shown("recovery"), alone.is_shown("lost")) == (True, False)
+    alone.wait(ASK_ALONE_AFTER)
+    alone.drop_tasks()
+    assert alone.is_shown("lost")
+    assert alone.page.find("field", "logs").textContent.startswith("This devicechanges")
+    alone.click("recovery")
+    assert alone.is_shown("panel")
+    alone.click("recover")
+    alone.dialog.answer(confirmed=False)
+    assert alone.restarts == []
+    alone.click("recover")
+    alone.dialog.answer(confirmed=True)
+    assert alone.restarts == [AfterStop.RECOVER]
+
+
+@pytest.mark.parametrize(
+    "changes, text",
+    [
+        ({}, "Enough devices are back: nothing was changed."),
+        # The cluster was recovered from another window, which removed this member.
+        ({"leader": None, "removed": True, "problem": "removed"}, "This device has stopped"),
+    ],
+)
+def test_a_recovery_that_is_no_longer_possible_changes_nothing(
+    alone: Window, changes: dict[str, object], text: str
+) -> None:
+    alone.click("recover")
+    alone.node.current = make_status(**changes)
+    alone.dialog.answer(confirmed=True)
+    assert alone.restarts == []
+    assert alone.texts[0].startswith(text)
+    ((seconds, callback),) = alone.timers
+    callback()
+    assert (seconds, alone.texts) == (BRIEF, [])
+    alone.wait(0.5)
+    assert not alone.is_shown("recovery")
+
+
+async def test_the_user_chooses_one_part_of_a_split_session() -> None:
+    window = Window(make_status())
+    window.panel.draw(window.node.current)
+    assert not window.is_shown("split")
+    others = {"x": OtherCluster("c2", 1, 5), "y": OtherCluster("c3", 1, 5)}
+    window.node.current = make_status(other_clusters=others)
+    window.panel.draw(window.node.current)
+    assert window.is_shown("split")
+    window.click("parts")
+    assert window.is_shown("panel")
+    assert len(window.page.find("field", "parts").nodes) == 3
+    window.click("choose-part")
+    window.node.current = make_status()  # The other windows are closed before the answer.
+    window.dialog.answer(confirmed=True)
+    await window.run_tasks()
+    assert window.node.replaced == ["c2", "c3"]
+    assert window.texts == [CHOSEN]
+
+
+def test_a_member_has_its_persons_name_as_soon_as_it_is_known() -> None:
+    window = Window(make_status())
+    for names in ({}, {"b": "Ada Lovelace"}):
+        window.names = names
+        window.panel.draw(window.node.current)
+    member = window.page.find("field", "members").nodes[1]
+    assert member.textContent.startswith("Ada Lovelace (b)")
+
+
+def test_a_removed_member_can_join_again() -> None:
+    window = Window(make_status(leader=None, removed=True, problem="it was removed"))
+    window.panel.draw(window.node.current)
+    assert window.is_shown("removed")
+    window.click("rejoin")
+    assert window.restarts == [AfterStop.REJOIN]
+
+
+async def test_a_missing_member_is_replaced_after_a_confirmation() -> None:
+    window = Window(make_status(**X_LEARNS))
+    panel, page, node = window.panel, window.page, window.node
+    panel.draw(node.current)
+    (button,) = page.buttons("replace")
+    window.click("replace")
+    window.dialog.answer(confirmed=True)
+    async with anyio.create_task_group() as tasks:
+        tasks.start_soon(window.run_tasks)
+        while not node.changes:
+            await anyio.lowlevel.checkpoint()
+        panel.draw(node.current)
+        assert page.buttons("replace") == [button], "a redraw keeps the element"
+        assert button.textContent == "Replacing with x…"
+        window.click("remove")
+        assert not window.asks, "one change at a time"
+        node.released.set()
+    assert node.changes == [{"c": "x"}]
+    assert window.texts[-1] == "x has replaced c."
+    panel.draw(node.current)
+    assert button.textContent == "Replace with x"
+
+
+@pytest.mark.parametrize("action", ["replace", "remove"])
+def test_a_member_that_is_back_is_not_changed(action: str) -> None:
+    window = Window(make_status(**X_LEARNS))
+    window.panel.draw(window.node.current)
+    window.click(action)
+    window.node.current = make_status(connected=("b", "c", "x"), learners=("x",))
+    window.dialog.answer(confirmed=True)
+    assert window.tasks == []
+    assert window.texts == ["c is back: nothing was changed."]
+
+
+def test_recovering_members_are_reported_until_they_have_recovered() -> None:
+    window = Window(make_status())
+    window.panel.on_status(make_status(recovering_members=("b",)))
+    assert window.texts[0].startswith("Another device may have missed")
+    window.panel.on_status(make_status())
+    assert window.texts == ["Another device is up to date again."]
+
+
+async def test_the_storage_is_checked_at_intervals() -> None:
+    window = Window(make_status(), local_space=10)
+    window.wait(STORAGE_INTERVAL - 1)
+    assert len(window.tasks) == 1
+    await window.run_tasks()
+    window.panel.draw(window.node.current)
+    assert "almost full" in window.page.text("storage-warning")
+    window.wait(STORAGE_INTERVAL)
+    assert len(window.tasks) == 1
+    window.drop_tasks()
+
+
+async def test_the_user_can_ask_the_browser_to_keep_the_data() -> None:
+    window = Window(make_status())
+    window.panel.draw(window.node.current)
+    assert not window.is_shown("ask-to-keep"), "the browser has not said anything yet"
+
+    async def persisted() -> bool:
+        return False
+
+    window.storage_manager._manager = SimpleNamespace(persisted=persisted)
+    await window.storage_manager.refresh()
+    window.panel.draw(window.node.current)
+    assert window.is_shown("ask-to-keep")
+    window.click("keep")
+    assert window.persistence_requests == 1

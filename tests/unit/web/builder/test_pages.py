@@ -1,0 +1,154 @@
+"""The HTML of the pages."""
+
+import html.parser
+import json
+import re
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from wraft.web.builder.pages import (
+    PARTS,
+    app_manifest,
+    app_page,
+    front_page,
+    service_worker,
+    static_part,
+)
+from wraft.web.builder.project import App
+
+APP = App(Path("/apps/x"), "x", "x", "x:X", "A <b> & c", 'Says "hello"', ())
+
+EARLY = ["../static/aa/python.mjs", "../packages/aa/modules.zip"]
+
+
+class Reader(html.parser.HTMLParser):
+    """Collects the elements of a page, and its text."""
+
+    def __init__(self, page: str) -> None:
+        super().__init__()
+        self.elements: list[tuple[str, dict[str, str | None]]] = []
+        self.text = ""
+        self.feed(page)
+
+    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
+        self.elements.append((tag, dict(attrs)))
+
+    def handle_data(self, data: str) -> None:
+        self.text += data
+
+    def all(self, attribute: str) -> list[str]:
+        return [str(found[attribute]) for _, found in self.elements if attribute in found]
+
+
+def page(**config: Any) -> str:
+    return app_page(
+        APP,
+        "../static/aa/",
+        config,
+        imports={"mqtt": "../packages/bb/mqtt.mjs"},
+        manifest="../static/dd/x.json",
+        styles=["../static/bb/x.css"],
+        scripts=["../static/cc/x.js"],
+        preloads=EARLY,
+    )
+
+
+def test_every_placeholder_is_filled_except_the_version() -> None:
+    worker = service_worker("1", {"x/": page()}, [])
+    made = page() + front_page([APP], "static/aa/") + worker
+    assert set(re.findall("{{.*?}}", made)) == {"{{version}}"}
+    assert "{{" not in worker
+
+
+def test_the_service_worker_knows_the_digest_of_each_page() -> None:
+    worker = service_worker("1", {"x/": "é"}, ["static/aa/icon.svg"])
+    digest = "sha256-SplVfkAzw1Od4utlRyAXytX5VX96BiWgnxw/biumnEw="
+    assert f'const PAGES = {{"x/": "{digest}"}};' in worker
+    assert 'const FILES = ["static/aa/icon.svg"];' in worker
+
+
+def test_an_installed_app_opens_its_page() -> None:
+    manifest = json.loads(app_manifest(APP, "../aa/"))
+    assert (manifest["name"], manifest["start_url"]) == ("A <b> & c", "../../x/")
+    for icon in manifest["icons"]:
+        assert static_part(icon["src"].removeprefix("../aa/"))
+
+
+def test_the_apps_texts_are_escaped() -> None:
+    read = Reader(page())
+    assert "A <b> & c" in read.text
+    assert "b" not in [tag for tag, _ in read.elements]
+    assert 'Says "hello"' in read.all("content"), "messengers show it beside the link"
+    front = Reader(front_page([APP], "static/aa/"))
+    assert "A <b> & c" in front.text
+    assert 'Says "hello"' in front.text
+
+
+def test_the_configuration_is_escaped() -> None:
+    made = page(title="</script><script>alert(1)</script>")
+    read = Reader(made)
+    assert [found.get("id") for tag, found in read.elements if tag == "script"] == [
+        None,
+        "raft-config",
+        None,
+        None,
+        None,
+    ]
+    text = made.partition('id="raft-config">')[2].partition("</script>")[0]
+    assert json.loads(text) == {"title": "</script><script>alert(1)</script>"}
+
+
+def test_files_are_preloaded() -> None:
+    links = [found for tag, found in Reader(page()).elements if tag == "link"]
+    early = [link for link in links if str(link["rel"]).endswith("preload")]
+    assert early == [
+        {"rel": "modulepreload", "href": EARLY[0]},
+        # In the mode of `fetch`: with another one the browser would fetch it twice.
+        {"rel": "preload", "href": EARLY[1], "as": "fetch", "crossorigin": None},
+    ]
+
+
+def test_the_apps_styles_are_off_at_first() -> None:
+    (style,) = [found for _, found in Reader(page()).elements if "data-app-style" in found]
+    assert (style["href"], style["media"]) == ("../static/bb/x.css", "not all")
+
+
+def test_the_apps_scripts_are_async() -> None:
+    (script,) = [found for _, found in Reader(page()).elements if "async" in found]
+    assert script["src"] == "../static/cc/x.js"
+
+
+def test_ids_are_unique_and_referenced_ids_exist() -> None:
+    read = Reader(page())
+    ids = read.all("id")
+    assert len(ids) == len(set(ids))
+    for attribute in ("aria-labelledby", "aria-controls", "for"):
+        assert set(read.all(attribute)) <= set(ids)
+
+
+@pytest.mark.parametrize("attribute", ["data-testid", "data-part", "data-field", "data-screen"])
+def test_names_of_elements_are_unique(attribute: str) -> None:
+    names = Reader(page()).all(attribute)
+    assert len(names) == len(set(names))
+
+
+TEXTS = [name for name in PARTS if not name.endswith(".png")]
+
+
+@pytest.mark.parametrize("name", [*TEXTS, "page.html", "front.html", "sw.js"])
+def test_no_file_refers_to_another_host(name: str) -> None:
+    text = static_part(name).decode().replace('xmlns="http://www.w3.org/2000/svg"', "")
+    assert re.findall(r"//\w.*", text) == []
+
+
+def test_the_front_page_links_to_every_app() -> None:
+    other = App(Path("/apps/y"), "y", "y", "y:Y", "Y", "", ())
+    read = Reader(front_page([APP, other], "static/aa/"))
+    links = [found["href"] for tag, found in read.elements if tag == "a"]
+    assert links == ["x/", "y/", "check/", "licences.txt"]
+
+
+def test_the_front_page_of_one_app_has_its_name() -> None:
+    assert "<h1>A &lt;b&gt; &amp; c</h1>" in front_page([APP], "static/aa/")

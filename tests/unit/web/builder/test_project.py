@@ -1,0 +1,132 @@
+"""Finding apps, packages and Pyodide."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.unit.web.builder.conftest import PYPROJECT, REPOSITORY, TABLE, MakeApp
+from wraft.web.builder.errors import BuildError
+from wraft.web.builder.project import (
+    default_cache,
+    files_of,
+    find_app,
+    find_root,
+    read_app,
+    sources,
+)
+
+
+def test_an_app_is_described_by_its_project(make_app: MakeApp) -> None:
+    folder = make_app()
+    app = read_app(folder)
+    assert (app.name, app.distribution) == ("tiny", "tiny")
+    assert app.entry == "tiny.page:TinyPage"
+    assert (app.title, app.description) == ("Tiny & small", "A <tiny> app")
+    assert app.styles == (folder / "src/tiny/tiny.css",)
+
+
+def test_the_table_can_override_name_and_description(make_app: MakeApp) -> None:
+    app = read_app(make_app(TABLE + 'name = "other"\ndescription = "Another"\n'))
+    assert (app.name, app.distribution, app.description) == ("other", "tiny", "Another")
+    large = make_app(TABLE + 'name = "x"\n', PYPROJECT.replace('"tiny"', '"Tiny_App"', 1), "large")
+    assert read_app(large).distribution == "tiny-app"
+
+
+@pytest.mark.parametrize(
+    "line, durability",
+    [("", "disk"), ('durability = "disk"\n', "disk"), ('durability = "browser"\n', "browser")],
+)
+def test_the_default_durability_is_disk(make_app: MakeApp, line: str, durability: str) -> None:
+    assert read_app(make_app(TABLE + line)).durability == durability
+
+
+@pytest.mark.parametrize(
+    "table, sentence",
+    [
+        ("", "is no app: its pyproject.toml needs a table"),
+        ('[tool.wraft]\ntitle = "x"\n', "missing required field `entry`"),
+        (TABLE + 'style = "x"\n', "unknown field `style`"),
+        (TABLE.replace("tiny.page:TinyPage", "tiny.page"), 'entry must be "module:Class"'),
+        (TABLE + 'name = "Tiny"\n', "the app's name 'Tiny' is not allowed"),
+        (TABLE + 'name = "packages"\n', "the app's name 'packages' is not allowed"),
+        (TABLE.replace("tiny.css", "none.css"), "none.css does not exist"),
+        (TABLE.replace("src/tiny/tiny.css", "node_modules/@a/b/c.css"), "npm install @a/b"),
+        (TABLE.replace("src/tiny/tiny.css", "node_modules/b/c.css"), "npm ci"),
+        (TABLE + 'durability = "ram"\n', 'durability must be "disk" or "browser", not \'ram\''),
+        (TABLE + "durability = 1\n", "Expected `str`, got `int`"),
+        (TABLE + 'scripts = ["src/none.js"]\n', "script src/none.js does not exist"),
+        ("[tool.wraft-web", "cannot be read"),
+    ],
+)
+def test_a_wrong_setting_is_named(make_app: MakeApp, table: str, sentence: str) -> None:
+    with pytest.raises(BuildError) as caught:
+        read_app(make_app(table))
+    assert sentence in str(caught.value)
+
+
+def test_npm_files_are_found_in_a_parent_folder(make_app: MakeApp, tmp_path: Path) -> None:
+    style = tmp_path / "node_modules" / "look" / "index.css"
+    style.parent.mkdir(parents=True)
+    style.touch()
+    folder = make_app(TABLE.replace("src/tiny/tiny.css", "node_modules/look/index.css"))
+    assert read_app(folder).styles == (style,)
+    scripts = 'scripts = ["node_modules/look/index.css"]\n'
+    assert read_app(make_app(TABLE + scripts, folder="apps/other")).scripts == (style,)
+
+
+def test_an_app_is_found_by_path_or_name(make_app: MakeApp, tmp_path: Path) -> None:
+    folder = make_app()
+    assert find_app(str(folder), Path("/nowhere")) == folder
+    assert find_app("tiny", tmp_path) == folder
+    with pytest.raises(BuildError, match=r"no app 'large'.*one of these names: tiny"):
+        find_app("large", tmp_path)
+
+
+def test_the_root_is_the_nearest_folder_with_a_package_json(tmp_path: Path) -> None:
+    (tmp_path / "package.json").touch()
+    inner = tmp_path / "apps" / "tiny"
+    inner.mkdir(parents=True)
+    assert find_root(inner) == tmp_path
+    assert find_root(REPOSITORY / "packages" / "raft-web") == REPOSITORY
+
+
+def test_outside_of_a_repository_all_projects_share_a_cache(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    assert default_cache(REPOSITORY) == REPOSITORY / "build" / "wraft-web"
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "caches"))
+    assert default_cache(tmp_path) == tmp_path / "caches" / "wraft-web"
+
+
+def test_source_packages_have_normalised_names(tmp_path: Path) -> None:
+    project = tmp_path / "packages" / "a"
+    project.mkdir(parents=True)
+    (project / "pyproject.toml").write_text('[project]\nname = "Some_Thing"\n')
+    assert sources(tmp_path) == {"some-thing": project}
+    assert {"wraft-core", "wraft-web", "todo"} <= sources(REPOSITORY).keys()
+
+
+def test_only_packaged_files_belong_to_a_wheel(make_app: MakeApp) -> None:
+    folder = make_app()
+    (folder / "README.md").touch()
+    (folder / "notes.txt").touch()
+    cache = folder / "src" / "tiny" / "__pycache__"
+    cache.mkdir()
+    (cache / "page.pyc").touch()
+    assert [str(path.relative_to(folder)) for path in files_of(folder)] == [
+        "pyproject.toml",
+        "README.md",
+        "src/tiny/__init__.py",
+        "src/tiny/page.py",
+        "src/tiny/tiny.css",
+    ]
+
+
+def test_a_folder_without_a_pyproject_is_refused(tmp_path: Path) -> None:
+    with pytest.raises(BuildError, match="no project"):
+        read_app(tmp_path)
+
+
+def test_the_description_is_optional(make_app: MakeApp) -> None:
+    folder = make_app(pyproject=PYPROJECT.replace('description = "A <tiny> app"\n', ""))
+    assert read_app(folder).description == ""

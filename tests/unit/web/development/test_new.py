@@ -1,0 +1,69 @@
+"""Making a new app."""
+
+import os
+import subprocess
+import sys
+import tomllib
+from pathlib import Path
+
+import pytest
+
+from wraft.web.builder.project import read_app
+from wraft.web.cli import main
+from wraft.web.development.new import CannotCreate, check_name, create_app
+
+
+@pytest.fixture
+def app(tmp_path: Path) -> Path:
+    folder = tmp_path / "shopping-list"
+    create_app(folder)
+    return folder
+
+
+def test_a_new_app_passes_its_tests_without_an_installation(app: Path) -> None:
+    done = subprocess.run(
+        [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider"],
+        cwd=app,
+        env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"},
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert "1 passed" in done.stdout, done.stdout + done.stderr
+
+
+def test_its_name_is_everywhere(app: Path) -> None:
+    settings = read_app(app)
+    assert (settings.name, settings.title) == ("shopping-list", "Shopping list")
+    assert settings.entry == "shopping_list.page:ListPage"
+    assert settings.styles == (app / "src/shopping_list/style.css",)
+    assert tomllib.loads((app / "pyproject.toml").read_text())["project"]["name"] == settings.name
+    for path in app.rglob("*"):
+        if path.is_file():
+            text = path.read_text().lower()
+            assert not any(one in text for one in ("my app", "my-app", "my_app", "template"))
+
+
+@pytest.mark.parametrize(
+    "name, sentence",
+    [
+        ("Shop", "Use at most 32 of a-z, 0-9 and '-', with a letter first: my-app"),
+        ("my_app", "Use at most 32"),
+        ("x" * 33, "Use at most 32"),
+        ("class", "has another meaning"),
+        ("static", "has another meaning"),
+        ("json", "There is a Python package json already"),
+        ("wraft-web", "There is a Python package wraft.web already"),
+    ],
+)
+def test_a_name_that_would_fail_later_is_refused(name: str, sentence: str) -> None:
+    with pytest.raises(CannotCreate) as caught:
+        check_name(name)
+    assert sentence in str(caught.value)
+
+
+def test_an_existing_folder_is_not_changed(app: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    (app / "README.md").write_text("mine")
+    assert main(["new", str(app)]) == 1
+    assert "exists already: choose another name, or remove it" in capsys.readouterr().err
+    assert (app / "README.md").read_text() == "mine"

@@ -1,0 +1,50 @@
+"""How a process keeps the data when all windows are closed."""
+
+import argparse
+import shlex
+
+from msgspec.structs import replace
+
+from tests.unit.statuses import make_status
+from wraft.node.cli import run
+from wraft.web.notices.always_there import keep_command, keeper_text
+from wraft.web.page.settings import Settings
+
+KEY = "0123456789abcdef" * 2
+SETTINGS = Settings(name="todo", entry="todo.page:Todo", title="Todo", state="todo")
+
+
+def test_the_command_is_one_of_raft_node() -> None:
+    urls = ("ws://wraft0.localhost:8001/v1", "wss://a.example.org/v1")
+    text = keep_command(SETTINGS, KEY, urls)
+    session, *words = shlex.split(text)
+    assert session == f"WRAFT_KEY={KEY}"
+    parser = argparse.ArgumentParser()
+    run.add_arguments(parser)
+    options = parser.parse_args(words[2:])
+    assert words[:2] == ["wraft", "run"]
+    assert options.state == "todo"
+    local, other = options.introducer
+    assert local == "ws://localhost:8001/v1", "only browsers find the other name"
+    assert other == urls[1]
+    assert str(options.data).startswith("todo-")
+
+
+def test_the_command_has_a_token_if_the_introducers_need_one() -> None:
+    settings = replace(SETTINGS, token_url="/introducer-token")
+    assert " --introducer-token-file token " in keep_command(settings, KEY, ["wss://a.example/v1"])
+
+
+def test_there_is_no_command_for_an_app_that_no_process_can_run() -> None:
+    assert keep_command(replace(SETTINGS, state=""), KEY, ["wss://a.example/v1"]) == ""
+
+
+def test_a_process_is_recognised_when_it_is_a_member() -> None:
+    priorities = {"a": 1, "b": 1, "c": 2, "d": 2}
+    assert keeper_text(make_status(connected=("b", "d"), voter_priorities=priorities), "list") == ""
+    one = make_status(voter_priorities=priorities)
+    assert keeper_text(one, "list") == "A computer that stays on is here and keeps this list."
+    new = make_status(voters=("a",), learners=("c",), voter_priorities=priorities)
+    assert keeper_text(new, "list").endswith("Wait a moment until it keeps this list.")
+    two = make_status(connected=("b", "c", "d"), learners=("d",), voter_priorities=priorities)
+    assert keeper_text(two, "list").startswith("2 computers that stay on are here")

@@ -1,0 +1,24 @@
+"""The notices about a clone of this member."""
+
+import re
+
+import pytest
+
+from wraft.transport.common.events import OlderIncarnationSeen, SupersededBy
+from wraft.transport.webrtc.events import PeerJoined, TransportEvent
+from wraft.web.notices.cloned_profile import clone_notice
+
+
+@pytest.mark.parametrize(
+    "event, pattern",
+    [
+        (SupersededBy(7), "This device has stopped.* Nothing is lost.* open the link again"),
+        (OlderIncarnationSeen(6, was_running=True), "has stopped there.* use only one copy"),
+        (OlderIncarnationSeen(6, was_running=False), "If a copy .* Use only one copy"),
+        (PeerJoined("a"), ""),
+    ],
+)
+def test_the_user_learns_which_copy_has_stopped(event: TransportEvent, pattern: str) -> None:
+    notice = clone_notice(event)
+    assert re.search(pattern, notice)
+    assert bool(notice) is bool(pattern)

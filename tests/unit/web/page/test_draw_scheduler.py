@@ -1,0 +1,75 @@
+"""When the page is drawn."""
+
+from collections.abc import Callable
+from itertools import pairwise
+
+import pytest
+
+from wraft.web.page.draw_scheduler import MIN_INTERVAL, DrawScheduler
+
+
+class Window:
+    """A window whose clock the test moves."""
+
+    def __init__(self) -> None:
+        self.now = 1000.0
+        self.hidden = False
+        self.drawn: list[float] = []
+        self._timers: list[tuple[float, Callable[[], None]]] = []
+        self.scheduler = DrawScheduler(self._draw, lambda: self.hidden, self)
+
+    def _draw(self) -> None:
+        self.drawn.append(self.now)
+
+    def time(self) -> float:
+        return self.now
+
+    def call_later(self, delay: float, callback: Callable[[], None]) -> None:
+        self._timers.append((self.now + delay, callback))
+
+    def wait(self, seconds: float) -> None:
+        end = self.now + seconds
+        while self.now < end:
+            due = [callback for when, callback in self._timers if when <= self.now]
+            self._timers = [timer for timer in self._timers if timer[0] > self.now]
+            for callback in due:
+                callback()
+            self.now += 0.001
+
+
+@pytest.fixture
+def window() -> Window:
+    return Window()
+
+
+def test_a_change_is_drawn_soon_but_not_within_the_call(window: Window) -> None:
+    window.scheduler.request()
+    assert window.drawn == []
+    window.wait(0.002)
+    assert window.drawn == [1000.0]
+    window.scheduler.request()
+    window.wait(1)
+    assert len(window.drawn) == 2
+
+
+def test_a_constant_change_is_drawn_at_the_minimum_interval(window: Window) -> None:
+    for _ in range(1000):
+        window.scheduler.request()
+        window.wait(0.001)
+    intervals = [after - before for before, after in pairwise(window.drawn)]
+    assert min(intervals) >= MIN_INTERVAL - 1e-9
+    assert len(window.drawn) == pytest.approx(1 / MIN_INTERVAL, abs=1)
+
+
+def test_a_hidden_window_is_drawn_only_by_a_flush(window: Window) -> None:
+    window.hidden = True
+    window.scheduler.request()
+    window.wait(0.5)
+    assert window.drawn == []
+    window.scheduler.flush()
+    window.scheduler.flush()
+    assert len(window.drawn) == 1
+    window.hidden = False
+    window.scheduler.request()
+    window.wait(0.1)
+    assert len(window.drawn) == 2

@@ -1,0 +1,175 @@
+"""A transport whose member can freeze."""
+
+from collections.abc import AsyncIterator, Callable
+
+import anyio
+import pytest
+
+from wraft.core.config import Config
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.node import Node
+from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.web.runtime import freezable_transport
+from wraft.web.runtime.freezable_transport import FreezableTransport
+
+
+class Below:
+    """The transport below, and a clock."""
+
+    max_payload = 7
+
+    def __init__(self) -> None:
+        self.now = 10.0
+        self.sent: list[bytes] = []
+        self.stopped = False
+        self.deliver: Callable[[str, bytes], None]
+        self.peers_changed: Callable[[frozenset[str]], None]
+
+    async def start(
+        self,
+        node_id: str,
+        deliver: Callable[[str, bytes], None],
+        peers_changed: Callable[[frozenset[str]], None],
+    ) -> None:
+        self.deliver, self.peers_changed = deliver, peers_changed
+
+    def send(self, peer: str, payload: bytes) -> bool:
+        self.sent.append(payload)
+        return True
+
+    async def stop(self) -> None:
+        self.stopped = True
+
+
+class FencingBelow(Below):
+    """One that also is a `FencingTransport`."""
+
+    def set_incarnation(
+        self,
+        number: int,
+        nonces: tuple[str, ...],
+        superseded: Callable[[], None],
+        cloned: Callable[[], None],
+    ) -> None:
+        self.incarnation = (number, nonces, superseded, cloned)
+
+
+class SelectiveBelow(Below):
+    """One that also is a `SelectiveTransport`."""
+
+    def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
+        self.chosen = (needed, accept_others)
+
+
+@pytest.fixture
+def below() -> Below:
+    return Below()
+
+
+@pytest.fixture
+def received() -> list[object]:
+    return []
+
+
+@pytest.fixture
+async def transport(below: Below, received: list[object]) -> AsyncIterator[FreezableTransport]:
+    transport = FreezableTransport(below, lambda: below.now)
+    await transport.start("a", lambda *message: received.append(message), received.append)
+    yield transport
+    await transport.stop()
+    assert below.stopped
+
+
+async def test_messages_pass_while_it_is_not_frozen(
+    transport: FreezableTransport, below: Below, received: list[object]
+) -> None:
+    assert transport.max_payload == 7
+    assert transport.send("b", b"1")
+    below.deliver("b", b"2")
+    below.peers_changed(frozenset("b"))
+    assert below.sent == [b"1"]
+    assert received == [("b", b"2"), frozenset("b")]
+    assert transport.clock() == 10.0
+
+
+async def test_frozen_it_sends_and_delivers_nothing_until_it_resumes(
+    transport: FreezableTransport, below: Below, received: list[object]
+) -> None:
+    transport.freeze()
+    below.now = 12.0
+    transport.freeze()
+    assert not transport.send("b", b"lost")
+    below.deliver("b", b"1")
+    below.peers_changed(frozenset("b"))
+    below.peers_changed(frozenset())
+    below.deliver("b", b"2")
+    assert (below.sent, received) == ([], [])
+    assert (transport.frozen, transport.clock()) == (True, 10.0)
+    transport.resume()
+    transport.resume()
+    assert received == [("b", b"1"), ("b", b"2"), frozenset()]
+    assert (transport.frozen, transport.clock()) == (False, 12.0)
+
+
+async def test_it_stores_a_limited_number_of_messages(
+    transport: FreezableTransport,
+    below: Below,
+    received: list[object],
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(freezable_transport, "MAX_MESSAGES", 2)
+    transport.freeze()
+    for number in range(3):
+        below.deliver("b", b"%d" % number)
+    transport.resume()
+    assert received == [("b", b"0"), ("b", b"1")]
+
+
+async def test_a_frozen_leader_is_replaced_and_follows_when_it_resumes() -> None:
+    network = MemoryNetwork()
+    config = Config(election_timeout=0.15, heartbeat_interval=0.03)
+    transports = {
+        name: FreezableTransport(network.transport(), anyio.current_time) for name in "abc"
+    }
+
+    def node(name: str) -> Node[KeyValueCommand, str | None]:
+        return Node(
+            KeyValue(),
+            node_id=name,
+            storage=MemoryStorage(),
+            transport=transports[name],
+            config=config,
+            bootstrap=name == "a",
+            clock=transports[name].clock,
+        )
+
+    async def until(condition: Callable[[], bool]) -> None:
+        for _ in range(2000):
+            if condition():
+                return
+            await anyio.sleep(0.01)
+        pytest.fail("the condition did not become true")
+
+    async with node("a") as first, node("b") as second, node("c"):
+        await until(lambda: len(second.status().voters) == 3 and second.status().leader == "a")
+        transports["a"].freeze()
+        await second.propose(Put("colour", "red"))
+        assert second.status().leader != "a"
+        assert first.status().leader == "a"
+        transports["a"].resume()
+        await until(lambda: first.state == second.state and first.status().leader != "a")
+
+
+def test_the_needed_peers_are_passed_to_a_selective_transport() -> None:
+    selective, needed = SelectiveBelow(), frozenset("b")
+    FreezableTransport(selective, lambda: 0.0).choose_peers(needed, accept_others=False)
+    assert selective.chosen == (needed, False)
+    FreezableTransport(Below(), lambda: 0.0).choose_peers(needed, accept_others=False)
+
+
+def test_the_incarnation_is_passed_to_a_fencing_transport() -> None:
+    fencing = FencingBelow()
+    arguments = (7, ("a", "b"), lambda: None, lambda: None)
+    FreezableTransport(fencing, lambda: 0.0).set_incarnation(*arguments)
+    assert fencing.incarnation == arguments
+    FreezableTransport(Below(), lambda: 0.0).set_incarnation(*arguments)

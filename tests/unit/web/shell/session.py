@@ -1,0 +1,151 @@
+"""A member session without a browser: a fake page, fake storages and a network in memory."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Mapping
+from types import SimpleNamespace
+from typing import Any
+
+import anyio
+import msgspec
+
+from tests.unit.web.fake_page import FakePage
+from wraft.core.memory import MemoryNetwork, MemoryTransport
+from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
+from wraft.storage.localstorage.fake import FakeArea
+from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.common.events import PeerStats
+from wraft.web.page.page_urls import PageAddress
+from wraft.web.page.settings import Settings
+from wraft.web.shell.member_session import MemberSession
+from wraft.web.shell.services import Services
+from wraft.web.storage.storage_choice import SessionStore
+from wraft.web.storage.storage_manager import StorageManager
+
+HOSTS = ("a.localhost", "b.localhost", "c.localhost")
+
+
+class Add(msgspec.Struct, tag=True):
+    amount: int
+
+
+class Counter(msgspec.Struct):
+    total: int = 0
+
+    def apply(self, command: Add) -> int:
+        if command.amount == 13:
+            raise ValueError("13 is not counted")
+        self.total += command.amount
+        return self.total
+
+
+class CounterApp:
+    """An app that writes its state into the page."""
+
+    name = "counter"
+    member: Any
+    root: Any
+
+    def __init__(self) -> None:
+        self.names: list[str] = []
+
+    def make_state(self) -> Counter:
+        return Counter()
+
+    def mount(self, member: Any, root: Any) -> None:
+        self.member, self.root = member, root
+
+    def on_new_name(self) -> None:
+        self.names.append(self.member.me.name)
+
+    def refresh(self) -> None:
+        if self.member.route == "/broken":
+            raise RuntimeError("no such route")
+        self.root.textContent = f"{self.member.route} {self.member.optimistic_state.total}"
+
+
+class Transport(MemoryTransport):
+    """A transport with the other methods of `BrowserTransport`."""
+
+    introducer_state = "joined"
+    introducers = ()
+    problem: str | None = None
+    left = False
+
+    def leave(self) -> None:
+        self.left = True
+
+    def stats(self) -> dict[str, PeerStats]:
+        return {}
+
+    def drop(self, peer: str) -> bool:
+        return False
+
+    async def paths(self) -> Mapping[str, str]:
+        return {}
+
+
+class Browser:
+    """A browser's storages, and the page that is open in it."""
+
+    def __init__(self, *, durability: str = "disk", target_size: int = 1) -> None:
+        self.area = FakeArea()
+        self.databases = FakeIndexedDb()
+        self.network = MemoryNetwork()
+        self.key = new_key(Durability(durability))
+        self.settings = Settings(
+            "counter", "counter:CounterApp", "counter", hosts=HOSTS, target_size=target_size
+        )
+        self.window = SimpleNamespace(
+            name="", origin="http://a.localhost", navigator=SimpleNamespace(userAgent="")
+        )
+        self.open()
+
+    def open(self) -> None:
+        """Open a new page."""
+        self.page = FakePage()
+        self.app = CounterApp()
+        self.services = Services(
+            self.settings,
+            self.page.shell,
+            PageAddress("http:", "a.localhost", "", "/counter/"),
+            StorageManager(None, None),
+            SimpleNamespace(),
+        )
+        store = SessionStore(self.area, fake_browser(self.databases), "counter", self.key)
+        self.session = MemberSession(
+            *(self.services, self.app, self.key, store, "/"),
+            window=self.window,
+            connect=self._connect,
+        )
+
+    def _connect(self, _url: str, _key: str, *, on_event: Callable[[Any], None]) -> Any:
+        self.transport = Transport(self.network, 1024 * 1024)
+        self.transport_event = on_event
+        return self.transport
+
+    async def run(self, *, bootstrap: bool = True) -> asyncio.Task[bool]:
+        """Run the session until it shows its screen."""
+        task = asyncio.create_task(self.session.run(bootstrap=bootstrap, entered=lambda: None))
+        await self.until(lambda: task.done() or self.page.shell.screen != "loading")
+        return task
+
+    async def until(self, condition: Callable[[], bool]) -> None:
+        """Wait for the condition, drawing as a page does."""
+        with anyio.fail_after(30):
+            while not condition():
+                await anyio.sleep(0.005)
+                self.session.poll()
+
+    async def shows(self, testid: str, text: str) -> None:
+        """Wait until an element has this text."""
+        await self.until(lambda: text in self.page.text(testid))
+
+    @property
+    def app_text(self) -> str:
+        return str(self.app.root.textContent)
+
+    @property
+    def messages(self) -> list[str]:
+        return [message.line for message in self.services.messages.messages]

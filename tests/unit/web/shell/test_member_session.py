@@ -1,0 +1,258 @@
+"""A member session from its start to its end, without a browser."""
+
+from __future__ import annotations
+
+import asyncio
+from base64 import b64decode
+from collections.abc import AsyncIterator, Iterator
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from tests.unit.web.shell.session import Add, Browser
+from wraft.storage.indexeddb import journal_name
+from wraft.transport.webrtc.events import NotAuthenticated
+from wraft.web.presence.profile import Profile
+from wraft.web.shell import member_session
+from wraft.web.storage.stored_sessions import last_bookmark
+
+
+@pytest.fixture(autouse=True)
+def locks(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
+    """The identities that were locked; real locks need a browser."""
+    held: list[str] = []
+    released: list[str] = []
+
+    async def hold(app: str, session: str, member: str) -> Any:
+        held.append(member)
+        return SimpleNamespace(release=lambda: released.append(member))
+
+    monkeypatch.setattr(member_session, "lock_member", hold)
+    yield held
+    assert sorted(held) == sorted(released), "another tab can go on"
+
+
+@pytest.fixture
+async def window() -> AsyncIterator[Browser]:
+    """A browser with a running cluster of one."""
+    browser = Browser()
+    task = await browser.run()
+    yield browser
+    browser.session._stop.set()
+    await asyncio.gather(task, return_exceptions=True)
+
+
+async def test_the_app_shows_commands_and_the_route(window: Browser) -> None:
+    await window.app.member.propose(Add(1))
+    await window.until(lambda: window.app_text == "/ 1")
+    window.session.set_route("/other")
+    await window.until(lambda: window.app_text == "/other 1")
+
+
+async def test_the_app_shows_a_change_that_waits(window: Browser) -> None:
+    await window.until(lambda: window.app_text == "/ 0")
+    window.databases.held = True  # Nothing is written, so nothing is committed.
+    window.app.member.propose(Add(1))
+    await window.until(lambda: window.app_text == "/ 1")
+    assert window.app.member.state.total == 0
+    window.databases.release()
+
+
+async def test_the_app_is_told_a_new_name_of_its_person_once(window: Browser) -> None:
+    await window.until(lambda: len(window.app.names) == 1)
+    window.session._member.presence.profile = Profile("Ada", 1)
+    await window.app.member.propose(Add(1))
+    await window.app.member.propose(Add(1))
+    await window.until(lambda: window.app_text == "/ 2")
+    assert window.app.names[1:] == ["Ada"]
+
+
+async def test_the_status_bar_shows_the_status(window: Browser) -> None:
+    await window.shows("role", "leader")
+    await window.shows("members", "1 voter")
+    assert window.page.text("saving") == "Saved on one device only."
+    assert window.page.shell.is_shown("bar")
+
+
+async def test_failures_are_messages(window: Browser) -> None:
+    for _ in range(2):
+        window.app.member.propose(Add(13))
+    await window.until(lambda: len(window.messages) > 0)
+    assert window.messages[0].startswith("This change was refused, so nothing has changed: ")
+    assert window.messages[0].endswith("(2 times)")
+    window.transport_event(NotAuthenticated("b"))
+    assert "somebody changes messages" in window.messages[-1]
+
+
+async def test_a_change_that_the_browser_has_no_space_for_is_made_with_a_warning(
+    window: Browser,
+) -> None:
+    window.area.quota = window.area.used
+    assert await window.app.member.propose(Add(1)) == 1
+    assert window.messages[0].startswith("This browser has no space for your latest changes.")
+
+
+async def test_an_app_that_cannot_draw_does_not_stop_the_member(window: Browser) -> None:
+    window.session.set_route("/broken")
+    await window.until(
+        lambda: "an error, and may show too little: no such route." in "".join(window.messages)
+    )
+    assert await window.app.member.propose(Add(1)) == 1
+    window.session.set_route("/")
+    await window.until(lambda: window.app_text == "/ 1")
+
+
+@pytest.mark.parametrize("during_a_write", [False, True])
+async def test_deleted_storage_stops_the_member(window: Browser, during_a_write: bool) -> None:
+    store = window.session._store
+    member = window.app.member.status.node_id
+    name = journal_name("counter", store.session, member)
+    transactions = window.databases.stored[name].transactions
+    await window.until(lambda: not transactions)
+    if during_a_write:
+        window.databases.held = True
+        window.app.member.propose(Add(1))
+        await window.until(lambda: len(transactions) > 0)
+    window.databases.evict(name)
+    await window.shows("problem", "the site's data was deleted")
+    assert not window.app.member.can_write
+
+
+@pytest.mark.parametrize("durability", ["disk", "browser"])
+async def test_a_reloaded_page_continues_as_the_same_member(
+    durability: str, locks: list[str]
+) -> None:
+    browser = Browser(durability=durability)
+    task = await browser.run()
+    await browser.app.member.propose(Add(3))
+    browser.session.on_page_close()
+    assert browser.transport.left
+    browser.session._stop.set()
+    assert await task is False
+    browser.open()
+    task = await browser.run(bootstrap=False)
+    await browser.until(lambda: browser.app_text == "/ 3")
+    assert len(locks) == 2
+    assert len({*locks}) == 1
+    browser.session._stop.set()
+    await task
+
+
+async def test_new_data_can_be_changed_at_once_which_asks_the_browser_to_keep_it(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    browser = Browser(target_size=3)
+    asked: list[str] = []
+    monkeypatch.setattr(browser.services, "request_persistence", lambda: asked.append("asked"))
+    task = await browser.run()
+    assert browser.page.shell.screen == "running"
+    assert asked == []
+    for total in (1, 2):
+        assert await browser.app.member.propose(Add(1)) == total
+    assert asked == ["asked"]
+    await browser.shows("saving", "Only on this device.")
+    browser.session._stop.set()
+    assert await task is False
+
+
+async def test_another_device_shows_the_data_as_soon_as_it_has_it(window: Browser) -> None:
+    await window.app.member.propose(Add(7))
+    other = Browser()
+    other.key, other.network = window.key, window.network
+    other.open()
+    task = await other.run(bootstrap=False)
+    assert last_bookmark(other.area, "counter") is None, "it may never find any data"
+    await other.until(lambda: other.page.shell.screen == "running")
+    await other.until(lambda: other.app_text == "/ 7")
+    assert last_bookmark(other.area, "counter") is not None
+    other.session._stop.set()
+    await task
+
+
+async def test_a_stored_document_is_known_by_the_title_that_the_app_gives(window: Browser) -> None:
+    window.page.title = "Buy milk"
+    await window.until(
+        lambda: getattr(last_bookmark(window.area, "counter"), "title", "") == "Buy milk"
+    )
+
+
+async def test_if_nobody_has_the_data_the_user_can_start_without() -> None:
+    browser = Browser(target_size=3)
+    task = await browser.run(bootstrap=False)
+    assert browser.page.shell.screen == "opening"
+    browser.transport.introducer_state = "lost"
+    await browser.shows("opening", "cannot be reached")
+    assert not browser.page.shell.is_shown("start-empty")
+    (button,) = browser.page.buttons("start-here")
+    browser.session.act("start-here", button)
+    assert await task is True, "the page must be loaded again"
+    browser.open()
+    task = await browser.run(bootstrap=False)
+    await browser.shows("members", "1 voter")
+    browser.session._stop.set()
+    await task
+
+
+async def open_other_part(window: Browser) -> tuple[Browser, asyncio.Task[bool]]:
+    """Start another cluster with the cluster key, and bring both parts together."""
+    other = Browser()
+    other.key = window.key
+    other.open()
+    task = await other.run()
+    await other.app.member.propose(Add(2))
+    other.session._stop.set()
+    await task
+    other.network = window.network
+    other.open()
+    task = await other.run(bootstrap=False)
+    await window.until(lambda: window.page.shell.is_shown("split"))
+    return other, task
+
+
+def replaced_data(browser: Browser) -> bytes:
+    """Return the file that the page offers."""
+    assert browser.page.shell.is_shown("replaced-data")
+    link = browser.page.find("field", "replaced-link").attributes
+    return b64decode(link["href"].partition(",")[2])
+
+
+async def test_a_window_joins_the_chosen_part_and_offers_its_old_data(window: Browser) -> None:
+    await window.app.member.propose(Add(1))
+    other, task = await open_other_part(window)
+    await window.session._node.replace_cluster(other.app.member.status.cluster)
+    assert await task is True
+
+    other.open()
+    task = await other.run(bootstrap=False)
+    await other.until(lambda: other.page.shell.screen == "running")
+    await other.until(lambda: other.app_text == "/ 1")
+    assert replaced_data(other) == b'{"total":2}'
+    (button,) = other.page.buttons("delete-replaced-data")
+    other.session.act("delete-replaced-data", button)
+    assert not other.page.shell.is_shown("replaced-data")
+    other.session._stop.set()
+    await task
+
+
+async def test_old_data_that_does_not_fit_is_offered_before_it_is_cleared(window: Browser) -> None:
+    await window.app.member.propose(Add(1))
+    other, task = await open_other_part(window)
+    other.area.quota = other.area.used
+    await window.session._node.replace_cluster(other.app.member.status.cluster)
+    await other.until(lambda: other.page.shell.is_shown("removed"))
+    assert replaced_data(other) == b'{"total":2}'
+    (button,) = other.page.buttons("rejoin")
+    other.session.act("rejoin", button)
+    assert await task is True
+
+
+async def test_a_removed_member_clears_its_data_and_joins_again(window: Browser) -> None:
+    change = f"raft-web-queue/counter/{window.session._store.session}/1"
+    window.area.setItem(change, "waits")
+    (button,) = window.page.buttons("rejoin")
+    window.session.act("rejoin", button)
+    await window.until(lambda: window.session._display is None)
+    await window.until(lambda: window.databases.stored == {})
+    # The person's name is for all sessions. The new member sends the changes that wait.
+    await window.until(lambda: window.area.items.keys() == {"raft-person", change})

@@ -1,0 +1,162 @@
+"""The overview: starting, joining, continuing and clearing sessions."""
+
+from __future__ import annotations
+
+import asyncio
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from tests.unit.web.shell.session import Browser
+from wraft.storage.indexeddb.fake import fake_browser
+from wraft.storage.localstorage import MemberInUse
+from wraft.transport.common.cluster_key import Durability, durability_of, new_key
+from wraft.web.shell import overview
+from wraft.web.shell.overview import Overview
+from wraft.web.storage.storage_choice import SessionStore
+from wraft.web.storage.stored_sessions import Bookmark, save_bookmark
+
+KEY = "0123456789abcdef" * 2
+
+
+class Opened:
+    """The overview in a browser that stores a session."""
+
+    def __init__(self) -> None:
+        self.browser = Browser()
+        self.page = self.browser.page
+        self.entered: list[tuple[str, bool]] = []
+        self.in_use = False
+        self.overview = Overview(
+            self.browser.services,
+            self.browser.area,
+            fake_browser(self.browser.databases),
+            enter=lambda key, bootstrap: self.entered.append((key, bootstrap)),
+            date_text=lambda seconds: f"at {seconds:.0f}",
+        )
+
+    async def store(self, durability: Durability, *, used: float | None = None) -> str:
+        key = new_key(durability)
+        store = SessionStore(
+            self.browser.area, fake_browser(self.browser.databases), "counter", key
+        )
+        storage = store.open("00000000000000aa")
+        await storage.load()
+        storage.append(b"record", lambda _: None, sync=True)
+        await storage.close()
+        if used is not None:
+            save_bookmark(store, Bookmark(key, used))
+        return key
+
+    async def show(self) -> list[str]:
+        await self.overview.show()
+        return [row.textContent for row in self.page.find("field", "stored").nodes]
+
+    async def click(self, action: str) -> None:
+        button = self.page.documentElement.querySelectorAll(f'[data-action="{action}"]')[0]
+        self.overview.act(action, button)  # type: ignore[arg-type]
+        await self.finish()
+
+    async def finish(self) -> None:
+        await asyncio.gather(*self.browser.services._tasks)
+
+    @property
+    def messages(self) -> list[str]:
+        return self.browser.messages
+
+
+@pytest.fixture
+async def opened(monkeypatch: pytest.MonkeyPatch) -> Opened:
+    opened = Opened()
+
+    async def hold(*_names: str) -> Any:
+        if opened.in_use:
+            raise MemberInUse("another tab")
+        return SimpleNamespace(release=lambda: None)
+
+    monkeypatch.setattr(overview, "lock_member", hold)
+    return opened
+
+
+async def test_a_new_session_has_the_selected_durability(opened: Opened) -> None:
+    await opened.click("start")
+    for durability in Durability:
+        opened.page.find("testid", f"durability-{durability}").checked = durability == "browser"
+    await opened.click("start")
+    assert [durability_of(key) for key, bootstrap in opened.entered if bootstrap] == [
+        Durability.DISK,
+        Durability.BROWSER,
+    ]
+
+
+async def test_a_session_is_joined_by_its_link_or_id(opened: Opened) -> None:
+    field = opened.page.find("testid", "join-input")
+    for text in ("hello", "", KEY, f"http://a.localhost/counter/#{KEY}/active"):
+        field.value = text
+        await opened.click("join")
+        assert ("aria-invalid" in field.attributes) is (KEY not in text)
+        assert len(opened.messages) == 1, "a new message replaces the one of the last try"
+    assert opened.entered == [(KEY, False)] * 2
+
+
+async def test_stored_sessions_can_be_continued(opened: Opened) -> None:
+    assert await opened.show() == []
+    assert not opened.page.shell.is_shown("stored")
+    await opened.store(Durability.DISK)
+    key = await opened.store(Durability.BROWSER, used=5.0)
+    first, second = await opened.show()
+    assert first.startswith("counterLast opened at 5")
+    assert first.endswith("saved in the browserOpen✕")
+    assert "Its link opens it" in second
+    await opened.click("continue")
+    assert opened.entered == [(key, False)]
+
+
+async def test_stored_sessions_are_cleared_after_a_confirmation(opened: Opened) -> None:
+    await opened.store(Durability.DISK, used=1.0)
+    await opened.store(Durability.BROWSER, used=2.0)
+    await opened.show()
+    await opened.click("clear")
+    assert opened.page.find("field", "question-title").textContent.startswith("Delete 2 documents")
+    opened.browser.services.dialog.answer(confirmed=False)
+    assert len(await opened.show()) == 2
+    await opened.click("clear")
+    opened.browser.services.dialog.answer(confirmed=True)
+    await opened.finish()
+    assert (opened.browser.area.items, opened.browser.databases.stored) == ({}, {})
+    assert not opened.page.shell.is_shown("stored")
+
+
+async def test_one_stored_session_can_be_deleted(opened: Opened) -> None:
+    await opened.store(Durability.DISK, used=1.0)
+    await opened.store(Durability.BROWSER, used=2.0)
+    await opened.show()
+    await opened.click("delete")
+    assert opened.page.find("field", "question-title").textContent.startswith("Delete “counter”")
+    opened.browser.services.dialog.answer(confirmed=True)
+    await opened.finish()
+    (left,) = await opened.show()
+    assert left.startswith("counterLast opened at 1")
+
+
+async def test_a_session_entered_during_the_clearing_stays_on_the_page(opened: Opened) -> None:
+    await opened.store(Durability.DISK, used=1.0)
+    await opened.show()
+    await opened.click("clear")
+    opened.browser.services.dialog.answer(confirmed=True)
+    opened.page.shell.show_screen("running")
+    await opened.click("start")
+    assert opened.browser.databases.stored == {}
+    assert opened.page.shell.screen == "running"
+
+
+async def test_a_session_in_another_tab_is_not_cleared(opened: Opened) -> None:
+    await opened.store(Durability.DISK, used=1.0)
+    await opened.show()
+    await opened.click("clear")
+    opened.in_use = True
+    opened.browser.services.dialog.answer(confirmed=True)
+    await opened.finish()
+    assert "open in another tab" in opened.messages[0]
+    assert len(await opened.show()) == 1

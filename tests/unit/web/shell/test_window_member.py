@@ -1,0 +1,174 @@
+"""The member that an app gets, on a real node."""
+
+from collections.abc import AsyncIterator
+from typing import Any
+
+import msgspec
+import pytest
+
+from wraft.core.config import Config
+from wraft.core.errors import CommandFailed, RaftError, Stopped
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.node import Node
+from wraft.core.observability.events import Event, RoleChanged
+from wraft.web.shell.window_member import WindowMember
+
+KEY = "0123456789abcdef0123456789abcdef"
+INTERNALS: Any = object()
+
+
+class Add(msgspec.Struct, tag=True):
+    amount: int
+
+
+class Counter(msgspec.Struct):
+    total: int = 0
+
+    def apply(self, command: Add) -> int:
+        if command.amount == 13:
+            raise ValueError("13 is not counted")
+        self.total += command.amount
+        return self.total
+
+
+def make_node(queue: dict[int, bytes] | None = None, *, bootstrap: bool = True) -> Node[Add, int]:
+    return Node(
+        Counter(),
+        node_id="aaaaaaaaaaaaaaaa",
+        storage=MemoryStorage(),
+        transport=MemoryNetwork().transport(),
+        config=Config(target_size=1),
+        queue=queue,
+        bootstrap=bootstrap,
+    )
+
+
+@pytest.fixture
+def failures() -> list[RaftError]:
+    return []
+
+
+@pytest.fixture
+async def member(failures: list[RaftError]) -> AsyncIterator[WindowMember]:
+    async with make_node() as node:
+        yield WindowMember(node, KEY, "/", failures.append, INTERNALS)
+
+
+async def test_a_proposal_gives_the_result_of_apply(
+    member: WindowMember, failures: list[RaftError]
+) -> None:
+    member.propose(Add(3))
+    assert await member.propose(Add(4)) == 7
+    assert member.state == Counter(7)
+    assert (member.status.leader, member.can_write) == ("aaaaaaaaaaaaaaaa", True)
+    assert failures == []
+
+
+async def test_a_failed_proposal_is_raised_and_reported(
+    member: WindowMember, failures: list[RaftError]
+) -> None:
+    with pytest.raises(CommandFailed, match="13 is not counted"):
+        await member.propose(Add(13))
+    assert [type(error) for error in failures] == [CommandFailed]
+
+
+async def test_a_failed_proposal_that_nobody_awaits_is_reported_without_a_warning(
+    member: WindowMember, failures: list[RaftError]
+) -> None:
+    # pytest turns asyncio's "exception was never retrieved" into a failure of this test.
+    member.propose(Add(13))
+    await member.propose(Add(1))
+    assert [type(error) for error in failures] == [CommandFailed]
+
+
+async def test_an_unknown_command_is_a_type_error(
+    member: WindowMember, failures: list[RaftError]
+) -> None:
+    with pytest.raises(TypeError):
+        member.propose("add three")
+    assert failures == []
+
+
+async def test_a_stopped_member_fails_like_others(failures: list[RaftError]) -> None:
+    async with make_node() as node:
+        member = WindowMember(node, KEY, "/", failures.append, INTERNALS)
+    with pytest.raises(Stopped):
+        await member.propose(Add(1))
+    assert [type(error) for error in failures] == [Stopped]
+
+
+async def test_without_a_leader_changes_wait_for_the_next_start(
+    failures: list[RaftError],
+) -> None:
+    queue: dict[int, bytes] = {}
+    async with make_node(queue, bootstrap=False) as node:
+        member = WindowMember(node, KEY, "/", failures.append, INTERNALS)
+        assert member.can_write
+        member.propose(Add(1))
+        member.propose(Add(13))
+        assert [change.command for change in member.changes] == [Add(1), Add(13)]
+    async with make_node(queue) as node:
+        member = WindowMember(node, KEY, "/", failures.append, INTERNALS, keeps_refused=True)
+        member.continue_changes()
+        assert await member.propose(Add(2)) == 3
+        (refused,) = member.changes
+        assert isinstance(refused.error, CommandFailed)
+        member.discard(refused)
+        assert not any(member.changes)
+
+
+async def test_the_optimistic_state_has_the_changes_that_wait() -> None:
+    async with make_node(bootstrap=False) as node:
+        member = WindowMember(node, KEY, "/", lambda _: None, INTERNALS)
+        assert member.optimistic_state is member.state
+        for amount in (1, 13, 2):
+            member.propose(Add(amount))
+        assert (member.optimistic_state, member.state) == (Counter(3), Counter(0))
+
+
+async def test_a_refused_change_is_forgotten_if_the_app_does_not_show_it(
+    member: WindowMember, failures: list[RaftError]
+) -> None:
+    member.propose(Add(13))
+    assert len(failures) == 1
+    assert not member.changes
+
+
+async def test_links_keep_the_session(member: WindowMember) -> None:
+    assert member.link("/active") == f"#{KEY}/active"
+    assert (member.route, member.internals) == ("/", INTERNALS)
+
+
+async def test_data_without_a_title_is_called_by_its_first_contents() -> None:
+    titles: list[str] = []
+    member = WindowMember(make_node(), KEY, "/", lambda _: None, INTERNALS, on_title=titles.append)
+    member.set_title("Tools", ["Ladder"])
+    member.set_title("", ["Ladder", "Drill", "Saw", "Hammer"])
+    member.set_title("")
+    assert titles == ["Tools", "Ladder, Drill, Saw", ""]
+
+
+async def test_callbacks_get_results_and_errors_that_are_not_reported(
+    member: WindowMember, failures: list[RaftError]
+) -> None:
+    outcomes: list[object] = []
+    member.submit(Add(3), outcomes.append)
+    member.submit(Add(13), outcomes.append)
+    member.submit_read(lambda state: outcomes.append(state.total))
+    await member.propose(Add(0))
+    total, error, read = outcomes
+    assert (total, read) == (3, 3)
+    assert isinstance(error, CommandFailed)
+    assert failures == []
+
+
+async def test_events_arrive_until_the_subscription_ends() -> None:
+    events: list[Event] = []
+    node = make_node()
+    member = WindowMember(node, KEY, "/", lambda _: None, INTERNALS)
+    end = member.observe_events(events.append)
+    async with node:
+        assert any(isinstance(event, RoleChanged) for event in events)
+        end()
+        events.clear()
+    assert events == []

@@ -1,0 +1,40 @@
+"""A fake browser for the tests of `BrowserStorage`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from wraft.storage.indexeddb import IndexedDbError, SyncedRecordStore, synced_name
+from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
+from wraft.storage.localstorage import LocalStorage, journal_prefix
+from wraft.storage.localstorage.fake import FakeArea
+from wraft.web.storage.browser_storage import BrowserStorage
+
+NAMES = ("todo", "0123456789abcdef", "00000000000000aa")
+
+
+class FakeBrowser:
+    """Local storage, which a crash can set back, and IndexedDB, which keeps all that is on disk."""
+
+    def __init__(self) -> None:
+        self.area = FakeArea()
+        self.databases = FakeIndexedDb()
+        self.page = FakePage(self.databases)
+
+    def open_page(self, on_lost: Callable[[IndexedDbError], None] | None = None) -> BrowserStorage:
+        """Return the storage of a new page. It is not loaded."""
+        self.page = FakePage(self.databases)
+        return BrowserStorage(
+            LocalStorage(self.area, journal_prefix(*NAMES)),
+            lambda lost: SyncedRecordStore(self.page.browser, synced_name(*NAMES), on_lost=lost),
+            on_lost=on_lost,
+        )
+
+    def crash(self, area: dict[str, str] | None = None) -> None:
+        """Stop all writes to IndexedDB that are not on disk.
+
+        :param area: what is left in local storage. None: all of it
+        """
+        if area is not None:
+            self.area.items = dict(area)
+        self.databases.lose_power()

@@ -1,0 +1,144 @@
+"""Listing and clearing stored sessions, on fakes of both storages."""
+
+import pytest
+
+from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
+from wraft.storage.localstorage.fake import FakeArea, FakeJsError
+from wraft.testing.conformance.waiting import turns
+from wraft.transport.common.cluster_key import Durability, cluster_name, new_key
+from wraft.web.storage.storage_choice import SessionStore
+from wraft.web.storage.stored_sessions import (
+    Bookmark,
+    StoredSession,
+    clear_session,
+    save_bookmark,
+    stored_sessions,
+)
+
+KEY = new_key(Durability.BROWSER)
+OTHER = new_key(Durability.DISK)
+MEMBER = "00000000000000aa"
+
+
+class Browser:
+    """The storages of a storages."""
+
+    def __init__(self) -> None:
+        self.area = FakeArea()
+        self.databases = FakeIndexedDb()
+
+    def store(self, app: str, key: str) -> SessionStore:
+        return SessionStore(self.area, FakePage(self.databases).browser, app, key)
+
+    async def write(self, app: str, key: str, *, used: float | None = None) -> str:
+        """Store two records, and a bookmark if `used` is given; the session's name."""
+        store = self.store(app, key)
+        storage = store.open(MEMBER)
+        await storage.load()
+        for sync in (True, False):
+            storage.append(b"record", lambda _: None, sync=sync)
+            await turns()
+        await storage.close()
+        if used is not None:
+            save_bookmark(store, Bookmark(key, used))
+        return store.session
+
+    async def sessions(self, app: str = "todo") -> list[StoredSession]:
+        page = FakePage(self.databases)
+        found = await stored_sessions(self.area, page.browser, app)
+        assert page.proxies == set()
+        return found
+
+    async def clear(self, session: str) -> None:
+        page = FakePage(self.databases)
+        await clear_session(self.area, page.browser, "todo", session)
+        assert page.proxies == set()
+
+
+@pytest.fixture
+async def storages() -> Browser:
+    storages = Browser()
+    storages.area.setItem("other", "data")
+    storages.databases.open("other data", 1)
+    return storages
+
+
+@pytest.mark.parametrize("key", [KEY, OTHER], ids=["browser", "disk"])
+async def test_only_the_bookmark_has_the_cluster_key(storages: Browser, key: str) -> None:
+    assert await storages.sessions() == []
+    session = await storages.write("todo", key, used=1000.0)
+    (found,) = await storages.sessions()
+    assert (found.session, found.bookmark) == (session, Bookmark(key, 1000.0))
+    assert found.size > 100
+    assert not any(key in name for name in [*storages.area.items, *storages.databases.stored])
+
+
+async def test_sessions_are_sorted_by_last_use_and_those_without_a_bookmark_are_last(
+    storages: Browser,
+) -> None:
+    unmarked = await storages.write("todo", new_key(Durability.DISK))
+    first = await storages.write("todo", KEY, used=1000.0)
+    last = await storages.write("todo", OTHER, used=2000.0)
+    assert [one.session for one in await storages.sessions()] == [last, first, unmarked]
+
+
+async def test_votes_without_a_journal_are_listed_and_can_be_cleared(storages: Browser) -> None:
+    session = await storages.write("todo", KEY)
+    storages.area.clear()
+    assert [one.session for one in await storages.sessions()] == [session]
+    await storages.clear(session)
+    assert await storages.sessions() == []
+
+
+async def test_clearing_a_session_removes_nothing_else(storages: Browser) -> None:
+    first, last = [await storages.write("todo", key, used=1.0) for key in (KEY, OTHER)]
+    await storages.write("bench", KEY, used=1.0)
+    storages.area.setItem(f"raft-web/todo/{first}/view", "{}")  # as last_view.js does
+    await storages.clear(first)
+    assert not any(f"todo/{first}" in name for name in storages.area.items)
+    assert [one.session for one in await storages.sessions()] == [last]
+    await storages.clear(last)
+    assert await storages.sessions() == []
+    assert [one.session for one in await storages.sessions("bench")] == [cluster_name(KEY)]
+    assert storages.area.getItem("other") == "data"
+
+
+async def test_an_interrupted_clearing_can_be_completed(storages: Browser) -> None:
+    session = await storages.write("todo", KEY, used=1.0)
+    votes = len(storages.databases.stored)
+
+    def before_change(_kind: str, _key: str) -> None:
+        assert len(storages.databases.stored) == votes, "the journal goes before its votes"
+
+    storages.area.before_change = before_change
+    with pytest.raises(AssertionError, match="before its votes"):
+        await storages.clear(session)  # the bookmark goes last, when the votes are gone
+    storages.area.before_change = None
+    assert len(await storages.sessions()) == 1
+    await storages.clear(session)
+    assert await storages.sessions() == []
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "",
+        "{}",
+        "half a character: \ud800",
+        '{"key": 3, "used": 1}',
+        '{"key": "no key", "used": 1}',
+        '{"key": "0123456789abcdef0123456789abcdef", "used": 1}',
+    ],
+)
+async def test_a_damaged_bookmark_is_ignored(storages: Browser, text: str) -> None:
+    session = await storages.write("todo", KEY)
+    storages.area.setItem(f"raft-web/todo/{session}", text)
+    (found,) = await storages.sessions()
+    assert found.bookmark is None
+
+
+def test_a_refused_bookmark_raises_the_browsers_error() -> None:
+    storages = Browser()
+    storages.area.quota = 10
+    with pytest.raises(FakeJsError):
+        save_bookmark(storages.store("todo", KEY), Bookmark(KEY, 1.0))

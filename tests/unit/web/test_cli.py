@@ -1,0 +1,80 @@
+"""The command `wraft web`."""
+
+import os
+import signal
+import subprocess
+import sys
+import urllib.request
+from pathlib import Path
+
+import pytest
+
+from wraft.web.cli import main
+
+
+def test_a_failed_build_prints_a_sentence_and_returns_1(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main(["build", "nothing", "--out", str(tmp_path / "site")]) == 1
+    output = capsys.readouterr()
+    assert output.err.startswith("wraft web: There is no app 'nothing': give the path")
+    assert not (tmp_path / "site").exists()
+
+
+@pytest.mark.parametrize(
+    "option, value, sentence",
+    [
+        (
+            "--introducer",
+            "http://a.example.org",
+            "--introducer: 'http://a.example.org' must be a path",
+        ),
+        (
+            "--hosts",
+            "https://a.example.org",
+            "--hosts: 'https://a.example.org' must be a host name",
+        ),
+        ("--target-size", "2", "--target-size: 2 must be an odd number"),
+    ],
+)
+def test_wrong_options_are_refused_before_the_build(
+    option: str, value: str, sentence: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main(["build", "todo", "--out", str(tmp_path / "site"), option, value]) == 1
+    assert capsys.readouterr().err.startswith(f"wraft web: {sentence}")
+    assert not (tmp_path / "site").exists()
+
+
+def test_missing_packages_of_the_builder_are_named(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    for name in [name for name in sys.modules if name.startswith("wraft.web.builder")]:
+        monkeypatch.delitem(sys.modules, name)
+    monkeypatch.setitem(sys.modules, "packaging.utils", None)
+    assert main(["build", "todo", "--out", str(tmp_path / "site")]) == 1
+    assert "run pip install 'wraft-web[dev]'" in capsys.readouterr().err
+
+
+def test_a_folder_without_a_site_is_not_served(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert main(["serve", str(tmp_path)]) == 1
+    assert "has no site" in capsys.readouterr().err
+
+
+def test_a_site_is_served_until_an_interrupt(tmp_path: Path) -> None:
+    (tmp_path / "index.html").write_text("hello")
+    command = [sys.executable, "-m", "wraft.web.cli", "serve", str(tmp_path), "--port", "0"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
+        try:
+            assert process.stdout is not None
+            line = process.stdout.readline().decode()
+            address = next(word for word in line.split() if word.startswith("http://localhost:"))
+            url = address.rstrip(";").replace("localhost", "127.0.0.1")
+            with urllib.request.urlopen(url, timeout=10) as response:
+                assert response.read() == b"hello"
+            os.kill(process.pid, signal.SIGINT)
+            _, errors = process.communicate(timeout=20)
+        finally:
+            process.kill()
+    assert (process.returncode, errors) == (0, b"")

@@ -1,0 +1,91 @@
+"""Checks that the core is pure: `python -m tools.purity`.
+
+With a clock, a source of random numbers, a file, a socket or an `await` of its own, the core could
+not repeat a run. So its modules import only msgspec, each other, and the part of the standard
+library in `PURE`. `IMPURE` lists the exceptions.
+"""
+
+import ast
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+CORE = Path(__file__).resolve().parent.parent / "packages/raft-core/src/wraft/core"
+
+PURE = frozenset(
+    {"__future__", "abc", "array", "base64", "binascii", "bisect", "collections", "copy"}
+    | {"dataclasses", "enum", "functools", "hashlib", "heapq", "inspect", "itertools", "math"}
+    | {"operator", "random", "re", "string", "struct", "types", "typing", "weakref", "zlib"}
+)
+"""Modules of the standard library for pure modules. Of `random` they may use only `Random`."""
+
+IMPURE = (
+    "node",
+    "node_blocking",
+    "node_members",
+    "node_requests",
+    "node_timer",
+    "journal.startup",
+    "journal.recovery",
+    "memory",
+    "__init__",
+)
+"""The modules that are not pure. No pure module imports them."""
+
+WITH_LOGGING = ("driver.", "observability.")
+"""Pure modules that may log: they call code of users, and report its errors."""
+
+WITH_AWAIT = ("interfaces",)
+"""Pure modules that may declare coroutines, which others implement."""
+
+IMPURE_BUILTINS = frozenset({"open", "print", "input", "breakpoint", "__import__", "exec", "eval"})
+
+
+def check_module(module: str, source: str) -> Iterator[str]:
+    """Yield what makes a module impure. `module` is its name in the core, like `consensus.raft`."""
+    if module in IMPURE:
+        return
+    for node in ast.walk(ast.parse(source)):
+        match node:
+            case ast.Import() | ast.ImportFrom():
+                prefix = f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
+                for name in (prefix + alias.name for alias in node.names):
+                    if not _may_import(module, name):
+                        yield f"line {node.lineno}: a pure module must not import {name}"
+            case ast.Attribute(value=ast.Name(id="random"), attr=name) if name != "Random":
+                yield f"line {node.lineno}: a pure module must not use random.{name}"
+            case ast.Call(func=ast.Name(id=name)) if name in IMPURE_BUILTINS:
+                yield f"line {node.lineno}: a pure module must not call {name}()"
+            case ast.AsyncFunctionDef() | ast.Await() | ast.AsyncFor() | ast.AsyncWith():
+                if module not in WITH_AWAIT:
+                    yield f"line {node.lineno}: a pure module must not use async or await"
+
+
+def _may_import(module: str, name: str) -> bool:
+    match name.split("."):
+        case ["wraft", "core", *_]:
+            return not any(f"{name}.".startswith(f"wraft.core.{other}.") for other in IMPURE)
+        case ["random", attribute]:
+            return attribute == "Random"
+        case ["logging", *_]:
+            return module.startswith(WITH_LOGGING)
+        case parts:
+            return parts[0] in PURE or parts[0] == "msgspec"
+
+
+def main() -> int:
+    """Print all problems; return 1 if there is one."""
+    problems = [
+        f"{path}: {problem}"
+        for path in sorted(CORE.rglob("*.py"))
+        for problem in check_module(
+            ".".join(path.relative_to(CORE).with_suffix("").parts), path.read_text()
+        )
+    ]
+    for problem in problems:
+        print(problem)
+    return 1 if problems else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
