@@ -20,7 +20,7 @@ from wraft.core.types import Role, Term
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.messages import AppendEntries, RequestVote, VoteReply
 from wraft.testing.scripts.cluster import ScriptedCluster
-from wraft.testing.simulation.members.ledger import Append, Ledger
+from wraft.testing.simulation.ledgers import Append, Ledger
 
 ID = "a" * 16
 

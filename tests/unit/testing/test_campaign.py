@@ -11,7 +11,7 @@ from wraft.testing.__main__ import main
 from wraft.testing.campaign import Order, Result, explain, run, run_seeds, summary
 from wraft.testing.simulation import world
 from wraft.testing.simulation.cluster import SimulatedCluster
-from wraft.testing.simulation.convergence import check_states
+from wraft.testing.simulation.world import check_states
 
 BUG = next(bug for bug in REPLICATION_BUGS if "figure 8" in bug.name)
 

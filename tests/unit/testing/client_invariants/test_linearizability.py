@@ -1,8 +1,7 @@
 import pytest
 
-from wraft.testing.client_invariants import linearizability
-from wraft.testing.client_invariants.linearizability import Linearizability
-from wraft.testing.invariants import InvariantViolated
+from wraft.testing.invariants import InvariantViolated, clients
+from wraft.testing.invariants.clients import Linearizability
 
 
 def writes(*positions: int) -> Linearizability:
@@ -43,7 +42,7 @@ def test_a_write_with_an_unknown_outcome_may_be_applied_and_a_refused_one_not() 
 
 
 def test_a_search_that_takes_too_long_is_no_failure(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(linearizability, "_LIMIT", 1)
+    monkeypatch.setattr(clients, "_LIMIT", 1)
     invariant = writes(1, 2, 3)
     invariant.check()
     assert invariant.gave_up

@@ -1,7 +1,7 @@
 import pytest
 
-from wraft.testing.client_invariants.linearizable_reads import LinearizableReads
 from wraft.testing.invariants import InvariantViolated
+from wraft.testing.invariants.clients import LinearizableReads
 
 
 def test_a_read_sees_all_commands_that_were_acknowledged_before_its_call() -> None:

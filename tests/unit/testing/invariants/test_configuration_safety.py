@@ -18,7 +18,7 @@ from wraft.core.log.snapshot import Snapshot
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import AppendReply, Message, Removal, VoteReply
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.configuration_safety import ConfigurationSafety
+from wraft.testing.invariants.membership import ConfigurationSafety
 
 of = Configuration.of
 

@@ -4,7 +4,7 @@ from tests.unit.testing.invariants.support import durable, entry
 from wraft.core.wire.messages import AppendEntries, AppendReply, Message, RequestVote, VoteReply
 from wraft.core.wire.proposals import Forward, ForwardReply
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.durable_before_send import DurableBeforeSend
+from wraft.testing.invariants.persistence import DurableBeforeSend
 
 SENDER = durable("a", 1, 1, term=2, vote="b")
 

@@ -2,7 +2,7 @@ import pytest
 
 from tests.unit.testing.invariants.support import NOTHING, leader
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.election_safety import ElectionSafety
+from wraft.testing.invariants.elections import ElectionSafety
 
 
 def test_a_term_has_one_leader() -> None:

@@ -12,7 +12,7 @@ from tests.unit.testing.invariants.support import (
 from wraft.core.consensus.effects import Output
 from wraft.core.log.log import Log
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.leader_append_only import LeaderAppendOnly
+from wraft.testing.invariants.logs import LeaderAppendOnly
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from tests.unit.testing.invariants.support import (
 )
 from wraft.core.types import Role
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.leader_completeness import LeaderCompleteness
+from wraft.testing.invariants.logs import LeaderCompleteness
 
 
 def started(*members: FakeMember) -> LeaderCompleteness:

@@ -4,7 +4,7 @@ from msgspec.structs import replace
 from tests.unit.testing.invariants.support import durable, leader, log
 from wraft.core.wire.messages import AppendEntries, RequestVote, TimeoutNow
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.leadership_transfer import LeadershipTransfer
+from wraft.testing.invariants.elections import LeadershipTransfer
 
 
 def transfer(commit_index: int) -> LeadershipTransfer:

@@ -10,7 +10,7 @@ from tests.unit.testing.invariants.support import (
 )
 from wraft.core.log.log import Log
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.log_matching import LogMatching
+from wraft.testing.invariants.logs import LogMatching
 
 
 def started() -> LogMatching:

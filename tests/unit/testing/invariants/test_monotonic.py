@@ -4,7 +4,7 @@ from tests.unit.testing.invariants.support import NOTHING, FakeMember, durable, 
 from wraft.core.wire.messages import AppendEntries, AppendReply, Message, RequestVote
 from wraft.core.wire.proposals import ForwardReply
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.monotonic import Monotonic
+from wraft.testing.invariants.persistence import Monotonic
 
 
 @pytest.mark.parametrize(

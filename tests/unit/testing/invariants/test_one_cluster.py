@@ -3,7 +3,7 @@ import pytest
 from tests.unit.testing.invariants.support import NOTHING, FakeMember
 from wraft.core.configuration.configuration import Configuration
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.one_cluster import OneCluster
+from wraft.testing.invariants.membership import OneCluster
 
 
 def in_cluster(node_id: str, cluster: str, durable_index: int = 1) -> FakeMember:

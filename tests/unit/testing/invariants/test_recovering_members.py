@@ -11,9 +11,9 @@ from wraft.core.types import Role
 from wraft.core.wire.messages import AppendReply, Message, RequestVote, VoteReply
 from wraft.core.wire.records import Incarnation, Step
 from wraft.testing.invariants import InvariantViolated
+from wraft.testing.invariants.amnesia import RecoveringMembers
 from wraft.testing.invariants.durable import Durable
-from wraft.testing.invariants.leader_completeness import LeaderCompleteness
-from wraft.testing.invariants.recovering_members import RecoveringMembers
+from wraft.testing.invariants.logs import LeaderCompleteness
 
 
 def committed(*terms: int) -> LeaderCompleteness:

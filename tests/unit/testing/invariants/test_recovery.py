@@ -3,7 +3,7 @@ import pytest
 from tests.unit.testing.invariants.generations import recovered
 from wraft.core.log.restored import Restored
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.recovery import check_recovery
+from wraft.testing.invariants.membership import check_recovery
 
 
 def test_a_recovery_keeps_all_entries_and_adds_a_configuration_of_a_new_generation() -> None:

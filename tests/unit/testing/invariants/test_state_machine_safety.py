@@ -8,7 +8,7 @@ from tests.unit.testing.invariants.support import FakeMember, durable, entry, lo
 from wraft.core.consensus.effects import Output
 from wraft.core.wire.entries import Entry
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.state_machine_safety import StateMachineSafety
+from wraft.testing.invariants.logs import StateMachineSafety
 
 
 def applied(*entries: Entry) -> Output:

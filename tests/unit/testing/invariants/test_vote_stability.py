@@ -3,7 +3,7 @@ import pytest
 from tests.unit.testing.invariants.support import NOTHING, FakeMember, durable, leader
 from wraft.core.wire.messages import RequestVote, VoteReply
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.vote_stability import VoteStability
+from wraft.testing.invariants.elections import VoteStability
 
 VOTE = VoteReply(1, granted=True, pre=False)
 

@@ -2,7 +2,7 @@
 
 from wraft.core.consensus.raft import Raft
 from wraft.testing.simulation.cluster import SimulatedCluster
-from wraft.testing.simulation.profile import Profile
+from wraft.testing.simulation.profiles import Profile
 from wraft.testing.simulation.world import SimulatedWorld
 
 QUIET = Profile(

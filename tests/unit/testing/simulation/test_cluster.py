@@ -13,8 +13,8 @@ from tests.unit.testing.simulation.support import (
 from wraft.core.errors import Overloaded
 from wraft.core.types import Role
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.simulation.members.ledger import Append
-from wraft.testing.simulation.profile import SLOW_CLOCK
+from wraft.testing.simulation.ledgers import Append
+from wraft.testing.simulation.profiles import SLOW_CLOCK
 from wraft.testing.simulation.world import SimulatedWorld
 
 

@@ -2,7 +2,7 @@ import pytest
 
 from wraft.testing import PROFILES, simulate
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.simulation.convergence import check_states
+from wraft.testing.simulation.world import check_states
 
 
 def test_a_lost_command_is_noticed() -> None:

@@ -4,7 +4,7 @@ from msgspec.structs import replace
 from tests.unit.testing.simulation.support import raft_of, running
 from wraft.core.configuration.configuration import Configuration
 from wraft.testing.simulation.cluster import SimulatedCluster
-from wraft.testing.simulation.profile import Profile
+from wraft.testing.simulation.profiles import Profile
 
 LOSSY = Profile(
     name="lossy storage",

@@ -1,7 +1,7 @@
 from wraft.core.wire.message_codec import encode_message
 from wraft.core.wire.messages import AppendReply, Message, VoteReply
 from wraft.testing.simulation.network import Network
-from wraft.testing.simulation.profile import Profile
+from wraft.testing.simulation.profiles import Profile
 from wraft.testing.simulation.random_events import RandomEvents
 from wraft.testing.simulation.schedule import Schedule
 

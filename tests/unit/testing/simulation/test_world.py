@@ -10,8 +10,7 @@ from wraft.core.consensus.effects import Input, Output
 from wraft.core.consensus.raft import Raft
 from wraft.core.errors import InvariantBroken, NoLeader
 from wraft.testing import PROFILES, SimulationFailed, simulate
-from wraft.testing.simulation.members.environment import ObservedRaft
-from wraft.testing.simulation.members.member import SimulatedMember
+from wraft.testing.simulation.member import ObservedRaft, SimulatedMember
 
 CRASHES = PROFILES["crashes"]
 

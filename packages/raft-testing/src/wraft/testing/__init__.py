@@ -10,8 +10,7 @@
 """
 
 from wraft.testing.invariants import Invariant, Invariants, InvariantViolated
-from wraft.testing.simulation.profile import Profile
-from wraft.testing.simulation.profiles import PROFILES, profile_of
+from wraft.testing.simulation.profiles import PROFILES, Profile, profile_of
 from wraft.testing.simulation.run import SimulationFailed, simulate
 
 __all__ = [

@@ -12,8 +12,7 @@ from time import monotonic
 from msgspec import Struct, field
 
 from wraft.testing.shrinking import shrink
-from wraft.testing.simulation.profile import Profile
-from wraft.testing.simulation.profiles import PROFILES, profile_of
+from wraft.testing.simulation.profiles import PROFILES, Profile, profile_of
 from wraft.testing.simulation.run import STEPS, SimulationFailed, simulate
 
 CHUNK = 25

@@ -1,4 +1,4 @@
-from wraft.testing.simulation.members.clock import MemberClock
+from wraft.testing.simulation.member import MemberClock
 from wraft.testing.simulation.random_events import RandomEvents
 from wraft.testing.simulation.schedule import Schedule
 

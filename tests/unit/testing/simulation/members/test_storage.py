@@ -10,8 +10,8 @@ from wraft.core.log.snapshot import Snapshot
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.record_codec import encode_record
 from wraft.core.wire.records import Incarnation, Step
-from wraft.testing.simulation.members.storage import SimulatedStorage
 from wraft.testing.simulation.schedule import Schedule
+from wraft.testing.simulation.storage import SimulatedStorage
 
 
 def record(number: int, *, truncate_from: int = 0, term: int = 1) -> bytes:

@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.testing.simulation.support import QUIET, leader_of, running
-from wraft.testing.simulation.members.member import SimulatedMember
+from wraft.testing.simulation.member import SimulatedMember
 
 
 def test_a_timer_follows_the_members_clock() -> None:

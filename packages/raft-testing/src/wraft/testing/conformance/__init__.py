@@ -6,9 +6,8 @@ plugin to run the tests. Tests whose hooks are not defined are skipped, and name
 This package may import the interfaces, and ``state_machine``.
 """
 
-from wraft.testing.conformance.lossy import LossyStorageConformance
 from wraft.testing.conformance.state import StateConformance
-from wraft.testing.conformance.storage import StorageConformance
+from wraft.testing.conformance.storage import LossyStorageConformance, StorageConformance
 from wraft.testing.conformance.transport import TransportConformance
 
 __all__ = [

@@ -1,9 +1,18 @@
-"""Tests of the guarantees of ``interfaces.Storage``."""
+"""Tests of the guarantees of ``interfaces.Storage``, also of one that loses records in a crash."""
 
+import threading
+from collections.abc import Awaitable, Callable, Sequence
+from types import TracebackType
+from typing import Self
 from unittest import SkipTest
 
-from wraft.core.interfaces import BoundedStorage, Storage, TearingStorage
-from wraft.testing.conformance.medium import Medium, expect, expect_first
+from wraft.core.interfaces import (
+    BoundedStorage,
+    LoadedJournal,
+    LossyJournal,
+    Storage,
+    TearingStorage,
+)
 from wraft.testing.conformance.waiting import turns, until
 
 LARGE = 100_000
@@ -59,7 +68,7 @@ class StorageConformance:
         """Truncate the last record on the medium, as a crash during an append does."""
         raise SkipTest("not tested with a torn record: override tear")
 
-    def _medium(self) -> Medium:
+    def _medium(self) -> "Medium":
         return Medium(self.open, self.crash, self.timeout)
 
     # --- records ----------------------------------------------------------------------------------
@@ -324,3 +333,264 @@ class StorageConformance:
             await turns()
             assert len(answers) == acknowledged, "done was called after close"
             expect_first(journal, _records(50), acknowledged)
+
+
+class LossyStorageConformance(StorageConformance):
+    """The suite for a lossy storage, which has a fast place and a safe one.
+
+    ``interfaces.LossyJournal`` and ``docs/explanation/durability.md`` describe them.
+
+    It contains all of ``StorageConformance``. Its ``crash`` must lose nothing. With the two hooks
+    below, the suite simulates a crash in which the fast place loses its newest writes.
+    """
+
+    async def save_fast_place(self) -> None:
+        """Copy the content of the fast place."""
+        raise SkipTest(
+            "not tested with lost records: override save_fast_place and restore_fast_place"
+        )
+
+    async def restore_fast_place(self) -> None:
+        """Replace the content of the fast place by the copy. This is called after ``crash``."""
+        raise SkipTest(
+            "not tested with lost records: override save_fast_place and restore_fast_place"
+        )
+
+    async def test_a_clean_shutdown_is_recognized(self) -> None:
+        async with self._medium() as medium:
+            assert not _lossy(medium.journal).unclean_shutdown, "a new storage has lost nothing"
+            for record in (b"one", b"two"):
+                medium.append(record, sync=True)
+                await medium.store([b"plain"])
+                assert not _lossy(await medium.restart()).unclean_shutdown, "this one was clean"
+
+    async def test_an_unclean_shutdown_is_reported_until_a_synced_record_is_stored(self) -> None:
+        async with self._medium() as medium:
+            medium.append(b"synced", sync=True)
+            await medium.store([b"plain"])
+            assert _lossy(await medium.restart_after_crash()).unclean_shutdown
+            await medium.store([b"plain"])
+            for _ in range(2):
+                assert _lossy(await medium.restart()).unclean_shutdown, (
+                    "no synced record was stored since the crash"
+                )
+            medium.append(b"synced", sync=True)
+            await medium.stored()
+            assert not _lossy(await medium.restart()).unclean_shutdown
+
+    async def test_the_newest_synced_record_is_known_after_a_crash(self) -> None:
+        async with self._medium() as medium:
+            for number in range(3):
+                medium.append(b"synced %d" % number, sync=True)
+                medium.append(b"plain %d" % number)
+            await medium.stored()
+            _expect_synced(await medium.restart_after_crash(), b"synced 2")
+            _expect_synced(await medium.restart(), b"synced 2")
+
+    async def test_done_can_append_a_synced_record(self) -> None:
+        async with self._medium() as medium:
+
+            def done(error: Exception | None) -> None:
+                assert error is None
+                medium.append(b"inside done", sync=True)
+
+            medium.storage.append(b"synced", done, sync=True)
+            await medium.store([b"plain", b"plain too"])
+            _expect_synced(await medium.restart_after_crash(), b"inside done")
+
+    async def test_a_crash_loses_the_newest_records_but_no_synced_one(self) -> None:
+        async with self._medium() as medium:
+            medium.append(b"synced", sync=True)
+            await medium.store([b"kept 1", b"kept 2"])
+            await self.save_fast_place()
+            await medium.store([b"lost 1"])
+            medium.append(b"lost, but synced", sync=True)
+            await medium.store([b"lost 2"])
+            await self.crash(medium.storage)
+            await self.restore_fast_place()
+            journal = await medium.start()
+            found = [bytes(record) for record in journal.records]
+            assert found == [b"synced", b"kept 1", b"kept 2"], f"other records are left: {found}"
+            _expect_synced(journal, b"lost, but synced")
+
+    async def test_an_earlier_clean_shutdown_is_not_taken_for_the_last_one(self) -> None:
+        """So the storage must store which start has ended cleanly."""
+        async with self._medium() as medium:
+            medium.append(b"synced", sync=True)
+            await medium.stored()
+            await medium.storage.close()
+            await self.save_fast_place()
+            assert not _lossy(await medium.start()).unclean_shutdown
+            await medium.store([b"acknowledged and lost"])
+            await self.crash(medium.storage)
+            await self.restore_fast_place()
+            journal = await medium.start()
+            assert [bytes(record) for record in journal.records] == [b"synced"]
+            assert _lossy(journal).unclean_shutdown, "a lost record is not reported"
+
+
+def _lossy(journal: LoadedJournal) -> LossyJournal:
+    assert isinstance(journal, LossyJournal), "the journal lacks unclean_shutdown or last_synced"
+    return journal
+
+
+def _expect_synced(journal: LoadedJournal, record: bytes) -> None:
+    lossy = _lossy(journal)
+    assert lossy.unclean_shutdown, "the crash is not reported"
+    assert lossy.last_synced is not None, "the newest synced record is lost"
+    assert bytes(lossy.last_synced) == record, (
+        f"{lossy.last_synced!r} is not the newest synced record"
+    )
+
+
+Answer = tuple[str, Exception | None]
+"""The name of a write, and the argument of its ``done``."""
+
+
+class Medium:
+    """A medium with a storage that is loaded. All storages are closed at the end.
+
+    :param open_storage: returns a storage on this medium, which is not loaded
+    :param crash: stops a storage, so that it writes nothing more
+    :param timeout: seconds to wait for a write
+    """
+
+    def __init__(
+        self,
+        open_storage: Callable[[], Awaitable[Storage]],
+        crash: Callable[[Storage], Awaitable[None]],
+        timeout: float,
+    ) -> None:
+        self.storage: Storage
+        """The current storage."""
+        self.journal: LoadedJournal
+        """What it has loaded."""
+        self.answers: list[Answer] = []
+        """All calls of ``done`` since the start of this storage, in order."""
+        self._faults: list[AssertionError] = []
+        self._open = open_storage
+        self._crash = crash
+        self._timeout = timeout
+        self._storages: list[Storage] = []
+        self._writes = 0
+
+    async def __aenter__(self) -> Self:
+        await self.start()
+        return self
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        for storage in self._storages:
+            await storage.close()
+
+    async def start(self) -> LoadedJournal:
+        """Open and load the next storage."""
+        self.storage = await self._open()
+        if not any(storage is self.storage for storage in self._storages):
+            self._storages.append(self.storage)
+        self.answers = []
+        self._writes = 0
+        self.journal = await self.storage.load()
+        return self.journal
+
+    async def restart(self) -> LoadedJournal:
+        """Close the storage, and start the next one."""
+        await self.storage.close()
+        return await self.start()
+
+    async def restart_after_crash(self) -> LoadedJournal:
+        """Crash the storage, and start the next one."""
+        await self._crash(self.storage)
+        return await self.start()
+
+    def append(self, record: bytes, name: str = "", *, sync: bool = False) -> None:
+        """Append a record without waiting. Its answer has this name, or its number."""
+        self._write(
+            lambda done: self.storage.append(record, done, sync=sync), name or str(self._writes)
+        )
+
+    def checkpoint(self, record: bytes) -> None:
+        """Write a checkpoint without waiting."""
+        self._write(lambda done: self.storage.checkpoint(record, done), "checkpoint")
+
+    def _write(self, call: Callable[[Callable[[Exception | None], None]], None], name: str) -> None:
+        self._writes += 1
+        answers, thread = self.answers, threading.get_ident()
+
+        def done(error: Exception | None) -> None:
+            if threading.get_ident() != thread:
+                error = AssertionError("done was called in another thread than the event loop's")
+                self._faults.append(error)
+            answers.append((name, error))
+
+        try:
+            call(done)
+        except Exception as error:
+            raise AssertionError(f"a write raised {error!r} instead of calling done") from error
+
+    async def answered(self) -> list[Answer]:
+        """Wait until ``done`` was called for every write, and check that it is not called again."""
+        answers = self.answers
+        await until(
+            lambda: len(answers) >= self._writes,
+            f"done was not called for all {self._writes} writes",
+            self._timeout,
+        )
+        await turns()
+        if self._faults:
+            raise self._faults[0]
+        assert len(answers) == self._writes, "done was called more than once for a write"
+        return answers
+
+    async def stored(self) -> None:
+        """Wait until all writes are durable."""
+        for name, error in await self.answered():
+            assert error is None, f"write {name} was refused: {error!r}"
+
+    async def store(self, records: Sequence[bytes]) -> None:
+        """Append records at once, and wait until they are durable."""
+        for record in records:
+            self.append(record)
+        await self.stored()
+
+
+def expect(
+    journal: LoadedJournal, records: Sequence[bytes], checkpoint: bytes | None = None
+) -> None:
+    """Check that the journal has exactly this content.
+
+    :raises AssertionError: with the first difference
+    """
+    if checkpoint is None:
+        assert journal.checkpoint is None, "there is a checkpoint that was never written"
+    else:
+        assert journal.checkpoint is not None, "the checkpoint is missing"
+        assert bytes(journal.checkpoint) == checkpoint, "there is another checkpoint"
+    found = [bytes(record) for record in journal.records]
+    assert len(found) == len(records), f"{len(found)} of {len(records)} records were loaded"
+    for number, (loaded, written) in enumerate(zip(found, records, strict=True)):
+        assert loaded == written, (
+            f"record {number} of {len(records)} is {_shorten(loaded)} instead of "
+            f"{_shorten(written)}"
+        )
+
+
+def expect_first(journal: LoadedJournal, records: Sequence[bytes], at_least: int) -> None:
+    """Check that the journal has the first of these records, and perhaps a torn one after them.
+
+    :param at_least: how many were acknowledged
+    :raises AssertionError: one of those is missing, or there is another record
+    """
+    found = [bytes(record) for record in journal.records]
+    if journal.may_tear and found != records[: len(found)]:
+        found.pop()
+    assert len(found) >= at_least, f"{at_least} records were acknowledged, {len(found)} are left"
+    assert found == records[: len(found)], "the records that are left are not the first ones"
+
+
+def _shorten(record: bytes) -> str:
+    return f"{record[:40]!r} ({len(record)} bytes)"

@@ -1,4 +1,4 @@
-"""The invariants of Raft, one in each module, checked after every step of a history.
+"""The invariants of Raft, one class each, checked after every step of a history.
 
 ``Invariants`` holds all of them for one history. This package may import all of ``wraft.core`` that
 the simulator runs, but not the simulator.
@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from wraft.core.consensus.effects import Output
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import Message
+from wraft.testing.invariants.amnesia import RecoveringMembers
 from wraft.testing.invariants.base import (
     DurableStates,
     Invariant,
@@ -16,21 +17,18 @@ from wraft.testing.invariants.base import (
     Members,
     MemberView,
 )
-from wraft.testing.invariants.configuration_safety import ConfigurationSafety
 from wraft.testing.invariants.durable import Durable
-from wraft.testing.invariants.durable_before_send import DurableBeforeSend
-from wraft.testing.invariants.election_safety import ElectionSafety
-from wraft.testing.invariants.leader_append_only import LeaderAppendOnly
-from wraft.testing.invariants.leader_completeness import LeaderCompleteness
-from wraft.testing.invariants.leadership_transfer import LeadershipTransfer
-from wraft.testing.invariants.log_matching import LogMatching
-from wraft.testing.invariants.monotonic import Monotonic
-from wraft.testing.invariants.one_cluster import OneCluster
+from wraft.testing.invariants.elections import ElectionSafety, LeadershipTransfer, VoteStability
+from wraft.testing.invariants.logs import (
+    LeaderAppendOnly,
+    LeaderCompleteness,
+    LogMatching,
+    StateMachineSafety,
+)
+from wraft.testing.invariants.membership import ConfigurationSafety, OneCluster
+from wraft.testing.invariants.persistence import DurableBeforeSend, Monotonic
 from wraft.testing.invariants.promptness import Promptness
 from wraft.testing.invariants.quorums import Quorums
-from wraft.testing.invariants.recovering_members import RecoveringMembers
-from wraft.testing.invariants.state_machine_safety import StateMachineSafety
-from wraft.testing.invariants.vote_stability import VoteStability
 
 __all__ = ["Invariant", "InvariantViolated", "Invariants"]
 

@@ -39,8 +39,7 @@ from wraft.core.wire.operations import (
 from wraft.core.wire.proposals import Answer
 from wraft.core.wire.record_codec import encode_record
 from wraft.core.wire.records import Step
-from wraft.testing.scripts.journal import ScriptedJournal
-from wraft.testing.scripts.member import ScriptedMember
+from wraft.testing.scripts.member import ScriptedJournal, ScriptedMember
 
 _MAX_ROUNDS = 100_000
 """Rounds of messages after which the members are considered to loop for ever."""

@@ -27,7 +27,7 @@ from wraft.core.wire.messages import (
     TimeoutNow,
     VoteReply,
 )
-from wraft.testing.simulation.members.member import SimulatedMember
+from wraft.testing.simulation.member import SimulatedMember
 
 
 class CloneDetection:

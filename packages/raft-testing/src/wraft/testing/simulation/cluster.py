@@ -1,13 +1,15 @@
 """The members of a simulated cluster with their network, storages, clocks and invariants."""
 
 from collections import Counter
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from math import inf
 from random import Random
+from typing import Final
 
 from msgspec.structs import replace
 
 from wraft.core.config import Config
+from wraft.core.configuration.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import (
     ApplyFailed,
     Input,
@@ -19,24 +21,26 @@ from wraft.core.consensus.effects import (
 )
 from wraft.core.consensus.raft import Raft
 from wraft.core.errors import JournalDamaged
+from wraft.core.journal.records import BOOTSTRAP_TERM, bootstrap_record, first_record
+from wraft.core.state_machine.apply_types import supported_version
 from wraft.core.types import NodeId, Role, generation_of, name_of
+from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.message_codec import decode_message
-from wraft.testing.client_invariants.history import ClientHistory
+from wraft.core.wire.record_codec import encode_record
+from wraft.core.wire.records import Step
 from wraft.testing.invariants import Invariants, InvariantViolated
 from wraft.testing.invariants.base import MemberView
+from wraft.testing.invariants.clients import ClientHistory
 from wraft.testing.invariants.durable import Durable
 from wraft.testing.simulation.clone_detection import CloneDetection
 from wraft.testing.simulation.intact_quorum import IntactQuorum
-from wraft.testing.simulation.members.bootstrap import bootstrap, new_member
-from wraft.testing.simulation.members.ledger import Append
-from wraft.testing.simulation.members.member import SimulatedMember
-from wraft.testing.simulation.members.timed_ledger import TimerInvariant
-from wraft.testing.simulation.members.timer import MemberTimer
+from wraft.testing.simulation.ledgers import PROGRAMS, Append, TimedLedger, TimerInvariant
+from wraft.testing.simulation.member import Environment, MemberClock, MemberTimer, SimulatedMember
 from wraft.testing.simulation.network import Network
-from wraft.testing.simulation.profile import NARROW_LIMITS, SLOW_CLOCK, Profile
-from wraft.testing.simulation.random_events import RandomEvents
+from wraft.testing.simulation.profiles import NARROW_LIMITS, SLOW_CLOCK, Profile
+from wraft.testing.simulation.random_events import RandomEvents, random_delay
 from wraft.testing.simulation.schedule import Schedule
-from wraft.testing.simulation.trace import describe_input, describe_member
+from wraft.testing.simulation.storage import SimulatedStorage
 
 _NAMES = "abcdefghijklmnopqrstuvwxyz"
 
@@ -388,3 +392,73 @@ class SimulatedCluster:
         self.trace("peers", name, sorted(peers))
         self.clone_detection.connected(name, peers)
         self.members[name].put(PeersChanged(peers))
+
+
+_CLUSTER: Final = "c"
+
+
+def new_member(
+    name: NodeId,
+    *,
+    profile: Profile,
+    config: Config,
+    schedule: Schedule,
+    events: RandomEvents,
+    environment: Environment,
+) -> SimulatedMember:
+    """Make a member that has never started. Its journal has only its id."""
+    rng = events.rng(name)
+    crash_rng = Random(rng.random())
+    storage = SimulatedStorage(
+        name, schedule, crash_rng, may_tear=rng.random() < profile.torn_writes
+    )
+    if rng.random() < profile.asynchronous_storage:
+        delays = Random(rng.random())
+        storage.delay = lambda: _write_delay(storage, profile, delays)
+    storage.lossy = bool(profile.lossy_storage) and rng.random() < profile.lossy_storage
+    storage.store(first_record(name))
+    clock = MemberClock(name, schedule, events, drift=profile.clock_drift)
+    member = SimulatedMember(
+        name, config, storage=storage, clock=clock, environment=environment, rng=rng
+    )
+    member.counts_starts = bool(profile.clone_every)
+    if profile.update_every:
+        member.program = PROGRAMS[0]
+    elif profile.state_timers:
+        member.program = TimedLedger
+    return member
+
+
+def _write_delay(storage: SimulatedStorage, profile: Profile, rng: Random) -> float:
+    if storage.stalled:
+        return rng.uniform(1.0, 3.0) * profile.slow_storage_length
+    return random_delay(rng, profile.slow_write_delay if storage.slow else profile.write_delay)
+
+
+def bootstrap(members: Mapping[NodeId, SimulatedMember], voters: Sequence[NodeId]) -> None:
+    """Store the first configuration of a cluster in the journals of its voters."""
+    version = supported_version(members[voters[0]].program())
+    configuration = Configuration(tuple(sorted(voters)), cluster=_CLUSTER, state_version=version)
+    data = encode_configuration(configuration)
+    entry = Entry(1, BOOTSTRAP_TERM, CONFIGURATION, data)
+    record = encode_record(Step(2, BOOTSTRAP_TERM, None, 0, (entry,)))
+    for name in voters:
+        members[name].storage.store(
+            bootstrap_record(name, _CLUSTER, version) if len(voters) == 1 else record
+        )
+
+
+def describe_member(raft: Raft) -> str:
+    """Describe the consensus state of a member in one line."""
+    return (
+        f"{raft.role} term {raft.term} vote {raft.voted_for} leader {raft.leader} "
+        f"log {raft.log.last_index}/{raft.log.last_term} durable {raft.durable_index} "
+        f"commit {raft.commit_index}"
+    )
+
+
+def describe_input(item: Input) -> str:
+    """Describe an input. Sets are sorted, so that the text does not depend on hashes."""
+    if isinstance(item, PeersChanged):
+        return f"PeersChanged({sorted(item.connected)})"
+    return str(item)

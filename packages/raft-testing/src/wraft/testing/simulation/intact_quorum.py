@@ -16,7 +16,7 @@ from wraft.core.configuration.configuration import Configuration
 from wraft.core.configuration.quorum import is_quorum
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import Index, NodeId, Role, Term
-from wraft.testing.simulation.members.member import SimulatedMember
+from wraft.testing.simulation.member import SimulatedMember
 
 
 class IntactQuorum:

@@ -11,7 +11,7 @@ from typing import NamedTuple
 from wraft.core.types import NodeId
 from wraft.core.wire.message_codec import decode_message
 from wraft.core.wire.messages import VoteReply
-from wraft.testing.simulation.profile import Profile
+from wraft.testing.simulation.profiles import Profile
 from wraft.testing.simulation.random_events import RandomEvents, random_delay
 from wraft.testing.simulation.schedule import Schedule
 

@@ -4,8 +4,7 @@ from collections.abc import Callable, Collection
 
 from wraft.core.checks import check_names, check_number, check_type
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.simulation.profile import Profile
-from wraft.testing.simulation.profiles import profile_of
+from wraft.testing.simulation.profiles import Profile, profile_of
 from wraft.testing.simulation.world import SimulatedWorld
 
 STEPS = 400

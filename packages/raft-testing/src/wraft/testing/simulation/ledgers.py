@@ -1,8 +1,78 @@
-"""The programs of simulated members, for rolling updates: each knows one more type of command."""
+"""The states of simulated members: lists of all commands, in which every error shows.
 
+``Ledger`` is the plain one, ``TimedLedger`` has timers, and ``PROGRAMS`` are for rolling updates.
+"""
+
+from collections.abc import Hashable, Mapping
 from typing import ClassVar, Final
 
-from wraft.testing.simulation.members.ledger import Append, Ledger
+from msgspec import Struct
+
+from wraft.testing.invariants.base import InvariantViolated
+
+
+class Append(Struct, frozen=True):
+    """Append ``name`` to the list. Each command has its own name, so that duplicates show."""
+
+    name: int
+
+
+class Ledger(Struct):
+    """The names in the order in which they were applied. The result is the position, from 1."""
+
+    names: list[int] = []
+
+    def command(self, name: int) -> Append:
+        """Return the command that appends this name."""
+        return Append(name)
+
+    def apply(self, command: Append) -> int:
+        self.names.append(command.name)
+        return len(self.names)
+
+
+def duration_of(name: int) -> float:
+    """Return how many seconds the timer of this command lasts; 0: it has none."""
+    return 0.0 if name % 3 else 0.2 + name % 5 * 0.3
+
+
+class TimedLedger(Ledger):
+    """Every third command starts a timer, which appends the negative name."""
+
+    running: list[int] = []
+    """No set: the order of its items, and so the snapshot, would depend on removed ones."""
+
+    def apply(self, command: Append) -> int:
+        name = command.name
+        if name < 0:
+            if -name not in self.running:  # Two leaders have proposed it.
+                return self.names.index(name) + 1
+            self.running.remove(-name)
+        elif duration_of(name):
+            self.running.append(name)
+        return super().apply(command)
+
+    def timers(self) -> Mapping[Hashable, float]:
+        """See ``TimedState``."""
+        return {name: duration_of(name) for name in self.running}
+
+    def on_timer(self, key: Hashable) -> Append:
+        """See ``TimedState``."""
+        assert isinstance(key, int)
+        return Append(-key)
+
+
+class TimerInvariant:
+    """No timer ends before its time, counted from the first member that started it."""
+
+    def __init__(self) -> None:
+        self._first_applied: dict[int, float] = {}
+
+    def applied(self, name: int, now: float) -> None:
+        """A member has applied the command with this name."""
+        first = self._first_applied.setdefault(name, now)
+        if name < 0 and first - self._first_applied[-name] < duration_of(-name):
+            raise InvariantViolated("timers", f"the timer of {-name} has ended too early")
 
 
 class First(Append, frozen=True, tag="first"):
@@ -40,7 +110,7 @@ class VersionedLedger(Ledger):
     So it behaves differently in each version, and all members must change at the same command.
     """
 
-    versions: list[int] = []  # noqa: RUF012 - msgspec copies it
+    versions: list[int] = []
 
     state_version: ClassVar[int]
 

@@ -18,7 +18,7 @@ from wraft.core.types import Index, NodeId, Role, generation_of
 from wraft.core.wire.messages import AppendReply, Message, RequestVote, SnapshotReply, VoteReply
 from wraft.testing.invariants.base import Invariant, MemberView
 from wraft.testing.invariants.durable import Durable
-from wraft.testing.invariants.leader_completeness import LeaderCompleteness
+from wraft.testing.invariants.logs import LeaderCompleteness
 
 
 class RecoveringMembers(Invariant):

@@ -1,13 +1,4 @@
-"""The term and the commit index of a member never decrease.
-
-Source: paper, figure 2: currentTerm "increases monotonically", commitIndex "increases
-monotonically".
-
-A restarted member may be in a lower term only if it had sent the higher one to nobody, or if it
-runs from a clone. The commit index is not stored: after a start it is the index of the snapshot, or
-0. Neither the commit index nor the last durable index is ever higher than the last index of the
-log.
-"""
+"""The invariants of a member's own state: it is durable when reported, and it only grows."""
 
 from wraft.core.consensus.effects import Output
 from wraft.core.types import Index, NodeId, Term
@@ -18,6 +9,7 @@ from wraft.core.wire.messages import (
     Message,
     RequestVote,
     SnapshotReply,
+    VoteReply,
     WithoutTerm,
 )
 from wraft.core.wire.proposals import ForwardReply
@@ -25,8 +17,63 @@ from wraft.testing.invariants.base import Invariant, MemberView
 from wraft.testing.invariants.durable import Durable
 
 
+class DurableBeforeSend(Invariant):
+    """A member sends no message before the state that it reports is durable.
+
+    Source: paper, figure 2: persistent state is "updated on stable storage before responding to
+    RPCs"; thesis, section 10.2.1: only a leader may send entries before it has stored them itself.
+
+    Every message is compared with the sender's durable state at the moment of sending.
+    ``Send.after`` is not trusted.
+
+    A leader may send entries that are not durable yet, but its term must be; otherwise a crash
+    allows a second leader of that term. A pre-vote request names a term that nobody has entered,
+    and a granted pre-vote repeats it, so neither needs anything durable. A rejection needs only its
+    term.
+    """
+
+    name = "durable before send"
+
+    def transmitted(self, durable: Durable, to: NodeId, message: Message) -> None:
+        if isinstance(message, AppendEntries | ForwardReply | InstallSnapshot | SnapshotReply):
+            holds = message.term <= durable.term
+        elif isinstance(message, AppendReply):
+            holds = message.term <= durable.term and (
+                not message.accepted or message.match_index <= durable.last_index
+            )
+        elif isinstance(message, VoteReply):
+            holds = (
+                message.granted
+                if message.pre and message.granted
+                else message.term <= durable.term
+                and (not message.granted or message.term < durable.term or durable.voted_for == to)
+            )
+        elif isinstance(message, RequestVote):
+            holds = (
+                message.pre
+                or message.term < durable.term
+                or (message.term == durable.term and durable.voted_for == durable.node_id)
+            )
+        else:
+            return
+        if not holds:
+            raise self.fail(
+                f"{durable.node_id} sends {message} to {to}, but only term {durable.term}, vote "
+                f"{durable.voted_for} and entries up to {durable.last_index} are durable"
+            )
+
+
 class Monotonic(Invariant):
-    """See the description of this module."""
+    """The term and the commit index of a member never decrease.
+
+    Source: paper, figure 2: currentTerm "increases monotonically", commitIndex "increases
+    monotonically".
+
+    A restarted member may be in a lower term only if it had sent the higher one to nobody, or if it
+    runs from a clone. The commit index is not stored: after a start it is the index of the
+    snapshot, or 0. Neither the commit index nor the last durable index is ever higher than the last
+    index of the log.
+    """
 
     name = "monotonic term and commit"
 

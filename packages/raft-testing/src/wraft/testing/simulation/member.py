@@ -1,18 +1,20 @@
 """A simulated member: the real driver and algorithm, on virtual time. It can pause and crash."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf
 from random import Random
-from typing import Any
+from typing import Any, Protocol
 
 from msgspec.structs import replace
 
 from wraft.core.config import Config
-from wraft.core.consensus.effects import Input
+from wraft.core.consensus.effects import Input, Output, Proposed
 from wraft.core.consensus.raft import Raft
 from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue
+from wraft.core.driver.proposals import Proposals
 from wraft.core.errors import RaftError, StateFailed
 from wraft.core.journal.records import restore
 from wraft.core.log.restored import Restored
@@ -21,16 +23,113 @@ from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId
 from wraft.testing.invariants.base import InvariantViolated
 from wraft.testing.offline_storage import OfflineStorage, count_start
-from wraft.testing.simulation.members.clock import MemberClock
-from wraft.testing.simulation.members.environment import (
-    Environment,
-    ObservedProposals,
-    ObservedRaft,
-    PausableDriver,
-)
-from wraft.testing.simulation.members.ledger import Append, Ledger
-from wraft.testing.simulation.members.queue_storage import SimulatedQueueStorage
-from wraft.testing.simulation.members.storage import Done, SimulatedStorage
+from wraft.testing.simulation.ledgers import Append, Ledger
+from wraft.testing.simulation.profiles import Profile
+from wraft.testing.simulation.random_events import RandomEvents, random_delay
+from wraft.testing.simulation.schedule import Schedule
+from wraft.testing.simulation.storage import Done, SimulatedQueueStorage, SimulatedStorage
+
+
+class Environment(Protocol):
+    """The cluster of a simulated member, as the member sees it."""
+
+    def send(self, sender: NodeId, to: NodeId, payload: bytes) -> bool:
+        """See ``Transport.send``."""
+        ...
+
+    def stepped(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
+        """A member has taken a step. Nothing in ``output`` has been carried out yet."""
+        ...
+
+    def pumped(self, name: NodeId) -> None:
+        """A member has handled all its inputs. Its deadline may have changed."""
+        ...
+
+    def applied(self, name: NodeId, command: Append, position: int) -> None:
+        """A member has applied a command."""
+        ...
+
+    def record(self, event: str, *details: object) -> None:
+        """Count an event, and write it to the trace."""
+        ...
+
+
+class ObservedRaft(Raft):
+    """Reports every step."""
+
+    environment: Environment
+
+    def step(self, now: float, inputs: Sequence[Input]) -> Output:
+        output = super().step(now, inputs)
+        self.environment.stepped(self, inputs, output)
+        return output
+
+
+class ObservedProposals(Proposals):
+    """Reports every proposal that is repeated."""
+
+    environment: Environment
+
+    def retry_all(self, now: float) -> list[Proposed]:
+        return self._report(super().retry_all(now))
+
+    def due(self, now: float) -> list[Proposed]:
+        return self._report(super().due(now))
+
+    def _report(self, repeated: list[Proposed]) -> list[Proposed]:
+        for proposed in repeated:
+            self.environment.record("proposed again", self.client, proposed.request)
+        return repeated
+
+
+class PausableDriver(Driver):
+    """Collects its inputs while it is paused, and then handles them in one step."""
+
+    paused = False
+    _ticked = False
+
+    def resume(self) -> None:
+        """Handle the collected inputs."""
+        self.paused = False
+        self._pump(tick=self._ticked)
+
+    def _pump(self, *, tick: bool = False) -> None:
+        if self.paused:
+            self._ticked = self._ticked or tick
+        else:
+            self._ticked = False
+            super()._pump(tick=tick)
+
+
+class MemberClock:
+    """One member's clock. It never goes back.
+
+    :param drift: the clock runs too fast or too slow by this fraction
+    """
+
+    __slots__ = ("_offset", "_rate", "_schedule")
+
+    def __init__(
+        self, name: NodeId, schedule: Schedule, events: RandomEvents, *, drift: float
+    ) -> None:
+        self._schedule = schedule
+        self._offset = 0.0
+        self._rate = 1.0
+        event = f"clock.{name}"
+        if drift and events.occurs(event):
+            self._rate += events.rng(event).choice((-drift, drift))
+
+    def now(self) -> float:
+        """Return the time that this clock shows."""
+        return self._schedule.now * self._rate + self._offset
+
+    def when(self, time: float) -> float:
+        """Return the virtual time at which this clock shows ``time``."""
+        return (time - self._offset) / self._rate
+
+    def jump(self, seconds: float) -> None:
+        """Put the clock forwards."""
+        self._offset += seconds
 
 
 class SimulatedMember:
@@ -286,3 +385,48 @@ class _StorageOfIncarnation:
 
     def _completion(self, done: Done) -> Done:
         return partial(self._member.when_complete, self._incarnation, done)
+
+
+class MemberTimer:
+    """Calls ``tick`` of one member at its deadline."""
+
+    __slots__ = ("_events", "_member", "_profile", "_schedule", "rng", "time")
+
+    def __init__(
+        self, member: SimulatedMember, schedule: Schedule, profile: Profile, events: RandomEvents
+    ) -> None:
+        self.time = inf
+        """When the timer fires, in virtual time; ``inf``: it is not set."""
+        self.rng = events.rng(f"timers.{member.node_id}")
+        self._member = member
+        self._schedule = schedule
+        self._profile = profile
+        self._events = events
+
+    def update(self) -> None:
+        """Set the timer again if the member's deadline is earlier."""
+        due = self._member.clock.when(self._member.deadline)
+        if due < self.time:
+            self._set(due)
+
+    def _set(self, due: float) -> None:
+        time = due + random_delay(self.rng, self._profile.timer_late)
+        throttled = self.rng.random() < self._profile.timer_throttled
+        if throttled and self._events.active and self._events.occurs("throttled"):
+            time = float(int(time) + 1)
+        self.time = max(time, self._schedule.now)
+        self._schedule.at(self.time, self._fire, self._member.incarnation, self.time)
+
+    def _fire(self, incarnation: int, time: float) -> None:
+        member = self._member
+        if member.incarnation != incarnation or member.raft is None or self.time != time:
+            return
+        if member.paused:
+            self.time = -inf  # The member takes a step when it resumes, and sets the timer then.
+            member.tick()
+            return
+        self.time = inf
+        early = self.rng.random() < self._profile.timer_early
+        if early or member.clock.now() >= member.deadline:
+            member.tick()
+        self.update()

@@ -1,36 +1,39 @@
-"""The members change step by step, each change is made once, and a removed member stays removed.
-
-Source: paper, section 6 (voters change through a joint configuration, whose majorities overlap with
-those before and after it); thesis, section 4.2; ``Node.change_members`` promises the rest.
-
-Every configuration is compared with the one before it in the same log. Majorities overlap if the
-voters stay the same, if a joint configuration has the old voters as ``outgoing``, and if the new
-voters of a joint one stay. Each requested change has a name; once another change has followed it,
-that name must not appear again. A configuration keeps the tombstones of the one before, and no
-member has one. A voter becomes a learner or gets a tombstone; otherwise it could return unnoticed.
-
-A removed member takes part until its removal is committed, since it may be needed for that; only
-then others may ignore it, and it may consider itself removed. A leader that is removed is heard
-until it has handed over. A new leader may continue a change that its predecessor had almost
-completed.
-
-A new generation starts with one voter, and has tombstones of all other members. Members of an older
-generation may consider themselves removed even if the survivor does not know them.
-"""
+"""The invariants of configurations: the first one, each change, and forcing a new cluster."""
 
 from collections import defaultdict
+from typing import Final
 
 from wraft.core.configuration.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Checkpoint, Output, Write
+from wraft.core.log.restored import Restored
 from wraft.core.types import Index, NodeId, Role, Term, generation_of
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import AppendReply, VoteReply
-from wraft.testing.invariants.base import Invariant, MemberView
+from wraft.testing.invariants.base import Invariant, InvariantViolated, MemberView
 from wraft.testing.invariants.durable import Durable
 
 
 class ConfigurationSafety(Invariant):
-    """See the description of this module."""
+    """Members change step by step, each change is made once, and a removed member stays removed.
+
+    Source: paper, section 6 (voters change through a joint configuration, whose majorities overlap
+    with those before and after it); thesis, section 4.2; ``Node.change_members`` promises the rest.
+
+    Every configuration is compared with the one before it in the same log. Majorities overlap if
+    the voters stay the same, if a joint configuration has the old voters as ``outgoing``, and if
+    the new voters of a joint one stay. Each requested change has a name; once another change has
+    followed it, that name must not appear again. A configuration keeps the tombstones of the one
+    before, and no member has one. A voter becomes a learner or gets a tombstone; otherwise it could
+    return unnoticed.
+
+    A removed member takes part until its removal is committed, since it may be needed for that;
+    only then others may ignore it, and it may consider itself removed. A leader that is removed is
+    heard until it has handed over. A new leader may continue a change that its predecessor had
+    almost completed.
+
+    A new generation starts with one voter, and has tombstones of all other members. Members of an
+    older generation may consider themselves removed even if the survivor does not know them.
+    """
 
     name = "configuration safety"
 
@@ -159,3 +162,56 @@ def _configurations(durable: Durable) -> list[tuple[Index, Configuration]]:
         if entry.kind == CONFIGURATION and (not known or entry.index > known[0][0])
     )
     return known
+
+
+class OneCluster(Invariant):
+    """Members that are started to form one cluster never start two.
+
+    Source: ``wraft.core.consensus.cluster.bootstrap``.
+
+    A member that crashes before its first configuration is durable has started nothing. So a
+    cluster exists once a member has its configuration and knows that its log is durable.
+    """
+
+    name = "one cluster"
+
+    def __init__(self) -> None:
+        self._cluster = ""
+
+    def stepped(self, member: MemberView, output: Output) -> None:
+        cluster = member.configuration.cluster
+        if cluster == self._cluster or not cluster or not member.durable_index:
+            return
+        if self._cluster:
+            raise self.fail(f"{member.node_id} is in cluster {cluster}, not in {self._cluster}")
+        self._cluster = cluster
+
+
+NAME: Final = "recovery"
+
+
+def check_recovery(before: Restored, after: Durable) -> None:
+    """A recovery from one survivor keeps the survivor's journal and adds one configuration.
+
+    Source: ``wraft.core.journal.recovery.recover_from_survivor``.
+
+    The journal keeps uncommitted entries, too, since they may be committed. The configuration
+    starts a new generation; in the old one, votes and entries of the lost members would still
+    count.
+
+    :raises InvariantViolated: the recovery did not change exactly what it must
+    """
+    last = after.entries[-1] if after.entries else None
+    if (
+        last is None
+        or (after.snapshot, after.base_index) != (before.snapshot, before.base_index)
+        or after.entries[:-1] != before.entries
+        or last.kind != CONFIGURATION
+        or last.term != after.term
+        or generation_of(after.term) != generation_of(before.term) + 1
+    ):
+        raise InvariantViolated(
+            NAME,
+            f"{after.node_id} had entries {before.entries} in term {before.term}, and has "
+            f"{after.entries} in term {after.term}",
+        )

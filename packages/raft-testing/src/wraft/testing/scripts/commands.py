@@ -1,0 +1,463 @@
+"""The commands of scripts, one function each.
+
+The docstring of a command starts with an example. A command returns the lines to write below it.
+"""
+
+import re
+from collections.abc import Iterable, Sequence
+from math import inf
+from typing import Any, Final, Protocol, TypeAlias, get_args
+
+import msgspec
+
+from wraft.core.config import Config
+from wraft.core.consensus.effects import CloneDetected, Received
+from wraft.core.types import NodeId, Role
+from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.wire.messages import Message
+from wraft.testing.scripts import notation
+from wraft.testing.scripts.context import ScriptContext
+
+Arguments: TypeAlias = Sequence[str]
+"""The words after the name of a command."""
+
+Lines: TypeAlias = Iterable[str]
+"""The result of a command."""
+
+
+class Command(Protocol):
+    """A function that carries out a command."""
+
+    __name__: str
+
+    def __call__(self, script: ScriptContext, arguments: Arguments, /) -> Lines:
+        """Carry out the command.
+
+        :raises ValueError: the arguments are invalid
+        :raises LookupError: a member does not exist, or is stopped
+        """
+        ...
+
+
+def _require_no_arguments(arguments: Arguments) -> None:
+    """Check that there are none.
+
+    :raises ValueError: there are some
+    """
+    if arguments:
+        raise ValueError(f"this command has no arguments: {' '.join(arguments)}")
+
+
+def _parse_link(text: str) -> tuple[NodeId, NodeId]:
+    """Parse ``a->b``.
+
+    :raises ValueError: it is something else
+    """
+    sender, arrow, receiver = text.partition("->")
+    if not arrow:
+        raise ValueError(f"{text!r} is not a link such as a->b")
+    return sender, receiver
+
+
+def _parse_seconds(text: str) -> float:
+    """Parse ``100ms`` or ``2s``.
+
+    :raises ValueError: it is something else
+    """
+    found = re.fullmatch(r"([\d.]+)(ms|s)", text)
+    if found is None:
+        raise ValueError(f"{text!r} is not a time such as 100ms or 2s")
+    return float(found[1]) / (1000 if found[2] == "ms" else 1)
+
+
+def _describe_message(sender: NodeId, receiver: NodeId, message: Message) -> str:
+    """Write a message with its link."""
+    return f"{sender}->{receiver} {notation.message(message)}"
+
+
+# Commands that describe the cluster at its start. They must come before all others.
+
+
+def members(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``members a b c``: all members; voters, unless the next commands say otherwise."""
+    script.require_setup()
+    script.members = list(arguments)
+    return ()
+
+
+def voters(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``voters a b``: the voters of the first configuration, which is entry 1."""
+    script.require_setup()
+    script.voters = list(arguments)
+    return ()
+
+
+def learners(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``learners c``: the learners of the first configuration."""
+    script.require_setup()
+    script.learners = list(arguments)
+    return ()
+
+
+def log(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``log a 1 1 2``: the terms of the entries in a member's log."""
+    script.require_setup()
+    script.logs[arguments[0]] = [int(term) for term in arguments[1:]]
+    return ()
+
+
+def term(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``term 4 a b``: the term of these members, if it is not that of their last entry."""
+    script.require_setup()
+    script.terms.update(dict.fromkeys(arguments[1:], int(arguments[0])))
+    return ()
+
+
+def config(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``config target_size 5``: a setting of ``Config``."""
+    script.require_setup()
+    name, value = arguments
+    if name not in Config.__struct_fields__:
+        raise ValueError(f"there is no setting {name!r}")
+    script.config[name] = value
+    return ()
+
+
+# Commands that ask a member for something: elections, proposals, reads, changes and transfers.
+
+
+_MESSAGES: Final[dict[str, Any]] = {kind.__name__: kind for kind in get_args(Message)}
+
+
+def campaign(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``campaign a``: its election time-out ends first. Only votes are delivered."""
+    (member,) = arguments
+    return () if script.cluster.campaign(member) else (f"{member} is not elected",)
+
+
+def propose(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``propose a x=1``: propose a command at any member."""
+    member, *words = arguments
+    request = script.cluster.propose(member, " ".join(words).encode())
+    return (script.add_request(member, request, "write"),)
+
+
+def read(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``read a``: request a linearizable read at any member."""
+    (member,) = arguments
+    return (script.add_request(member, script.cluster.read(member), "read"),)
+
+
+def change(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``change a voters a b c learners d expecting 3``: change the members; others are removed."""
+    found = re.fullmatch(
+        r"(\w+) voters((?: (?!learners|expecting)\w+)*)"
+        r"(?: learners((?: (?!expecting)\w+)+))?(?: expecting (\d+))?",
+        " ".join(arguments),
+    )
+    if found is None:
+        raise ValueError("write: change a voters a b c learners d expecting 3")
+    member, voters, learners, expected = found.groups(default="")
+    name = script.cluster.change(
+        member, voters.split(), learners.split(), expected_index=int(expected or 0)
+    )
+    return (script.add_request(member, name, "change"),)
+
+
+def transfer(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``transfer a b``: ask "a" for a leadership transfer to "b", or to any voter."""
+    member, *to = arguments
+    name = script.cluster.transfer(member, *to)
+    return (script.add_request(member, name, "transfer"),)
+
+
+def inject(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``inject x->a VoteReply term=9 granted=true pre=false``: deliver a message of your own."""
+    sender, receiver = _parse_link(arguments[0])
+    kind = _MESSAGES.get(arguments[1])
+    if kind is None:
+        raise ValueError(f"there is no message {arguments[1]!r}, but {', '.join(_MESSAGES)}")
+    given: dict[str, Any] = dict(pair.split("=", 1) for pair in arguments[2:])
+    if "entries" in given:
+        given["entries"] = [_parse_entry(each) for each in given["entries"].split(",") if each]
+    fields = {field.name: field for field in msgspec.structs.fields(kind)}
+    required = {name for name, field in fields.items() if field.required}
+    if not required <= given.keys() <= fields.keys():
+        raise ValueError(f"{arguments[1]} needs {', '.join(fields)}")
+    values = {
+        name: msgspec.convert(value, fields[name].type, strict=False)
+        for name, value in given.items()
+    }
+    script.cluster.step(receiver, Received(sender, kind(**values)))
+    return ()
+
+
+def _parse_entry(text: str) -> Entry:
+    """Parse ``4/2``: a command at index 4 of term 2."""
+    index, _, term = text.partition("/")
+    return Entry(int(index), int(term), COMMAND, f"{index} of {term}".encode())
+
+
+# Commands that deliver, lose and duplicate messages, and change the links.
+
+
+def deliver(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``deliver a->b``, ``deliver a->b 1``: deliver the messages on a link, or the oldest ones."""
+    cluster = script.cluster
+    link = _parse_link(arguments[0])
+    before = len(cluster.delivered)
+    cluster.deliver(*link, int(arguments[1]) if len(arguments) > 1 else None)
+    return [_describe_message(*each) for each in cluster.delivered[before:]] or ("nothing",)
+
+
+def duplicate(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``duplicate a->b AppendEntries``: deliver the last message of this type again."""
+    link, kind = _parse_link(arguments[0]), arguments[1]
+    for sender, receiver, message in reversed(script.cluster.delivered):
+        if (sender, receiver) == link and type(message).__name__ == kind:
+            script.cluster.step(receiver, Received(sender, message))
+            return (_describe_message(sender, receiver, message),)
+    raise ValueError(f"no {kind} was delivered there")
+
+
+def settle(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``settle``: deliver all messages, and those that follow from them. No time passes."""
+    _require_no_arguments(arguments)
+    script.cluster.settle()
+    return ()
+
+
+def drop(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``drop a->b``: lose the messages on a link."""
+    link = _parse_link(arguments[0])
+    lost = script.cluster.undelivered(*link)
+    script.cluster.drop(*link)
+    return [f"lost {_describe_message(*link, each)}" for each in lost] or ("nothing",)
+
+
+def cut(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``cut a b``, ``cut a->b``: lose all messages from now on, in both directions or in one."""
+    if len(arguments) == 1:
+        script.cluster.cut(*_parse_link(arguments[0]), both=False)
+    else:
+        script.cluster.cut(*arguments)
+    return ()
+
+
+def isolate(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``isolate a``: cut all links of these members."""
+    for member in arguments:
+        script.cluster.isolate(member)
+    return ()
+
+
+def heal(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``heal``: restore all links."""
+    _require_no_arguments(arguments)
+    script.cluster.heal()
+    return ()
+
+
+def connect(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``connect``: let every transport report its peers."""
+    _require_no_arguments(arguments)
+    script.cluster.connect()
+    return ()
+
+
+# Commands that let time pass.
+
+
+def wait(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``wait 100ms``: let time pass. Timers fire, and messages are delivered at once."""
+    (time,) = arguments
+    script.cluster.wait(_parse_seconds(time))
+    return ()
+
+
+def sleep(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``sleep 100ms``: let time pass without timers; see ``tick``."""
+    (time,) = arguments
+    script.cluster.now += _parse_seconds(time)
+    return ()
+
+
+def tick(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``tick a b``: let these members see the time, and do what is due."""
+    for member in arguments:
+        script.cluster.step(member)
+    return ()
+
+
+# Commands about storages, crashes, and what a member loses in them.
+
+
+def slow(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``slow a``: from now on its writes become durable only by ``persist``."""
+    for member in arguments:
+        script.cluster.slow(member)
+    return ()
+
+
+def persist(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``persist a``, ``persist a 1``: make all its writes durable, or the oldest ones."""
+    script.cluster.persist(arguments[0], int(arguments[1]) if len(arguments) > 1 else None)
+    return ()
+
+
+def snapshot(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``snapshot a``: let it take a snapshot, and compact its log."""
+    for member in arguments:
+        script.cluster.take_snapshot(member)
+    return ()
+
+
+def crash(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``crash a b``: stop them. They lose writes that are not durable, and undelivered messages."""
+    script.cluster.crash(*arguments)
+    script.drop_requests(arguments)
+    return ()
+
+
+def restart(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``restart a b``: start them from their journals. Their storage is fast again."""
+    script.cluster.start(*arguments)
+    return ()
+
+
+def lose_records(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``lose_records a 2``: the crash of a stopped member has lost its newest two records."""
+    member, *count = arguments
+    script.cluster.stopped_journal(member).lose_records(*map(int, count or ("0",)))
+    return ()
+
+
+def rewind(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``rewind a 2``: replace its journal by a clone that is two records older."""
+    member, count = arguments
+    script.cluster.stopped_journal(member).rewind(int(count))
+    return ()
+
+
+def detect_clone(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``detect_clone a``: its transport has found out that its journal is a clone."""
+    for member in arguments:
+        script.cluster.step(member, CloneDetected())
+    return ()
+
+
+def recover(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``recover c``: make a stopped member the only voter of a new generation."""
+    (survivor,) = arguments
+    recovery = script.cluster.stopped_journal(survivor).recover()
+    removed = " ".join(recovery.gone)
+    return (f"{survivor} starts generation {recovery.generation}, removed {removed}",)
+
+
+# Commands that show the cluster and change nothing.
+
+
+def state(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``state``, ``state a b``: the consensus state of all members, or of these."""
+    return [f"{member} {script.describe(member)[0]}" for member in arguments or script.members]
+
+
+def configuration(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``configuration``, ``configuration a``: the configuration that each member uses."""
+    return [
+        f"{member} {script.describe(member)[1]}" for member in arguments or script.cluster.running
+    ]
+
+
+def entries(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``entries a``: the entries in its log."""
+    (member,) = arguments
+    log = script.cluster.raft(member).log
+    return [notation.entry(each) for each in log.slice(log.first_index, log.last_index + 1)]
+
+
+def links(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``links``: the messages that are not delivered."""
+    _require_no_arguments(arguments)
+    return [
+        _describe_message(one, other, message)
+        for one in script.members
+        for other in script.members
+        for message in script.cluster.undelivered(one, other)
+    ] or ("nothing",)
+
+
+def applied(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``applied``, ``applied a``: the commands that each has applied since its last start."""
+    cluster = script.cluster
+    return [
+        f"{member} {' '.join(map(notation.command, cluster.applied(member))) or 'nothing'}"
+        for member in arguments or cluster.running
+    ]
+
+
+def progress(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``progress a``: what a leader knows about its peers."""
+    (member,) = arguments
+    peers = script.cluster.raft(member).progress
+    return [f"{peer} {notation.progress(peers[peer])}" for peer in sorted(peers)] or ("nothing",)
+
+
+def timers(script: ScriptContext, arguments: Arguments) -> Lines:
+    """``timers``, ``timers a``: when each sends the next heartbeat or campaigns."""
+    return [f"{member} {_timer(script, member)}" for member in arguments or script.cluster.running]
+
+
+def _timer(script: ScriptContext, member: NodeId) -> str:
+    raft = script.cluster.raft(member)
+    leads = raft.role is Role.LEADER
+    deadline = raft.heartbeat_deadline if leads else raft.election_deadline
+    left = "never" if deadline == inf else f"in {(deadline - script.cluster.now) * 1000:.0f}ms"
+    return f"{'heartbeat' if leads else 'campaigns'} {left}"
+
+
+COMMANDS: Final[dict[str, Command]] = {
+    command.__name__: command
+    for command in (
+        members,
+        voters,
+        learners,
+        log,
+        term,
+        config,
+        campaign,
+        propose,
+        read,
+        change,
+        transfer,
+        inject,
+        deliver,
+        duplicate,
+        settle,
+        drop,
+        cut,
+        isolate,
+        heal,
+        connect,
+        wait,
+        sleep,
+        tick,
+        slow,
+        persist,
+        snapshot,
+        crash,
+        restart,
+        lose_records,
+        rewind,
+        detect_clone,
+        recover,
+        state,
+        configuration,
+        entries,
+        links,
+        applied,
+        progress,
+        timers,
+    )
+}
+"""All commands by name."""

@@ -1,0 +1,332 @@
+"""Losses of stored data: lost storages, clones, and a lost majority that forces a new cluster."""
+
+from random import Random
+
+from wraft.core.configuration.configuration import decode_configuration
+from wraft.core.consensus.raft import Raft
+from wraft.core.errors import RecoveryRefused
+from wraft.core.journal.records import restore
+from wraft.core.log.restored import Restored
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import Index, NodeId, Role, generation_of
+from wraft.core.wire.entries import COMMAND, CONFIGURATION
+from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.membership import check_recovery
+from wraft.testing.offline_storage import OfflineStorage, recover
+from wraft.testing.simulation.actors.faults import Partitions, links_between
+from wraft.testing.simulation.cluster import SimulatedCluster
+from wraft.testing.simulation.ledgers import Append, Ledger
+from wraft.testing.simulation.member import SimulatedMember
+from wraft.testing.simulation.network import Link
+from wraft.testing.simulation.random_events import random_delay
+from wraft.testing.simulation.storage import StorageImage
+
+
+class LostStorages:
+    """Cause such losses at random times, as the profile says.
+
+    Sometimes the old storage comes back as well: perhaps before the leader has replaced the old
+    member, perhaps after that.
+    """
+
+    def __init__(self, cluster: SimulatedCluster) -> None:
+        self._cluster = cluster
+        self._lost: set[NodeId] = set()
+
+    @property
+    def replaced(self) -> set[NodeId]:
+        """The members that lost their storages and were removed from the cluster."""
+        rafts = [member.raft for member in self._cluster.members.values()]
+        return self._lost.intersection(*(raft.tombstones for raft in rafts if raft is not None))
+
+    def start(self) -> None:
+        """Cause them from now on, until the random events of the cluster stop."""
+        mean = self._cluster.profile.lose_storage_every
+        self._cluster.events.repeat("lost-storage", mean, self._lose)
+
+    def _lose(self, rng: Random) -> None:
+        cluster = self._cluster
+        name = cluster.pick(rng)
+        if name is None or not cluster.intact_quorum.remains_without(name):
+            return
+        cluster.record("lost storage", name)
+        cluster.counts["lost storage of a leader"] += name in cluster.leaders
+        cluster.crash(name)
+        cluster.retired.add(name)
+        self._lost.add(name)
+        quick = rng.random() < 0.3
+        down = 0.01 if quick else cluster.profile.down_time
+        cluster.add_new_member(random_delay(rng, down), returning=name)
+        if rng.random() < 0.3:
+            cluster.schedule.after(random_delay(rng, 2.0), self._return, name)
+
+    def _return(self, name: NodeId) -> None:
+        cluster = self._cluster
+        if cluster.events.active:
+            cluster.record("old storage returns", name)
+            cluster.retired.discard(name)
+            cluster.start(name)
+
+
+_MAX_IMAGES = 4
+"""Stored images of a member."""
+
+
+class Clones:
+    """Take images, and restart members from them, at random times, as the profile says.
+
+    ``wraft.core.consensus.clone_recovery`` has the rules for them.
+
+    An image can be used more than once, and can be taken from a clone. A member becomes no clone
+    while a candidate may still count the vote of the original, nor if too few others have lost
+    nothing.
+    """
+
+    def __init__(self, cluster: SimulatedCluster, partitions: Partitions) -> None:
+        self._cluster = cluster
+        self._partitions = partitions
+        self._images: dict[NodeId, list[StorageImage]] = {}
+
+    def start(self) -> None:
+        """Do so from now on, until the random events of the cluster stop."""
+        events, profile = self._cluster.events, self._cluster.profile
+        events.repeat("image", profile.image_every, self._take_random_image)
+        events.repeat("clone", profile.clone_every, self._restart_from_image)
+        events.repeat(
+            "clone-beside-old-leader",
+            profile.clone_beside_old_leader_every,
+            self._isolate_leader,
+        )
+
+    # --- images -----------------------------------------------------------------------------------
+
+    def _take_random_image(self, rng: Random) -> None:
+        name = self._cluster.pick(rng)
+        if name is not None:
+            self.take_image(name, rng)
+
+    def take_image(self, name: NodeId, rng: Random) -> None:
+        """Copy the storage of a member."""
+        images = self._images.setdefault(name, [])
+        if len(images) == _MAX_IMAGES:
+            del images[rng.randrange(_MAX_IMAGES)]
+        images.append(self._cluster.members[name].storage.image())
+        self._cluster.record("image", name)
+
+    # --- clones -----------------------------------------------------------------------------------
+
+    def _restart_from_image(self, rng: Random) -> None:
+        name = self.clone_random(rng)
+        if name is not None:
+            down = 0.01 if rng.random() < 0.5 else self._cluster.profile.down_time
+            self._cluster.restart_later(name, random_delay(rng, down))
+
+    def clone_random(self, rng: Random) -> NodeId | None:
+        """Stop a member and replace its storage by one of its images. Returns the member."""
+        names = [name for name in self._images if self._may_clone(name)]
+        leaders = [name for name in names if name in self._cluster.leaders]
+        if not names:
+            return None
+        name = rng.choice(leaders if leaders and rng.random() < 0.4 else names)
+        self._clone(name, rng.choice(self._images[name]), rng)
+        return name
+
+    def clone_follower_of_successor(self, leader: Raft, rng: Random) -> NodeId | None:
+        """Do so with a member that knows a newer leader, and an image that does not."""
+        members, leaders = self._cluster.members, self._cluster.leaders
+        candidates = [
+            (name, image)
+            for name in self._images
+            if leader.role is Role.LEADER
+            and any(members[other].storage.durable.term > leader.term for other in leaders)
+            and members[name].storage.durable.term > leader.term
+            and self._may_clone(name)
+            for image in self._images[name]
+            if image.durable.term <= leader.term
+        ]
+        if not candidates:
+            return None
+        name, image = rng.choice(candidates)
+        self._clone(name, image, rng)
+        return name
+
+    def _clone(self, name: NodeId, image: StorageImage, rng: Random) -> None:
+        cluster, storage = self._cluster, self._cluster.members[name].storage
+        cluster.record("clone", name)
+        cluster.counts["clone of a leader"] += name in cluster.leaders
+        cluster.counts["clone of a clone"] += storage.durable.incarnation.cloned
+        cluster.crash(name, clean=True)
+        at_start = rng.random() < 0.25
+        cluster.clone_detection.cloned(name, storage.durable.term, at_start=at_start)
+        storage.restore(image)
+        cluster.invariants.cloned(storage.durable)
+        cluster.network.clone(name)
+
+    def _may_clone(self, name: NodeId) -> bool:
+        members = self._cluster.members
+        voted_for = members[name].storage.durable.voted_for
+        return self._cluster.intact_quorum.remains_without(name) and not any(
+            member.raft is not None
+            and member.raft.role is Role.CANDIDATE
+            and member.node_id == voted_for
+            for member in members.values()
+            if member.node_id != name
+        )
+
+    # --- a clone beside an old leader -------------------------------------------------------------
+
+    def _isolate_leader(self, rng: Random) -> None:
+        """Isolate a leader that notices it late, wait for its successor, and connect a clone to it.
+
+        The clone's image is older than the successor.
+        """
+        cluster = self._cluster
+        leaders = cluster.leaders
+        raft = cluster.members[rng.choice(leaders)].raft if leaders else None
+        if raft is None or self._partitions.blocked:
+            return
+        cluster.record("old leader isolated", raft.node_id)
+        cluster.slow_clock(raft, random_delay(rng, cluster.profile.slow_clock_length))
+        self._isolate(raft.node_id)
+        self._clone_when_succeeded(raft, rng, self._partitions.blocked, 40)
+
+    def _clone_when_succeeded(
+        self, leader: Raft, rng: Random, links: list[Link], attempts: int
+    ) -> None:
+        cluster = self._cluster
+        if not cluster.events.active or self._partitions.blocked is not links:
+            return
+        name = self.clone_follower_of_successor(leader, rng)
+        if name is None and attempts:
+            cluster.schedule.after(
+                0.05, self._clone_when_succeeded, leader, rng, links, attempts - 1
+            )
+            return
+        if name is not None:
+            cluster.record("clone beside an old leader", name)
+            self._isolate(leader.node_id, name)
+            cluster.restart_later(name, random_delay(rng, 0.01))
+        self._partitions.end_later(rng)
+
+    def _isolate(self, *names: NodeId) -> None:
+        self._partitions.replace(links_between(names, self._cluster.members))
+
+
+_MAX_NEW_CLUSTERS = 3
+"""Recoveries in a history."""
+
+
+class Recoveries:
+    """Cause losses and recoveries at random times, as the profile says.
+
+    Some of the other members never return. Others return with their old journals, although
+    operators must not allow it. Until they learn of their removal, these may go on as a cluster of
+    the old generation. Members that were never in the cluster join the new generation.
+    """
+
+    def __init__(self, cluster: SimulatedCluster) -> None:
+        self._cluster = cluster
+
+    def start(self) -> None:
+        """Cause them from now on, until the random events of the cluster stop."""
+        mean = self._cluster.profile.recover_every
+        self._cluster.events.repeat("recovery", mean, self._lose_majority)
+
+    def _lose_majority(self, rng: Random) -> None:
+        if len(self._cluster.histories) <= _MAX_NEW_CLUSTERS:
+            survivor = self._pick_survivor(rng)
+            if survivor is not None:
+                self._cluster.check(self._go_on_with, survivor, rng)
+
+    def _pick_survivor(self, rng: Random) -> SimulatedMember | None:
+        """Pick a member of the newest generation, running or not, however far behind."""
+        cluster = self._cluster
+        newest = len(cluster.histories) - 1
+        candidates = [
+            member
+            for name, member in cluster.members.items()
+            if name not in cluster.retired
+            and member.storage.durable.last_index
+            and generation_of(member.storage.durable.term) == newest
+            and member.storage.flipped is None
+            and (member.raft is None or member.raft.configuration.all_voters != {name})
+        ]
+        return rng.choice(candidates) if candidates else None
+
+    def _go_on_with(self, survivor: SimulatedMember, rng: Random) -> None:
+        cluster = self._cluster
+        for name in cluster.members:
+            cluster.crash(name)
+        recovered = self.recover(survivor)
+        for name, member in cluster.members.items():
+            if name in cluster.retired:
+                continue
+            delay = random_delay(rng, cluster.profile.down_time)
+            returns = rng.random() < 0.6
+            if _has_removed(member.storage.durable, survivor.node_id):
+                returns = False  # It would ignore the new generation for ever.
+            if not recovered or member is survivor or not member.storage.durable.last_index:
+                cluster.schedule.after(delay, cluster.start, name)
+            elif returns:
+                cluster.record("old member returns", name)
+                cluster.schedule.after(3 * delay, cluster.start, name)
+            else:
+                cluster.record("old member lost", name)
+                cluster.retired.add(name)
+        if recovered:
+            for _ in range(rng.randint(1, 2)):
+                cluster.add_new_member(random_delay(rng, 1.0))
+
+    def recover(self, survivor: SimulatedMember) -> bool:
+        """Recover the cluster from a stopped member. Returns False if there is nothing to recover.
+
+        :raises InvariantViolated: the recovery changed more than it must
+        """
+        cluster, name, storage = self._cluster, survivor.node_id, survivor.storage
+        before = restore(storage.load(), name)
+        agreed = cluster.invariants.state_machine_safety.last_applied(storage.durable)
+        try:
+            recover(OfflineStorage(storage.load, storage.store, storage.drop_last), name)
+        except RecoveryRefused:
+            cluster.record("recovery refused", name)
+            return False
+        cluster.record("recovery", name)
+        check_recovery(before, storage.durable)
+        cluster.invariants.recovered(storage.durable)
+        self._start_history(survivor, before, agreed)
+        return True
+
+    def _start_history(self, survivor: SimulatedMember, before: Restored, agreed: Index) -> None:
+        """The new generation starts with all commands of the survivor.
+
+        Those up to the entry ``agreed`` had the same position on all members. Later acknowledged
+        commands may be lost.
+        """
+        history = self._cluster.histories[-1]
+        names = _replay(before, before.base_index + len(before.entries), survivor.max_clients)
+        common = len(_replay(before, agreed, survivor.max_clients))
+        lost = sum(place > common for place in history.exactly_once.acknowledged.values())
+        self._cluster.counts["acknowledged, and lost with a majority"] += lost
+        self._cluster.histories.append(history.after_recovery(names, common))
+
+
+def _has_removed(durable: Durable, name: NodeId) -> bool:
+    """Whether a configuration in this journal has a tombstone of ``name``."""
+    known = [decode_configuration(e.data) for e in durable.entries if e.kind == CONFIGURATION]
+    if durable.snapshot is not None:
+        known.append(durable.snapshot.configuration)
+    return any(name in configuration.tombstones for configuration in known)
+
+
+def _replay(journal: Restored, last: Index, max_clients: int) -> list[int]:
+    """Apply the commands of a journal up to the entry ``last``, and return their names."""
+    ledger = Ledger()
+    machine: StateMachine[Append, int] = StateMachine(ledger, max_clients=max_clients)
+    first = 0
+    if journal.snapshot is not None:
+        machine.restore(journal.snapshot.data)
+        first = journal.snapshot.index
+    for entry in journal.entries:
+        if first < entry.index <= last and entry.kind == COMMAND:
+            machine.apply(entry.data)
+    return ledger.names

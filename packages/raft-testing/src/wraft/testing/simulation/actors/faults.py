@@ -1,0 +1,279 @@
+"""Faults of members, of their storages, and of the network."""
+
+from collections.abc import Collection
+from random import Random
+
+from wraft.core.driver import admin
+from wraft.core.types import NodeId
+from wraft.testing.simulation.actors.clients import Writers
+from wraft.testing.simulation.cluster import SimulatedCluster
+from wraft.testing.simulation.network import Link
+from wraft.testing.simulation.random_events import random_delay
+
+
+class MemberFaults:
+    """Cause the faults at random times, as the profile says."""
+
+    def __init__(self, cluster: SimulatedCluster, writers: Writers) -> None:
+        self._cluster = cluster
+        self._writers = writers
+
+    def start(self) -> None:
+        """Cause faults from now on, until the random events of the cluster stop."""
+        events, profile = self._cluster.events, self._cluster.profile
+        events.repeat("crash", profile.crash_every, self.crash)
+        events.repeat("reload", profile.reload_every, self._reload_while_writing)
+        events.repeat("pause", profile.pause_every, self._pause)
+        events.repeat("slow-clock", profile.slow_clock_every, self._slow_clock)
+        events.repeat("clock-jump", profile.clock_jump_every, self._jump_clock)
+        events.repeat("shutdown", profile.shutdown_every, self._shut_down)
+        events.repeat("snapshot", profile.snapshot_every, self.take_snapshot)
+
+    def crash(self, rng: Random) -> None:
+        """Crash one member, or all of them."""
+        cluster, profile = self._cluster, self._cluster.profile
+        one = cluster.pick(rng)
+        if one is None:
+            return
+        everyone = rng.random() < profile.crash_all
+        for name in cluster.started if everyone else [one]:
+            cluster.record("crash", name)
+            cluster.crash(name)
+            # Sometimes it restarts before any other member has noticed.
+            quick = rng.random() < 0.3
+            cluster.restart_later(name, random_delay(rng, 0.01 if quick else profile.down_time))
+
+    def _reload_while_writing(self, rng: Random) -> None:
+        """Write, crash before the write is complete, restart at once and write again."""
+        name = self._cluster.pick(rng)
+        if name is not None:
+            self._cluster.record("reload while writing", name)
+            self._writers.write(name)
+            delay = random_delay(rng, 0.004)
+            self._cluster.schedule.after(delay, self._writers.restart_and_write, name)
+
+    def _pause(self, rng: Random) -> None:
+        name = self._cluster.pick(rng)
+        if name is not None:
+            self._cluster.record("pause", name)
+            self._cluster.pause(name, random_delay(rng, self._cluster.profile.pause_length))
+
+    def _slow_clock(self, rng: Random) -> None:
+        name = self._cluster.pick(rng)
+        raft = None if name is None else self._cluster.members[name].raft
+        if raft is not None:
+            self._cluster.record("slow clock", name)
+            seconds = random_delay(rng, self._cluster.profile.slow_clock_length)
+            self._cluster.slow_clock(raft, seconds)
+
+    def _jump_clock(self, rng: Random) -> None:
+        """The computer was asleep, or a user has set the clock."""
+        name = self._cluster.pick(rng)
+        if name is not None:
+            seconds = random_delay(rng, self._cluster.profile.clock_jump_length)
+            self._cluster.record("clock jump", name, f"{seconds:.3f}")
+            self._cluster.jump_clock(name, seconds)
+
+    def take_snapshot(self, rng: Random) -> None:
+        """Ask a member for a snapshot. This is no fault, but it can come at any time."""
+        name = self._cluster.pick(rng)
+        if name is not None:
+            self._cluster.record("snapshot", name)
+            self._cluster.members[name].take_snapshot()
+
+    def _shut_down(self, rng: Random) -> None:
+        """Stop a member cleanly: at once, as a closed page does, or after a leadership transfer."""
+        cluster = self._cluster
+        name = cluster.pick(rng)
+        member = cluster.members.get(name or "")
+        if member is None or member.driver is None or not member.running or member.paused:
+            return
+        down = random_delay(rng, cluster.profile.down_time)
+        if rng.random() < 0.5:
+            has_successor = admin.step_down(member.driver)
+            cluster.record("leader stops at once" if has_successor else "shutdown")
+            self._stop(member.node_id, member.incarnation, down)
+            return
+        cluster.record("shutdown")
+        limit = cluster.config.election_timeout
+        incarnation = member.incarnation
+        admin.transfer_leadership(member.driver, None, limit, lambda _: None)
+        cluster.schedule.after(rng.random() * limit, self._stop, name, incarnation, down)
+
+    def _stop(self, name: NodeId, incarnation: int, down: float) -> None:
+        cluster, member = self._cluster, self._cluster.members[name]
+        if (
+            cluster.events.active
+            and member.incarnation == incarnation
+            and member.driver is not None
+        ):
+            admin.step_down(member.driver)
+            cluster.crash(name, clean=True)
+            cluster.restart_later(name, down)
+
+
+class StorageFaults:
+    """Cause the faults at random times, as the profile says."""
+
+    def __init__(self, cluster: SimulatedCluster, writers: Writers) -> None:
+        self._cluster = cluster
+        self._writers = writers
+
+    def start(self) -> None:
+        """Cause faults from now on, until the random events of the cluster stop."""
+        events, profile = self._cluster.events, self._cluster.profile
+        events.repeat("slow-storage", profile.slow_storage_every, self._slow_down)
+        events.repeat("stalled-storage", profile.stalled_storage_every, self._stall)
+        events.repeat("full-storage", profile.full_storage_every, self._fill)
+        events.repeat("bit-flip", profile.bit_flip_every, self._flip_bit)
+
+    def heal(self) -> None:
+        """End all faults of storages."""
+        for member in self._cluster.members.values():
+            storage = member.storage
+            storage.slow = storage.stalled = storage.full = False
+            storage.repair()
+
+    def _slow_down(self, rng: Random) -> None:
+        self._set_for_a_while("slow storage", "slow", rng)
+
+    def _stall(self, rng: Random) -> None:
+        """Let writes hang for longer than an election time-out."""
+        self._set_for_a_while("stalled storage", "stalled", rng)
+
+    def _set_for_a_while(self, fault: str, flag: str, rng: Random) -> None:
+        cluster, name = self._cluster, self._cluster.pick(rng)
+        if name is not None:
+            cluster.record(fault, name)
+            storage = cluster.members[name].storage
+            setattr(storage, flag, True)
+            seconds = random_delay(rng, cluster.profile.slow_storage_length)
+            cluster.schedule.after(seconds, setattr, storage, flag, False)
+
+    def _fill(self, rng: Random) -> None:
+        """Let a storage refuse writes; later there is space again, and the member restarts."""
+        name = self._cluster.pick(rng)
+        if name is not None:
+            self._cluster.record("full storage", name)
+            self._cluster.members[name].storage.full = True
+            seconds = random_delay(rng, 1.0)
+            self._cluster.schedule.after(seconds, self._writers.restart_and_write, name)
+
+    def _flip_bit(self, rng: Random) -> None:
+        """Restart a member with a flipped bit, which it must refuse; later the bit is repaired."""
+        name = self._cluster.pick(rng)
+        if name is not None:
+            self._cluster.record("bit flip", name)
+            self._cluster.crash(name)
+            self._cluster.members[name].storage.flip_bit(rng)
+            self._cluster.start(name)
+            seconds = random_delay(rng, self._cluster.profile.down_time)
+            self._cluster.schedule.after(seconds, self._repair, name)
+
+    def _repair(self, name: NodeId) -> None:
+        if self._cluster.events.active:
+            self._cluster.members[name].storage.repair()
+            self._cluster.start(name)
+
+
+class Partitions:
+    """Cause partitions at random times, as the profile says. A new one replaces the one before.
+
+    So a leader can be isolated just when the leader before it is connected again, which brings old
+    logs into elections.
+    """
+
+    def __init__(self, cluster: SimulatedCluster) -> None:
+        self.blocked: list[Link] = []
+        """The links of the current partition."""
+        self._cluster = cluster
+
+    def start(self) -> None:
+        """Cause partitions from now on, until the random events of the cluster stop."""
+        events, profile = self._cluster.events, self._cluster.profile
+        events.repeat("partition", profile.partition_every, self._partition)
+        events.repeat("isolate-leader", profile.isolate_leader_every, self.isolate_leader)
+
+    def replace(self, links: list[Link]) -> None:
+        """Block these links instead of the current ones."""
+        self._cluster.network.unblock(self.blocked)
+        self.blocked = links
+        self._cluster.record("partition", *(f"{one}>{other}" for one, other in links))
+        self._cluster.network.block(links)
+
+    def end_later(self, rng: Random) -> None:
+        """End the current partition after a random time, unless another one replaces it."""
+        seconds = random_delay(rng, self._cluster.profile.partition_length)
+        self._cluster.schedule.after(seconds, self._end, self.blocked)
+
+    def _end(self, links: list[Link]) -> None:
+        if self._cluster.events.active and links is self.blocked:
+            self._cluster.record("partition ends")
+            self._cluster.network.unblock(links)
+            self.blocked = []
+
+    def _partition(self, rng: Random) -> None:
+        self.replace(self.random_links(rng, list(self._cluster.members)))
+        self.end_later(rng)
+
+    def random_links(self, rng: Random, names: list[NodeId]) -> list[Link]:
+        """Choose links: between two sides, some single ones, or those between two members."""
+        kind = rng.random()
+        if kind < 0.5:
+            one = self._cluster.pick(rng)
+            if one is not None and rng.random() < 0.6:
+                side = {one}
+            else:
+                side = set(rng.sample(names, rng.randint(1, len(names) - 1)))
+            links = links_between(side, names)
+            if rng.random() < 0.3:  # one direction only
+                return [link for link in links if link[0] in side]
+            return links
+        if kind < 0.75:
+            links = [(one, other) for one in names for other in names if one != other]
+            return rng.sample(links, rng.randint(1, max(1, len(links) // 2)))
+        one, other = rng.sample(names, 2)
+        return [(one, other), (other, one)]
+
+    def isolate_leader(self, rng: Random) -> None:
+        """Disconnect a leader from its peers, one by one. Its clock is slow, so it notices late.
+
+        Some of the peers crash when they are disconnected, and restart at once.
+        """
+        cluster = self._cluster
+        leaders = cluster.leaders
+        if not leaders or self.blocked:
+            return
+        name = rng.choice(leaders)
+        raft = cluster.members[name].raft
+        assert raft is not None
+        cluster.record("isolated leader", name)
+        cluster.slow_clock(raft, random_delay(rng, cluster.profile.slow_clock_length))
+        peers = [other for other in cluster.members if other != name]
+        rng.shuffle(peers)
+        self._disconnect(name, peers, rng, self.blocked)
+
+    def _disconnect(
+        self, name: NodeId, peers: list[NodeId], rng: Random, links: list[Link]
+    ) -> None:
+        cluster = self._cluster
+        if not cluster.events.active or self.blocked is not links:
+            return  # Another partition has replaced this one.
+        if not peers:
+            self.end_later(rng)
+            return
+        peer, *rest = peers
+        self.replace([*links, (name, peer), (peer, name)])
+        if rng.random() < 0.3 and cluster.members[peer].raft is not None:
+            cluster.record("crash", peer)
+            cluster.crash(peer)
+            cluster.restart_later(peer, random_delay(rng, 0.01))
+        pause = rng.random() * cluster.config.election_timeout
+        if rng.random() < 0.5:
+            pause = 0.0
+        cluster.schedule.after(pause, self._disconnect, name, rest, rng, self.blocked)
+
+
+def links_between(side: Collection[NodeId], names: Collection[NodeId]) -> list[Link]:
+    """Return the links between these members and all others, in both directions."""
+    return [(one, other) for one in names for other in names if (one in side) != (other in side)]
