@@ -21,10 +21,8 @@ PURE = frozenset(
 
 IMPURE = (
     "node",
-    "node_blocking",
-    "node_members",
-    "node_requests",
-    "node_timer",
+    "admin",
+    "blocking",
     "journal.startup",
     "journal.recovery",
     "memory",

@@ -11,8 +11,7 @@ from typing import TypeAlias
 import msgspec
 from anyio.from_thread import start_blocking_portal
 
-from wraft.core import RaftError
-from wraft.core.node_blocking import BlockingNode
+from wraft.core import BlockingNode, RaftError
 from wraft.node import Member
 
 

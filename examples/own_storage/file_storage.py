@@ -97,7 +97,7 @@ async def main() -> None:
             )
             async with node:
                 print(await node.propose(Put("colour", colour)))  # what it was before
-                node.take_snapshot()
+                node.admin.take_snapshot()
 
 
 if __name__ == "__main__":

@@ -17,7 +17,6 @@ LEFT_OUT = (
     *("several_processes", "test_documented"),  # It has no processes,
     *(
         "test_blocking",
-        "node_blocking",
         "node_closing",
         "node_threads",
         "test_threads",

@@ -110,6 +110,6 @@ async def test_results_of_ended_sessions_are_dropped_from_snapshots() -> None:
     for _ in range(30):
         async with start(Page(), transport=MemoryNetwork().transport()) as node:
             await node.propose("load")
-            node.take_snapshot()
+            node.admin.take_snapshot()
             sizes.append(storage.size)
     assert sizes[-1] < sizes[0] + MAX_STORED_BYTES + 20_000, sizes

@@ -28,8 +28,8 @@ PUT = Put("k", "v")
 CALLS: list[tuple[Callable[[Member], Coroutine[Any, Any, Any]], type[RaftError]]] = [
     (lambda node: node.propose(PUT, timeout=1000), StoppedMeanwhile),
     (lambda node: run_sync(partial(node.blocking().propose, PUT, timeout=1000)), StoppedMeanwhile),
-    (lambda node: node.change_members(add=[B], timeout=1000), StoppedMeanwhile),
-    (lambda node: node.transfer_leadership(timeout=1000), StoppedMeanwhile),
+    (lambda node: node.admin.change_members(add=[B], timeout=1000), StoppedMeanwhile),
+    (lambda node: node.admin.transfer_leadership(timeout=1000), StoppedMeanwhile),
     (lambda node: node.read(len, timeout=1000), Stopped),
     (lambda node: run_sync(partial(node.blocking().read, len, timeout=1000)), Stopped),
 ]

@@ -72,7 +72,7 @@ async def test_each_start_has_the_next_number() -> None:
             assert transport.number == number
             await node.propose(Put("k", "v"))
             assert stored_incarnation(storage).start == number
-            node.take_snapshot()
+            node.admin.take_snapshot()
     assert storage.stored_checkpoint is not None
 
 
@@ -85,7 +85,7 @@ async def test_the_nonces_of_earlier_starts_survive_a_restart() -> None:
             assert len(bytes.fromhex(transport.nonces[-1])) == 8
             earlier = transport.nonces
             await node.propose(Put("k", "v"))
-            node.take_snapshot()
+            node.admin.take_snapshot()
 
 
 async def test_a_start_is_recorded_before_the_transport_knows_it() -> None:

@@ -67,7 +67,7 @@ async def test_a_follower_can_replace_a_member() -> None:
         follower = follower_of(members)
         removed = others(members[:3], follower)[0]
         remaining = others(members, removed)
-        await follower.change_members(replace={removed.node_id: D})
+        await follower.admin.change_members(replace={removed.node_id: D})
         await eventually(lambda: all(one.status().settled for one in remaining))
         assert all(D in one.status().voters for one in remaining)
         assert all(one.status().tombstones == (removed.node_id,) for one in remaining)
@@ -84,7 +84,7 @@ async def test_pending_requests_of_a_removed_member_fail() -> None:
     async with four(network) as members:
         network.disconnect(leader_of(members).node_id, D)
         members[3].submit(Put("k", "v"), answers.append)
-        await members[0].change_members(remove=[D])
+        await members[0].admin.change_members(remove=[D])
         network.connect(leader_of(members).node_id, D)
         await eventually(lambda: bool(answers))
         assert isinstance(answers[0], Removed)
@@ -95,7 +95,7 @@ async def test_a_member_removed_in_its_absence_stops_when_it_returns() -> None:
     async with three(network=network) as members:
         async with member(D, network=network, storage=storage):
             await eventually(lambda: all(D in one.status().learners for one in members))
-        await members[1].change_members(remove=[D])
+        await members[1].admin.change_members(remove=[D])
         async with member(D, network=network, storage=storage) as back:
             await eventually(lambda: back.status().removed)
 
@@ -104,24 +104,24 @@ async def test_a_smaller_cluster_stays_smaller_until_its_target_size_is_raised()
     async with three() as members:
         follower = follower_of(members)
         demoted = others(others(members, follower), leader_of(members))[0]
-        await follower.change_members(demote=[demoted.node_id])
+        await follower.admin.change_members(demote=[demoted.node_id])
         assert follower.status().target_size == 2
         await eventually(lambda: demoted.status().role is Role.LEARNER)
-        await demoted.change_members(target_size=3)
+        await demoted.admin.change_members(target_size=3)
         await eventually(lambda: demoted.status().role is not Role.LEARNER)
 
 
 async def test_refused_changes() -> None:
     async with member(config=replace(QUICK, catch_up_timeout=0.2), bootstrap=True) as node:
         with pytest.raises(ConfigurationRefused, match="not a member of this cluster"):
-            await node.change_members(remove=["x"])
+            await node.admin.change_members(remove=["x"])
         with pytest.raises(ConfigurationRefused, match="expected index 9"):
-            await node.change_members(learn=[B], expected_index=9)
+            await node.admin.change_members(learn=[B], expected_index=9)
         with pytest.raises(ConfigurationRefused, match="x did not catch up within"):
-            await node.change_members(add=["x"])
+            await node.admin.change_members(add=["x"])
         assert node.status().voters == (A,)
     with pytest.raises(Stopped):
-        await node.change_members(remove=[C])
+        await node.admin.change_members(remove=[C])
 
 
 @pytest.mark.parametrize(
@@ -143,14 +143,14 @@ async def test_a_wrong_type_does_not_reach_the_leader(change: dict[str, Any], er
     async with member(bootstrap=True) as node:
         await eventually(lambda: node.status().role is Role.LEADER)
         with pytest.raises(InvalidConfig, match=error):
-            await node.change_members(**change)
+            await node.admin.change_members(**change)
         assert node.status().problem is None
 
 
 async def test_the_next_leader_and_the_reason_of_a_halt_are_checked() -> None:
     async with member() as node:
         with pytest.raises(InvalidConfig, match="to is 5, but must be a string"):
-            await node.transfer_leadership(5)  # type: ignore[arg-type]
+            await node.admin.transfer_leadership(5)  # type: ignore[arg-type]
         with pytest.raises(InvalidConfig, match="error is 'over', but must be a RaftError"):
             node.halt("over")  # type: ignore[arg-type]
         assert node.status().problem is None
@@ -159,14 +159,14 @@ async def test_the_next_leader_and_the_reason_of_a_halt_are_checked() -> None:
 async def test_without_an_answer_the_error_says_what_is_known() -> None:
     async with member(B) as node:
         with pytest.raises(NoLeader):
-            await node.change_members(add=[B], timeout=0.05)
+            await node.admin.change_members(add=[B], timeout=0.05)
     network = MemoryNetwork()
     async with three(network=network) as members:
         leader = leader_of(members)
         for peer in others(members, leader):
             network.disconnect(leader.node_id, peer.node_id)
         with pytest.raises(OutcomeUnknown):
-            await leader.change_members(demote=[follower_of(members).node_id], timeout=0.01)
+            await leader.admin.change_members(demote=[follower_of(members).node_id], timeout=0.01)
 
 
 # --- transfer_leadership ------------------------------------------------------------------------
@@ -176,18 +176,18 @@ async def test_any_member_can_transfer_the_leadership() -> None:
     async with three() as members:
         for one, to in zip(members, members[1:] + members[:1], strict=True):
             for _ in range(2):
-                assert await one.transfer_leadership(to.node_id) == to.node_id
+                assert await one.admin.transfer_leadership(to.node_id) == to.node_id
         leader = leader_of(members)
-        assert await follower_of(members).transfer_leadership() != leader.node_id
+        assert await follower_of(members).admin.transfer_leadership() != leader.node_id
 
 
 async def test_refused_transfers() -> None:
     async with four() as members:
         with pytest.raises(TransferRefused, match="is not a voter"):
-            await members[1].transfer_leadership(D)
+            await members[1].admin.transfer_leadership(D)
     async with member(bootstrap=True) as alone:
         with pytest.raises(TransferRefused, match="no other voter is connected"):
-            await alone.transfer_leadership()
+            await alone.admin.transfer_leadership()
 
 
 async def test_commands_during_a_transfer_are_applied_after_it() -> None:
@@ -195,7 +195,7 @@ async def test_commands_during_a_transfer_are_applied_after_it() -> None:
     async with three() as members:
         leader = leader_of(members)
         async with anyio.create_task_group() as tasks:
-            tasks.start_soon(leader.transfer_leadership)
+            tasks.start_soon(leader.admin.transfer_leadership)
             for _ in range(20):
                 leader.submit(Put("k", "v"), answers.append, timeout=60.0)
                 await anyio.lowlevel.checkpoint()
@@ -245,11 +245,11 @@ async def test_a_cancelled_leader_transfers_its_role_too() -> None:
 
 
 async def test_step_down_asks_another_voter_to_lead() -> None:
-    assert not member().step_down(), "it was not started"
+    assert not member().admin.step_down(), "it was not started"
     async with without_elections() as (_, members):
-        assert members[0].step_down()
+        assert members[0].admin.step_down()
         await eventually(lambda: has_leader(members[1:]))
-        assert not members[0].step_down(), "it is not the leader"
+        assert not members[0].admin.step_down(), "it is not the leader"
 
 
 async def test_a_member_that_restarts_alone_shows_all_that_it_showed_when_it_stopped() -> None:
@@ -264,7 +264,7 @@ async def test_a_member_that_restarts_alone_shows_all_that_it_showed_when_it_sto
 
 async def test_the_only_member_stops_without_waiting() -> None:
     async with member(bootstrap=True, config=NO_ELECTIONS) as node:
-        assert not node.step_down()
+        assert not node.admin.step_down()
 
 
 # --- survey_logs and halt -----------------------------------------------------------------------
@@ -280,7 +280,7 @@ async def test_members_without_a_leader_can_compare_their_logs() -> None:
             for other in members[:2]:
                 network.disconnect(one.node_id, other.node_id)
         await eventually(lambda: isolated.status().leader is None)
-        isolated.survey_logs()
+        isolated.admin.survey_logs()
         await eventually(lambda: D in isolated.status().log_summaries)
         summary = isolated.status().log_summaries[D]
         assert summary.last_log_index == learner.status().last_log_index
@@ -307,4 +307,4 @@ async def test_any_member_can_ask_for_the_latest_version_of_the_state() -> None:
     """``test_node_updates`` shows what it does."""
     async with three() as members:
         for one in members:
-            assert await one.upgrade_state() > 0
+            assert await one.admin.upgrade_state() > 0

@@ -81,10 +81,10 @@ async def test_one_cluster_goes_on_in_place_of_the_other_one() -> None:
         async with member(B, network=network, bootstrap=True) as other:
             await stay_separate(network, one, other)
             with pytest.raises(ConfigurationRefused, match="no member of a cluster nowhere"):
-                await one.replace_cluster("nowhere")
+                await one.admin.replace_cluster("nowhere")
             with pytest.raises(InvalidConfig, match="cluster is 7"):
-                await one.replace_cluster(7)  # type: ignore[arg-type]
-            await one.replace_cluster(other.status().cluster)
+                await one.admin.replace_cluster(7)  # type: ignore[arg-type]
+            await one.admin.replace_cluster(other.status().cluster)
             await eventually(lambda: other.status().replaced_by == one.status().cluster)
             with pytest.raises(ClusterReplaced):
                 await other.propose(Put("x", "too late"))

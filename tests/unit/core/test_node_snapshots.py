@@ -72,11 +72,11 @@ async def test_take_snapshot_replaces_the_journal() -> None:
     storage = MemoryStorage()
     async with member(storage=storage, bootstrap=True) as node:
         await node.propose(Put("k", "1"))
-        node.take_snapshot()
+        node.admin.take_snapshot()
         assert storage.records == []
         assert node.status().snapshot_index == node.status().applied_index
     with pytest.raises(Stopped, match="takes no snapshot"):
-        node.take_snapshot()
+        node.admin.take_snapshot()
 
 
 async def test_a_storage_without_space_for_a_snapshot_does_not_stop_the_member() -> None:
@@ -109,7 +109,7 @@ async def test_a_dataclass_can_be_a_state() -> None:
 
     async with node(Names()) as first:
         assert await first.propose("one") == 1
-        first.take_snapshot()
+        first.admin.take_snapshot()
     state = Names()
     async with node(state) as second:
         assert await second.propose("two") == 2

@@ -26,10 +26,10 @@ def alone() -> Member:
         lambda node: node.submit(Put("k", "v"), print),
         lambda node: node.submit_read(print),
         lambda node: node.status(),
-        lambda node: node.step_down(),
+        lambda node: node.admin.step_down(),
         lambda node: asyncio.run(node.propose(Put("k", "v"))),
         lambda node: asyncio.run(node.read(print)),
-        lambda node: asyncio.run(node.transfer_leadership()),
+        lambda node: asyncio.run(node.admin.transfer_leadership()),
     ],
     ids=["submit", "submit_read", "status", "step_down", "propose", "read", "transfer_leadership"],
 )

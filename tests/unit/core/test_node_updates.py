@@ -165,7 +165,7 @@ async def test_a_command_that_a_member_cannot_apply_is_refused_at_once(leader: s
     """By a newer leader, and by an older one."""
     async with running(Old) as cluster:
         await cluster.start(A, New())
-        await cluster.nodes[A].transfer_leadership(leader)
+        await cluster.nodes[A].admin.transfer_leadership(leader)
         with pytest.raises(ClusterVersionTooLow, match=r"needs version 2.*uses version 1") as error:
             await cluster.nodes[A].propose(Double())
         assert error.value.members == {B: 1, C: 1}
@@ -209,11 +209,11 @@ async def test_an_operator_decides_when_the_cluster_uses_a_new_version() -> None
         for name in (A, B):
             await cluster.start(name, New())
         with pytest.raises(ConfigurationRefused, match=f"first update {C}"):
-            await cluster.nodes[B].upgrade_state()
+            await cluster.nodes[B].admin.upgrade_state()
         await cluster.start(C, New())
         with pytest.raises(ClusterVersionTooLow, match="all members are updated"):
             await cluster.nodes[A].propose(Double())
-        await cluster.nodes[C].upgrade_state()
+        await cluster.nodes[C].admin.upgrade_state()
         assert await cluster.nodes[A].propose(Double()) == 0
 
 
@@ -227,7 +227,7 @@ async def test_an_outdated_member_goes_on_storing_and_voting() -> None:
         with pytest.raises(StateFailed, match="update this member"):
             await old.read(lambda state: state.total)
         with pytest.raises(StateFailed, match="update this member"):
-            old.take_snapshot()
+            old.admin.take_snapshot()
         assert await old.propose(Add(2)) == 3
         await cluster.stop(B)
         assert await cluster.nodes[A].propose(Double()) == 6

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Coroutine
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, cast
 
 import anyio
 import anyio.lowlevel
@@ -35,6 +35,7 @@ class Node:
     """A node with the status that the test sets."""
 
     def __init__(self, status: Status) -> None:
+        self.admin = self
         self.current = status
         self.changes: list[dict[str, str] | None] = []
         self.replaced: list[str] = []
@@ -74,7 +75,7 @@ class Window:
         self.dialog = ConfirmDialog(self.page.shell)
         self.storage_manager = StorageManager(None, None)
         self.panel = AdministrationPanel(
-            self.node,
+            cast("Any", self.node),
             PanelView(self.page.shell),
             messages=self.messages,
             dialog=self.dialog,

@@ -27,6 +27,9 @@ class Transport:
 
 
 class Node:
+    def __init__(self) -> None:
+        self.admin = self
+
     async def transfer_leadership(self) -> str:
         return "b"
 

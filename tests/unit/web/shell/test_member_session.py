@@ -220,7 +220,7 @@ def replaced_data(browser: Browser) -> bytes:
 async def test_a_window_joins_the_chosen_part_and_offers_its_old_data(window: Browser) -> None:
     await window.app.member.propose(Add(1))
     other, task = await open_other_part(window)
-    await window.session._node.replace_cluster(other.app.member.status.cluster)
+    await window.session._node.admin.replace_cluster(other.app.member.status.cluster)
     assert await task is True
 
     other.open()
@@ -239,7 +239,7 @@ async def test_old_data_that_does_not_fit_is_offered_before_it_is_cleared(window
     await window.app.member.propose(Add(1))
     other, task = await open_other_part(window)
     other.area.quota = other.area.used
-    await window.session._node.replace_cluster(other.app.member.status.cluster)
+    await window.session._node.admin.replace_cluster(other.app.member.status.cluster)
     await other.until(lambda: other.page.shell.is_shown("removed"))
     assert replaced_data(other) == b'{"total":2}'
     (button,) = other.page.buttons("rejoin")

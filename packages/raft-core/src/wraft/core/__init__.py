@@ -4,6 +4,8 @@ Start with ``Node``, a ``State`` of your own, and the adapters of ``wraft.core.m
 packages beside this one. ``wraft.core.consensus.raft`` is the algorithm without any of it.
 """
 
+from wraft.core.admin import Admin
+from wraft.core.blocking import BlockingNode
 from wraft.core.config import Config
 from wraft.core.errors import (
     CallerError,
@@ -54,11 +56,11 @@ from wraft.core.interfaces import (
     VersionedState,
 )
 from wraft.core.node import Node
-from wraft.core.node_blocking import BlockingNode
 from wraft.core.observability.status import PeerLogSummary, PeerStatus, Status
 from wraft.core.types import NodeId, Role
 
 __all__ = [
+    "Admin",
     "BlockingNode",
     "BoundedStorage",
     "CallerError",

@@ -106,10 +106,10 @@ class Config(Struct, frozen=True, kw_only=True):
     catch_up_timeout: float = 20.0
     """How long a new voter may take to receive the log, before the leader gives up the change."""
     manual_upgrade: bool = False
-    """Whether the cluster uses a newer version of the state only after ``Node.upgrade_state``.
+    """Whether the cluster uses a newer version of the state only after ``Admin.upgrade_state``.
     Otherwise it does so as soon as every member can apply it (``interfaces.VersionedState``)."""
     change_timeout: float = 30.0
-    """The default timeout of ``Node.change_members``."""
+    """The default timeout of ``Admin.change_members``."""
 
     max_append_entries: int = 1024
     """How many entries one message can contain. Commands proposed at the same time share one."""
@@ -146,7 +146,7 @@ class Config(Struct, frozen=True, kw_only=True):
     for the storage may be pending. Above it messages are dropped, and requests are refused with
     ``Overloaded``."""
     propose_timeout: float = 10.0
-    """The default timeout of ``Node.propose``, ``read`` and ``transfer_leadership``."""
+    """The default timeout of ``Node.propose``, ``read`` and ``Admin.transfer_leadership``."""
     retry_interval: float = 1.0
     """A request without an answer is repeated after this time. A command is still applied once."""
 

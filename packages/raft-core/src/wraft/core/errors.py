@@ -186,7 +186,7 @@ class Removed(Stopped):
 
 
 class ClusterReplaced(Removed):
-    """Another cluster goes on in place of this member's: see ``Node.replace_cluster``.
+    """Another cluster goes on in place of this member's: see ``Admin.replace_cluster``.
 
     Its state stays readable. The other cluster has none of its data.
     """

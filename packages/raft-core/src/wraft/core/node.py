@@ -5,23 +5,37 @@ import logging
 import time
 from collections.abc import Callable
 from contextlib import AsyncExitStack
+from math import inf
 from random import Random
 from secrets import randbits, token_hex
 from threading import get_ident
 from types import TracebackType
-from typing import Final, Self, TypeVar
+from typing import Any, Final, Generic, Self, TypeVar
 
 import anyio
 
+from wraft.core.admin import Admin
+from wraft.core.blocking import BlockingNode, NodeThread
 from wraft.core.checks import check_bootstrap, check_methods, check_node_id, check_type
+from wraft.core.clients import ClientPort
 from wraft.core.config import Config
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.consensus.raft import Raft
 from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.driver import admin
 from wraft.core.driver.driver import Driver
-from wraft.core.driver.durable_queue import DurableQueue
+from wraft.core.driver.durable_queue import DurableQueue, QueuedCommand
 from wraft.core.driver.proposals import Proposals
-from wraft.core.errors import InvalidConfig, StateFailed, Stopped, WrongThread
+from wraft.core.driver.reads import PendingRead
+from wraft.core.driver.remote_clients import RemoteClient
+from wraft.core.errors import (
+    CommandFailed,
+    InvalidConfig,
+    MessageTooLarge,
+    RaftError,
+    Stopped,
+    WrongThread,
+)
 from wraft.core.interfaces import (
     FencingTransport,
     QueueStorage,
@@ -32,19 +46,14 @@ from wraft.core.interfaces import (
 )
 from wraft.core.journal.startup import open_journal, record_start
 from wraft.core.log.restored import Restored
-from wraft.core.node_blocking import BlockingNode, NodeThread
-from wraft.core.node_clients import ClientCalls
-from wraft.core.node_members import MemberCalls
-from wraft.core.node_messages import MessageCalls
-from wraft.core.node_requests import RequestCalls
-from wraft.core.node_timer import Timer
 from wraft.core.observability.events import Event
 from wraft.core.observability.metrics import Metrics
 from wraft.core.observability.notifications import Notifications
 from wraft.core.observability.status import Status, status_of_member
-from wraft.core.state_machine.sessions import MAX_RESULT_BYTES
+from wraft.core.state_machine.sessions import MAX_RESULT_BYTES, Outcome
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import NodeId
+from wraft.core.types import NodeId, RequestId, Role
+from wraft.core.wire.datagrams import MAX_DATAGRAM_BYTES
 
 Command = TypeVar("Command")
 Result = TypeVar("Result")
@@ -56,7 +65,7 @@ _MESSAGE_OVERHEAD: Final = 16 * 1024
 """How many bytes a message may need beside its commands, entries or results."""
 
 
-class Node(RequestCalls[Command, Result], MemberCalls, MessageCalls, ClientCalls):
+class Node(Generic[Command, Result]):
     """A member of a cluster: ``async with Node(...) as node: await node.propose(command)``.
 
     Use it in the thread of one event loop (asyncio); other threads use ``blocking``. It runs until
@@ -112,6 +121,8 @@ class Node(RequestCalls[Command, Result], MemberCalls, MessageCalls, ClientCalls
         check_type("metrics", metrics, Metrics | None, "a Metrics")
         self.config = config or Config()
         self.node_id = node_id
+        self.admin = Admin(self.config, self._started, self._running_loop)
+        """The calls for operators: change the members, transfer the leadership."""
         _check_max_payload(self.config, transport.max_payload)
         self._machine = StateMachine(state)
         self._storage = storage
@@ -129,7 +140,7 @@ class Node(RequestCalls[Command, Result], MemberCalls, MessageCalls, ClientCalls
         self._driver: Driver | None = None
         self._thread: NodeThread | None = None
         self._thread_ident = 0
-        self._timer = Timer()
+        self._timer = _Timer()
         self._disconnecting: asyncio.Future[None] | None = None
         self._exit = AsyncExitStack()
 
@@ -196,6 +207,313 @@ class Node(RequestCalls[Command, Result], MemberCalls, MessageCalls, ClientCalls
         finally:
             await self._exit.aclose()
 
+    def halt(self, error: RaftError) -> None:
+        """Stop this member at once, for example because its storage is gone. It stays readable.
+
+        Pending requests fail with ``error``, and its text becomes ``Status.problem``. A member that
+        has stopped already keeps its first problem.
+
+        :raises Stopped: this node was never started
+        :raises InvalidConfig: ``error`` is not a ``RaftError``
+        """
+        check_type("error", error, RaftError, "a RaftError")
+        self._started().halt(error)
+
+    # --- commands ------------------------------------------------------------------------------
+
+    async def propose(
+        self,
+        command: Command,
+        *,
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> Result:
+        """Replicate ``command``, apply it once on every member, and return the result of ``apply``.
+
+        Any member can propose. While there is no leader, or a new one, the node repeats the
+        proposal until the timeout. If the call is cancelled, the command may still be applied.
+
+        :param timeout: in seconds; the default is ``Config.propose_timeout``
+        :raises NoLeader: no leader was found in time; the command is not applied
+        :raises OutcomeUnknown: no answer in time; it may be applied already, later or never
+        :raises CommandFailed: ``apply`` raised an exception, on every member
+        :raises ClusterVersionTooLow: a member cannot apply the command until it is updated
+        :raises StateFailed: no member can apply the log, perhaps because of this command. It
+            may be applied later
+        :raises Overloaded: too much is pending; nothing was proposed
+        :raises ProposalTooLarge: see ``Config.max_proposal_bytes``; nothing was proposed
+        :raises TypeError: ``apply`` does not take this command; nothing was proposed
+        :raises StorageFailed: this member stopped meanwhile; the outcome is unknown
+        :raises StoppedMeanwhile: likewise, because the program stopped it
+        :raises Stopped: this member does not run; nothing was proposed
+        """
+        # A future costs a third of an anyio.Event.
+        answered: asyncio.Future[Outcome | RaftError] = self._running_loop().create_future()
+
+        def done(answer: Outcome | RaftError) -> None:
+            if not answered.done():  # It may be cancelled.
+                answered.set_result(answer)
+
+        driver = self._started()
+        request = self._submit(driver, command, timeout, done)
+        try:
+            answer = await answered
+        except asyncio.CancelledError:
+            driver.forget(request)
+            raise
+        if isinstance(answer, RaftError):
+            raise admin.add_advice(driver, answer)
+        return self._machine.decode_result(answer)
+
+    def submit(
+        self,
+        command: Command,
+        done: Callable[[Result | RaftError], None],
+        *,
+        timeout: float | None = None,
+    ) -> None:
+        """Like ``propose``, with a callback instead of a task.
+
+        ``done`` is called once, perhaps before this returns. What it raises is logged.
+
+        :raises Overloaded, ProposalTooLarge, Stopped, TypeError: see ``propose``; ``done`` is not
+            called
+        """
+
+        def answer(outcome: Outcome | RaftError) -> None:
+            result: Result | RaftError
+            if isinstance(outcome, RaftError):
+                result = admin.add_advice(self._started(), outcome)
+            else:
+                try:
+                    result = self._machine.decode_result(outcome)
+                except CommandFailed as error:
+                    result = error
+            _call_logged("submit", done, result)
+
+        self._submit(self._started(), command, timeout, answer)
+
+    def _submit(
+        self,
+        driver: Driver,
+        command: Command,
+        timeout: float | None,
+        done: Callable[[Outcome | RaftError], None],
+    ) -> RequestId:
+        if self._metrics is not None:
+            done = self._metrics.proposing(done, self._clock)
+        seconds = self.config.propose_timeout if timeout is None else timeout
+        data = self._machine.encode_command(command)
+        return driver.submit(data, seconds, done, self._machine.version_needed_by(command))
+
+    def enqueue(
+        self, command: Command, done: Callable[[Result | RaftError], None] | None = None
+    ) -> QueuedCommand:
+        """Store ``command``, and apply it once, as soon as there is a majority.
+
+        It has no timeout. It survives a restart if the node has a ``queue``. Queued commands are
+        applied in their order; ``driver.durable_queue`` explains how.
+
+        :param done: called once, perhaps before this returns, when this member has applied the
+            command, or with an error if it was refused: ``CommandFailed``,
+            ``ClusterVersionTooLow``, or ``SessionExpired`` if nobody knows whether it was applied.
+            Not called if the member stops before. What it raises is logged
+        :raises Overloaded, ProposalTooLarge, Stopped, TypeError: see ``propose``
+        :raises StorageFailed: the ``queue`` refused the command; it is not applied
+        """
+        driver = self._started()
+        driver.require_running()
+        item = self._queue.add(command, done)
+        driver.propose_queued()
+        return item
+
+    @property
+    def queued(self) -> tuple[QueuedCommand, ...]:
+        """The commands of ``enqueue`` that wait or were refused, in order.
+
+        Also those from before a restart: set their ``done`` to get their results.
+        """
+        self._started()
+        return tuple(self._queue.commands.values())
+
+    def discard(self, item: QueuedCommand) -> None:
+        """Remove a refused command from ``queued``. One that waits stays."""
+        self._started()
+        self._queue.discard(item)
+
+    # --- reads ---------------------------------------------------------------------------------
+
+    async def read(
+        self,
+        query: Callable[[Any], T],
+        *,
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> T:
+        """Return ``query(state)`` for a state that is up to date (linearizable).
+
+        The state contains every command that was acknowledged before this call, and everything that
+        earlier reads have returned. Any member can read, also a learner. A read writes nothing: the
+        leader confirms by a round of heartbeats that it still leads. Reads at the same time share
+        it.
+
+        :param query: called once. It must be quick and must not change the state. What it raises is
+            raised here. Annotate its parameter to let a type checker check it
+        :param timeout: in seconds; the default is ``Config.propose_timeout``
+        :raises NoLeader: no leader confirmed the read in time
+        :raises Overloaded: too many reads are pending
+        :raises StateFailed: this member cannot apply an entry, so its state is out of date
+        :raises StorageFailed, Stopped: this member does not run, or stopped meanwhile
+        """
+        answered: asyncio.Future[None] = self._running_loop().create_future()
+        results: list[T] = []
+        errors: list[Exception] = []
+
+        def done(error: RaftError | None) -> None:
+            if answered.done():
+                return  # It was cancelled.
+            if error is not None:
+                errors.append(admin.add_advice(self._started(), error))
+            else:
+                try:
+                    results.append(query(self._machine.state))
+                except Exception as failure:  # noqa: BLE001 - the user's code
+                    errors.append(failure)
+            answered.set_result(None)
+
+        read = self._read(timeout, done)
+        try:
+            await answered
+        except asyncio.CancelledError:
+            self._started().forget_read(read)
+            raise
+        if errors:
+            raise errors[0]
+        return results[0]
+
+    def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
+        """Like ``read``, with a callback instead of a task.
+
+        ``done`` is called once, perhaps before this returns: with the state, which it must not
+        change or keep, or with a ``RaftError``. What it raises is logged.
+
+        :raises Overloaded, Stopped: see ``read``; ``done`` is not called
+        """
+
+        def answer(error: RaftError | None) -> None:
+            state = self._machine.state
+            result = state if error is None else admin.add_advice(self._started(), error)
+            _call_logged("submit_read", done, result)
+
+        self._read(timeout, answer)
+
+    def _read(self, timeout: float | None, done: Callable[[RaftError | None], None]) -> PendingRead:
+        driver = self._started()
+        if self._metrics is not None:
+            done = self._metrics.reading(done, self._clock)
+        return driver.read(self.config.propose_timeout if timeout is None else timeout, done)
+
+    # --- state and status ----------------------------------------------------------------------
+
+    @property
+    def state(self) -> State[Command, Result]:
+        """This member's replica. It costs nothing to look at, but may be old: see ``read``."""
+        return self._machine.state
+
+    def status(self) -> Status:
+        """Return what this member knows now. :raises Stopped: it was never started."""
+        return status_of_member(self._started())
+
+    def observe_applied(self, callback: Callable[[Command, Result], None]) -> Callable[[], None]:
+        """Call ``callback(command, result)`` after each command that this member applies.
+
+        After a restart it is called again for the commands since the last snapshot. It must not
+        change the state. What it raises is logged. Returns a function that removes the callback.
+        """
+        return self._notifications.observe_applied(callback)
+
+    def observe_state(self, callback: Callable[[], None]) -> Callable[[], None]:
+        """Call ``callback()`` when the state has changed, once for commands applied together.
+
+        Also when a snapshot has replaced the state: ``observe_applied`` does not show the commands
+        in it. Returns a function that removes the callback.
+        """
+        return self._notifications.observe_state(callback)
+
+    def observe_status(self, callback: Callable[[Status], None]) -> Callable[[], None]:
+        """Call ``callback(status)`` when an important part of it has changed.
+
+        These are the role, leader, term, members, connections, problem, and recovering members.
+        Returns a function that removes the callback.
+        """
+        return self._notifications.observe_status(callback)
+
+    def observe_events(self, callback: Callable[[Event], None]) -> Callable[[], None]:
+        """Call ``callback(event)`` with each event from now on (``observability.events``).
+
+        Returns a function that removes the callback.
+        """
+        return self._notifications.observe_events(callback)
+
+    # --- messages that are not replicated ------------------------------------------------------
+
+    def send_message(self, data: bytes, to: NodeId | None = None) -> None:
+        """Send data to the other members now, for example where the user's cursor is.
+
+        Nothing is stored or repeated: a message arrives once or never, and messages can overtake
+        each other. Voters and learners get it if they are connected to this member or to the
+        leader. It needs no majority.
+
+        A member sends something at most 400 times a second, and 256 KiB, counted for each receiver.
+        Above that messages wait, and leave together. If more than 256 of them or 64 KiB wait, the
+        oldest are lost.
+
+        :param data: at most 16 KiB
+        :param to: the id of another member; None: all others
+        :raises MessageTooLarge: nothing was sent
+        :raises InvalidConfig: ``data`` is not bytes, or ``to`` is not the id of another member
+        :raises Stopped: this member does not run
+        """
+        check_type("data", data, bytes, "bytes")
+        if to is not None:
+            check_node_id(to, "to")
+        if to == self.node_id:
+            raise InvalidConfig(f"to is {to!r}, but must be another member")
+        if len(data) > MAX_DATAGRAM_BYTES:
+            raise MessageTooLarge(len(data), MAX_DATAGRAM_BYTES)
+        driver = self._started()
+        if driver.problem is not None:
+            raise Stopped(f"this member sends no messages: {driver.problem}")
+        driver.send_datagram(data, to or "")
+
+    def observe_messages(self, callback: Callable[[NodeId, bytes], None]) -> Callable[[], None]:
+        """Call ``callback(sender, data)`` with each message that another member sends to this one.
+
+        What it raises is logged. Returns a function that removes the callback.
+        """
+        return self._notifications.observe_messages(callback)
+
+    # --- other threads and processes -----------------------------------------------------------
+
+    def blocking(self) -> BlockingNode[Command, Result]:
+        """Return the calls for other threads: ``node.blocking().propose(command)``.
+
+        :raises Stopped: this node was never started
+        """
+        if self._thread is None:
+            raise Stopped("this node is not started: use it in an async with block")
+        return BlockingNode(self, self._thread)
+
+    def serve_client(self, name: str, client: RemoteClient) -> ClientPort:
+        """Serve a client that has its own ``clients.Proposals`` in another process.
+
+        ``wraft.node`` does this for its ``Client``.
+
+        :param name: the ``Proposals.client``
+        :param client: is told the outcomes
+        """
+        return ClientPort(self._started(), self._machine, name, client)
+
+    # --- the driver, the transport and the event loop ------------------------------------------
+
     def _make_driver(self, restored: Restored) -> Driver:
         config, storage = self.config, self._storage
         client = f"{self._rng.getrandbits(64):016x}"
@@ -254,6 +572,16 @@ class Node(RequestCalls[Command, Result], MemberCalls, MessageCalls, ClientCalls
             )
         await transport.start(self.node_id, deliver, peers_changed)
 
+    async def _transfer_before_stop(self) -> None:
+        driver = self._started()
+        try:
+            if driver.problem is None and driver.raft.role is Role.LEADER:
+                await self.admin.transfer_leadership(timeout=self.config.election_timeout)
+        except RaftError as error:
+            _log.info("member %s does not transfer its leadership: %s", self.node_id, error)
+        finally:
+            self.admin.step_down()
+
     async def _halt_and_disconnect(self, driver: Driver) -> None:
         driver.halt(Stopped("this node was stopped"))
         await _complete(self._disconnect())
@@ -276,6 +604,11 @@ class Node(RequestCalls[Command, Result], MemberCalls, MessageCalls, ClientCalls
             self._notifications.notify(driver)
 
     def _started(self) -> Driver:
+        """Return the driver.
+
+        :raises Stopped: this node was never started
+        :raises WrongThread: this is not the thread of the node
+        """
         driver = self._driver
         if driver is None:
             raise Stopped("this node is not started: use it in an async with block")
@@ -287,78 +620,53 @@ class Node(RequestCalls[Command, Result], MemberCalls, MessageCalls, ClientCalls
         return self._thread is not None and self._thread.loop.is_running()
 
     def _running_loop(self) -> asyncio.AbstractEventLoop:
+        """Return the node's event loop. :raises WrongThread: this coroutine runs on another one."""
         loop, thread = asyncio.get_running_loop(), self._thread
         if thread is not None and loop is not thread.loop:
             raise WrongThread("another event loop runs this node: call `node.blocking()` instead")
         return loop
 
-    def blocking(self) -> BlockingNode[Command, Result]:
-        """Return the calls for other threads: ``node.blocking().propose(command)``.
 
-        :raises Stopped: this node was never started
-        """
-        if self._thread is None:
-            raise Stopped("this node is not started: use it in an async with block")
-        return BlockingNode(
-            self, self._thread, state=self.state, status=self.status, send_message=self.send_message
-        )
+class _Timer:
+    """Ticks a driver at its deadline. Most deadlines move later before they are reached.
 
-    # --- state and status ----------------------------------------------------------------------
+    ``time`` is when it fires next. Call ``set`` if the driver's deadline is earlier.
+    """
 
-    @property
-    def state(self) -> State[Command, Result]:
-        """This member's replica. It costs nothing to look at, but may be old: see ``read``."""
-        return self._machine.state
+    def __init__(self) -> None:
+        self.time = inf
+        self._handle: asyncio.Handle | None = None
 
-    def take_snapshot(self) -> None:
-        """Store a snapshot of the state now, in place of the journal.
+    def set(self, driver: Driver) -> None:
+        """Fire at the driver's deadline."""
+        self.cancel()
+        self.time = driver.deadline
+        delay = driver.deadline - driver.clock()
+        loop = asyncio.get_running_loop()
+        if delay > 0:
+            self._handle = loop.call_later(delay, self._fire, driver)
+        else:
+            self._handle = loop.call_soon(self._fire, driver)
 
-        Members do this by themselves: see ``Config.snapshot_entries`` and ``snapshot_bytes``.
+    def cancel(self) -> None:
+        """Do not fire."""
+        if self._handle is not None:
+            self._handle.cancel()
 
-        :raises StateFailed: the state cannot apply an entry
-        :raises Stopped: this member does not run
-        """
-        driver = self._started()
-        if driver.problem is not None:
-            raise Stopped(f"this member takes no snapshot: {driver.problem}")
-        if driver.state_problem is not None:
-            raise StateFailed(driver.state_problem)
-        driver.request_snapshot()
+    def _fire(self, driver: Driver) -> None:
+        self._handle = None
+        self.time = inf
+        if driver.deadline > driver.clock():
+            self.set(driver)
+        else:
+            driver.tick()
 
-    def status(self) -> Status:
-        """Return what this member knows now. :raises Stopped: it was never started."""
-        return status_of_member(self._started())
 
-    def observe_applied(self, callback: Callable[[Command, Result], None]) -> Callable[[], None]:
-        """Call ``callback(command, result)`` after each command that this member applies.
-
-        After a restart it is called again for the commands since the last snapshot. It must not
-        change the state. What it raises is logged. Returns a function that removes the callback.
-        """
-        return self._notifications.observe_applied(callback)
-
-    def observe_state(self, callback: Callable[[], None]) -> Callable[[], None]:
-        """Call ``callback()`` when the state has changed, once for commands applied together.
-
-        Also when a snapshot has replaced the state: ``observe_applied`` does not show the commands
-        in it. Returns a function that removes the callback.
-        """
-        return self._notifications.observe_state(callback)
-
-    def observe_status(self, callback: Callable[[Status], None]) -> Callable[[], None]:
-        """Call ``callback(status)`` when an important part of it has changed.
-
-        These are the role, leader, term, members, connections, problem, and recovering members.
-        Returns a function that removes the callback.
-        """
-        return self._notifications.observe_status(callback)
-
-    def observe_events(self, callback: Callable[[Event], None]) -> Callable[[], None]:
-        """Call ``callback(event)`` with each event from now on (``observability.events``).
-
-        Returns a function that removes the callback.
-        """
-        return self._notifications.observe_events(callback)
+def _call_logged(name: str, callback: Callable[[T], None], argument: T) -> None:
+    try:
+        callback(argument)
+    except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it
+        _log.exception("a callback of %s failed", name)
 
 
 def _check_max_payload(config: Config, max_payload: int) -> None:

@@ -70,7 +70,7 @@ class Internals(Protocol):
     def step_down(self) -> Awaitable[str]:
         """Transfer the leadership from the current leader to another member; gives the new leader.
 
-        Raises as `wraft.core.Node.transfer_leadership`.
+        Raises as `wraft.core.Admin.transfer_leadership`.
         """
 
     def drop_link(self, peer: str) -> bool:

@@ -89,7 +89,7 @@ class Functions:
             async def change() -> None:
                 node = self._member._node
                 try:
-                    await node.change_members(replace={old: new}, timeout=seconds)
+                    await node.admin.change_members(replace={old: new}, timeout=seconds)
                     done(None)
                 except RaftError as error:
                     done(error)

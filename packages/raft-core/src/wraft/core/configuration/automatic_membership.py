@@ -16,7 +16,7 @@ A few members vote, up to the target size. All others are learners. The leader c
   among the voters continue without the windows. So a process keeps the cluster available while the
   windows are closed one after the other. The windows vote again when enough of them are back.
 
-A person's choice has priority: a member that ``Node.change_members`` has made a voter or a learner
+A person's choice has priority: a member that ``Admin.change_members`` has made a voter or a learner
 stays that, until the change sets a target size. Only if such a voter is gone, it is replaced.
 
 A member whose storage was lost starts again under a new id with the same name (``types.name_of``).

@@ -82,7 +82,7 @@ async def recover_from_survivor(
 
     Use this only if more voters are lost than the cluster tolerates, or if so many are recovering
     (``Status.recovering_members``) that no leader can be elected. While there is a leader, use
-    ``Node.change_members``: it loses nothing.
+    ``Admin.change_members``: it loses nothing.
 
     1. Stop all members. Of several survivors choose the one with the most data (``survey``).
     2. Call this with its storage. It writes one record and logs a warning.

@@ -96,7 +96,7 @@ class Status(Struct, frozen=True, kw_only=True):
     log_terms: tuple[tuple[Index, Term], ...] = ()
     """The first entry of each term in the log."""
     log_summaries: dict[NodeId, PeerLogSummary] = {}
-    """The answers to ``Node.survey_logs``, while there is no leader."""
+    """The answers to ``Admin.survey_logs``, while there is no leader."""
     cluster: str = ""
     """The id of the cluster; "" if this member has none yet, "unnamed" if it is older than ids."""
     peers_in_cluster: tuple[NodeId, ...] = ()
@@ -107,7 +107,7 @@ class Status(Struct, frozen=True, kw_only=True):
     """How many of them are not here yet."""
     other_clusters: dict[NodeId, OtherCluster] = {}
     """Connected peers that are members of another cluster, and what it has. The two clusters ignore
-    each other. ``Node.replace_cluster`` lets one go on in place of the other."""
+    each other. ``Admin.replace_cluster`` lets one go on in place of the other."""
     replaced_by: str = ""
     """The cluster that goes on in place of this member's, which was removed therefore."""
     state_version: int = 0

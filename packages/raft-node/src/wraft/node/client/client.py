@@ -17,7 +17,7 @@ import msgspec
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.queries import Query
 from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Stopped, StoppedMeanwhile
-from wraft.core.node_blocking import NodeThread
+from wraft.core.blocking import NodeThread
 from wraft.core.wire.proposals import FAILED
 from wraft.node.client.batches import Batches
 from wraft.node.client.loop_thread import LoopThread

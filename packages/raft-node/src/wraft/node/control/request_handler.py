@@ -89,11 +89,11 @@ class RequestHandler:
             case ChangeMembers():
                 return await self._change_members(request)
             case ReplaceCluster(timeout, cluster):
-                return await self._member.node.replace_cluster(cluster, timeout=timeout)
+                return await self._member.node.admin.replace_cluster(cluster, timeout=timeout)
             case Transfer(timeout, to):
-                return await self._member.node.transfer_leadership(to, timeout=timeout)
+                return await self._member.node.admin.transfer_leadership(to, timeout=timeout)
             case UpgradeState(timeout):
-                return await self._member.node.upgrade_state(timeout=timeout)
+                return await self._member.node.admin.upgrade_state(timeout=timeout)
             case TakeSnapshot(timeout):
                 return await self._take_snapshot(timeout)
             case MakeCode():
@@ -164,7 +164,7 @@ class RequestHandler:
             raise ConfigurationRefused(
                 f"there is no member {', '.join(sorted(unknown))}: `wraft members list` shows all"
             )
-        return await self._member.node.change_members(**msgspec.structs.asdict(request))
+        return await self._member.node.admin.change_members(**msgspec.structs.asdict(request))
 
     async def _take_snapshot(self, seconds: float) -> int:
         node = self._member.node
@@ -177,7 +177,7 @@ class RequestHandler:
 
         stop_observing = node.observe_events(on_event)
         try:
-            node.take_snapshot()
+            node.admin.take_snapshot()
             async with asyncio.timeout(seconds):
                 while (status := node.status()).snapshot_index < wanted:
                     if status.problem is not None:

@@ -44,7 +44,7 @@ class GetState(msgspec.Struct, frozen=True, tag="state"):
 
 
 class ChangeMembers(msgspec.Struct, frozen=True, tag="members"):
-    """Calls `Node.change_members`. Returns the log index of the new configuration."""
+    """Calls `Admin.change_members`. Returns the log index of the new configuration."""
 
     timeout: float
     add: tuple[NodeId, ...] = ()
@@ -57,7 +57,7 @@ class ChangeMembers(msgspec.Struct, frozen=True, tag="members"):
 
 
 class ReplaceCluster(msgspec.Struct, frozen=True, tag="replace-cluster"):
-    """Calls `Node.replace_cluster`. Returns the log index of the new configuration."""
+    """Calls `Admin.replace_cluster`. Returns the log index of the new configuration."""
 
     timeout: float
     cluster: str
@@ -72,7 +72,7 @@ class Transfer(msgspec.Struct, frozen=True, tag="transfer"):
 
 
 class UpgradeState(msgspec.Struct, frozen=True, tag="upgrade"):
-    """Calls `Node.upgrade_state`. Returns the log index of the new configuration."""
+    """Calls `Admin.upgrade_state`. Returns the log index of the new configuration."""
 
     timeout: float
 

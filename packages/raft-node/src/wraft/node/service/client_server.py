@@ -11,7 +11,7 @@ import msgspec
 from wraft.coordination.client.connection import NodeConnection
 from wraft.coordination.state.queries import AnyQuery
 from wraft.core import Node, Overloaded, RaftError, StateFailed, Status, Stopped
-from wraft.core.node_clients import ClientPort
+from wraft.core.clients import ClientPort
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import RequestId
 from wraft.core.wire.proposals import EXPIRED, Answer

@@ -17,7 +17,7 @@ class ConfigurationSafety(Invariant):
     """Members change step by step, each change is made once, and a removed member stays removed.
 
     Source: paper, section 6 (voters change through a joint configuration, whose majorities overlap
-    with those before and after it); thesis, section 4.2; ``Node.change_members`` promises the rest.
+    with those before and after it); thesis, section 4.2; ``change_members`` promises the rest.
 
     Every configuration is compared with the one before it in the same log. Majorities overlap if
     the voters stay the same, if a joint configuration has the old voters as ``outgoing``, and if

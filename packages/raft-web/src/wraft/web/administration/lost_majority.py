@@ -22,7 +22,7 @@ SURVEY_INTERVAL: Final = 2.0
 class MajorityWatch:
     """Watches whether the majority is lost.
 
-    :param survey_logs: `wraft.core.Node.survey_logs`. Only its replies show that all voters recover
+    :param survey_logs: `Admin.survey_logs`. Only its replies show that all voters recover
         from lost data, in which case none of them starts an election
     """
 

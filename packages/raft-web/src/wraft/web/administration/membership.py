@@ -1,6 +1,6 @@
 """Replaces or removes a member that is not connected, when the user wants it.
 
-`wraft.core.Node.change_members` does the work.
+`wraft.core.Admin.change_members` does the work.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ class MemberAction(NamedTuple):
 
 
 class ChangeMembers(Protocol):
-    """`wraft.core.Node.change_members`."""
+    """`wraft.core.Admin.change_members`."""
 
     def __call__(
         self, *, remove: tuple[str, ...] = (), replace: dict[str, str] | None = None

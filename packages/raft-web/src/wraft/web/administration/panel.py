@@ -5,14 +5,13 @@ It needs no browser: the view and the page's functions are arguments.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Coroutine
+from collections.abc import Callable, Coroutine
 from enum import Enum, auto
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from wraft.web.administration.lost_majority import MajorityWatch, is_majority_lost
 from wraft.web.administration.membership import (
-    ChangeMembers,
     MemberAction,
     MembershipChange,
     member_actions,
@@ -26,7 +25,7 @@ from wraft.web.notices.status_panel import member_rows
 from wraft.web.notices.storage_space import storage_rows, storage_warning
 
 if TYPE_CHECKING:
-    from wraft.core import Status
+    from wraft.core import Node, Status
     from wraft.web.notices.status_panel import Row
     from wraft.web.page.dialog import ConfirmDialog, Question
     from wraft.web.page.message_bar import MessageBar
@@ -44,16 +43,6 @@ class AfterStop(Enum):
     RECOVER = auto()  # make it the only member of a recovered cluster
     REJOIN = auto()  # clear its data, and join as a new member
     START = auto()  # clear its data, and start a cluster as a new member
-
-
-class AdministeredNode(Protocol):
-    """The part of `wraft.core.Node` that is used."""
-
-    @property
-    def change_members(self) -> ChangeMembers: ...
-    def replace_cluster(self, cluster: str) -> Awaitable[int]: ...
-    def status(self) -> Status: ...
-    def survey_logs(self) -> None: ...
 
 
 class PageFunctions(NamedTuple):
@@ -74,7 +63,7 @@ class AdministrationPanel:
 
     def __init__(
         self,
-        node: AdministeredNode,
+        node: Node[Any, Any],
         view: PanelView,
         *,
         messages: MessageBar,
@@ -88,9 +77,9 @@ class AdministrationPanel:
         self._dialog = dialog
         self._storage_manager = storage_manager
         self._page = page
-        self._majority = MajorityWatch(node.survey_logs)
+        self._majority = MajorityWatch(node.admin.survey_logs)
         self._recovery_notices = RecoveryNotices()
-        self._change = MembershipChange(node.change_members, self._report, page.redraw)
+        self._change = MembershipChange(node.admin.change_members, self._report, page.redraw)
         self._storage_checked: float | None = None
         self._local_space: int | None = None
         self.offers_recovery = False
@@ -192,7 +181,7 @@ class AdministrationPanel:
         status = self._node.status()
         # The question is about these, also if their windows are closed before the answer.
         clusters = sorted({other.cluster for other in status.other_clusters.values()})
-        choice = partial(choose_part, self._node.replace_cluster, clusters, self._report)
+        choice = partial(choose_part, self._node.admin.replace_cluster, clusters, self._report)
         self._ask(choice_question(status), lambda: self._page.spawn(choice()))
 
     def _ask_to_change(self, action: MemberAction) -> None:

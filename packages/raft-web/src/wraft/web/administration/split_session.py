@@ -1,7 +1,7 @@
 """What the user reads and decides if a session has split: two clusters have its key.
 
 Two windows may have continued alone after a lost majority, or somebody bootstrapped twice.
-`wraft.core.Node.replace_cluster` lets one part go on.
+`wraft.core.Admin.replace_cluster` lets one part go on.
 """
 
 from __future__ import annotations
@@ -77,7 +77,7 @@ async def choose_part(
 ) -> None:
     """Let this window's part continue in place of the others.
 
-    :param replace_cluster: `wraft.core.Node.replace_cluster`
+    :param replace_cluster: `wraft.core.Admin.replace_cluster`
     :param report: gets the outcome as a sentence, and whether the choice was made
     """
     try:

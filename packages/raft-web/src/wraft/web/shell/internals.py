@@ -72,7 +72,7 @@ class WindowInternals:
 
     async def step_down(self) -> str:
         """Transfer the leadership."""
-        return await self._node.transfer_leadership()
+        return await self._node.admin.transfer_leadership()
 
     def drop_link(self, peer: str) -> bool:
         """Break a link."""

@@ -245,7 +245,7 @@ class MemberSession:
         """The page is being closed: tell the other members at once."""
         if self._display is not None:
             self._member.presence.leave()
-            self._node.step_down()
+            self._node.admin.step_down()
         if self.transport is not None:
             self.transport.leave()
         if isinstance(self._storage, BrowserStorage):

@@ -1,8 +1,6 @@
-"""The part of ``Node`` for operators: the members of the cluster, and its leader."""
+"""``Node.admin``: an operator changes the members of the cluster, or its leader."""
 
 import asyncio
-import logging
-from abc import ABC, abstractmethod
 from collections.abc import Callable, Collection, Mapping
 
 from wraft.core.checks import check_names, check_node_id, check_number, check_type
@@ -10,27 +8,26 @@ from wraft.core.config import Config
 from wraft.core.driver import admin
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.operations import Done
-from wraft.core.errors import RaftError
-from wraft.core.types import Index, NodeId, Role
+from wraft.core.errors import RaftError, StateFailed, Stopped
+from wraft.core.types import Index, NodeId
 from wraft.core.wire.operations import MembersChange
 
-_log = logging.getLogger("wraft.core")
 
+class Admin:
+    """The calls for operators of one node: ``await node.admin.transfer_leadership()``.
 
-class MemberCalls(ABC):
-    """Methods that ``Node`` inherits."""
+    Use it in the thread of the node.
+    """
 
-    config: Config
-    node_id: NodeId
-    _driver: Driver | None
-
-    @abstractmethod
-    def _started(self) -> Driver:
-        """See ``RequestCalls``."""
-
-    @abstractmethod
-    def _running_loop(self) -> asyncio.AbstractEventLoop:
-        """See ``RequestCalls``."""
+    def __init__(
+        self,
+        config: Config,
+        started: Callable[[], Driver],
+        running_loop: Callable[[], asyncio.AbstractEventLoop],
+    ) -> None:
+        self._config = config
+        self._started = started
+        self._running_loop = running_loop
 
     async def change_members(
         self,
@@ -68,7 +65,7 @@ class MemberCalls(ABC):
         :param timeout: in seconds; the default is ``Config.change_timeout``
         :raises ConfigurationRefused: not allowed, or a new voter was too slow; no voter was changed
         :raises NoLeader: no leader was found in time; nothing was changed
-        :raises OutcomeUnknown: no answer in time. Look at ``status`` before you try again
+        :raises OutcomeUnknown: no answer in time. Look at ``Node.status`` before you try again
         :raises StoppedMeanwhile: this member stopped before the answer; likewise
         :raises Stopped: this member does not run; nothing was changed
         :raises InvalidConfig: an argument has the wrong type, like a single id in place of a list
@@ -96,7 +93,7 @@ class MemberCalls(ABC):
             (*remove, *replaced),
             target_size,
         )
-        seconds = self.config.change_timeout if timeout is None else timeout
+        seconds = self._config.change_timeout if timeout is None else timeout
         driver = self._started()
         index = await self._operate(
             lambda done: admin.change_members(driver, change, expected_index or 0, seconds, done)
@@ -128,7 +125,7 @@ class MemberCalls(ABC):
         :raises InvalidConfig: ``cluster`` is not a string
         """
         check_type("cluster", cluster, str, "the id of a cluster")
-        seconds = self.config.change_timeout if timeout is None else timeout
+        seconds = self._config.change_timeout if timeout is None else timeout
         driver = self._started()
         index = await self._operate(
             lambda done: admin.replace_cluster(driver, cluster, seconds, done)
@@ -149,7 +146,7 @@ class MemberCalls(ABC):
         :raises ConfigurationRefused: a member must be updated first; the message names it
         :raises NoLeader, OutcomeUnknown, Stopped: see ``change_members``
         """
-        seconds = self.config.change_timeout if timeout is None else timeout
+        seconds = self._config.change_timeout if timeout is None else timeout
         driver = self._started()
         change = MembersChange(upgrade_state=True)
         return int(
@@ -176,7 +173,7 @@ class MemberCalls(ABC):
         """
         if to is not None:
             check_node_id(to, "to")
-        seconds = self.config.propose_timeout if timeout is None else timeout
+        seconds = self._config.propose_timeout if timeout is None else timeout
         driver = self._started()
         return str(
             await self._operate(lambda done: admin.transfer_leadership(driver, to, seconds, done))
@@ -190,19 +187,26 @@ class MemberCalls(ABC):
         the ``async with`` block. Returns False if this member is not the leader, or no other voter
         is connected.
         """
-        return self._driver is not None and admin.step_down(self._started())
+        try:
+            driver = self._started()
+        except Stopped:
+            return False
+        return admin.step_down(driver)
 
-    def halt(self, error: RaftError) -> None:
-        """Stop this member at once, for example because its storage is gone. It stays readable.
+    def take_snapshot(self) -> None:
+        """Store a snapshot of the state now, in place of the journal.
 
-        Pending requests fail with ``error``, and its text becomes ``Status.problem``. A member that
-        has stopped already keeps its first problem.
+        Members do this by themselves: see ``Config.snapshot_entries`` and ``snapshot_bytes``.
 
-        :raises Stopped: this node was never started
-        :raises InvalidConfig: ``error`` is not a ``RaftError``
+        :raises StateFailed: the state cannot apply an entry
+        :raises Stopped: this member does not run
         """
-        check_type("error", error, RaftError, "a RaftError")
-        self._started().halt(error)
+        driver = self._started()
+        if driver.problem is not None:
+            raise Stopped(f"this member takes no snapshot: {driver.problem}")
+        if driver.state_problem is not None:
+            raise StateFailed(driver.state_problem)
+        driver.request_snapshot()
 
     def survey_logs(self) -> None:
         """Ask all connected peers how far their logs go, if there is no leader.
@@ -230,16 +234,3 @@ class MemberCalls(ABC):
         if isinstance(answer, RaftError):
             raise answer
         return answer
-
-    async def _transfer_before_stop(self) -> None:
-        driver = self._started()
-        seconds = self.config.election_timeout
-        try:
-            if driver.problem is None and driver.raft.role is Role.LEADER:
-                await self._operate(
-                    lambda done: admin.transfer_leadership(driver, None, seconds, done)
-                )
-        except RaftError as error:
-            _log.info("member %s does not transfer its leadership: %s", self.node_id, error)
-        finally:
-            admin.step_down(driver)

@@ -1,6 +1,5 @@
-"""The part of ``Node`` for clients that are not members, such as a short script."""
+"""For clients that are not members, such as a short script."""
 
-from abc import ABC, abstractmethod
 from typing import Any
 
 from wraft.core.consensus.effects import Proposed
@@ -42,23 +41,3 @@ class ClientPort:
     def close(self) -> None:
         """The client is gone. What it has proposed may still be applied."""
         self._driver.clients.remove(self._name, self._client)
-
-
-class ClientCalls(ABC):
-    """Methods that ``Node`` inherits."""
-
-    _machine: StateMachine[Any, Any]
-
-    @abstractmethod
-    def _started(self) -> Driver:
-        """See ``RequestCalls``."""
-
-    def serve_client(self, name: str, client: RemoteClient) -> ClientPort:
-        """Serve a client that has its own ``driver.proposals.Proposals`` in another process.
-
-        wraft-node does this for its ``Client``.
-
-        :param name: the ``Proposals.client``
-        :param client: is told the outcomes
-        """
-        return ClientPort(self._started(), self._machine, name, client)

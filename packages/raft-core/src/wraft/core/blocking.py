@@ -7,11 +7,10 @@ from copy import deepcopy
 from functools import partial
 from queue import Empty, SimpleQueue
 from threading import get_ident
-from typing import Any, Final, Generic, NoReturn, TypeAlias, TypeVar
+from typing import Any, Final, Generic, NoReturn, Protocol, TypeAlias, TypeVar
 
 from wraft.core.errors import RaftError, Stopped, StoppedMeanwhile, WrongThread
 from wraft.core.interfaces import State
-from wraft.core.node_requests import RequestCalls
 from wraft.core.observability.status import Status
 from wraft.core.types import NodeId
 
@@ -83,6 +82,23 @@ class NodeThread:
             raise StoppedMeanwhile("the event loop of this node has ended") from None
 
 
+class _Node(Protocol):
+    """What ``BlockingNode`` calls of ``Node``, whose module imports this one."""
+
+    @property
+    def state(self) -> State[Any, Any]: ...
+
+    def submit(
+        self, command: Any, done: Callable[[Any], None], *, timeout: float | None
+    ) -> None: ...
+
+    def submit_read(self, done: Callable[[Any], None], *, timeout: float | None) -> None: ...
+
+    def status(self) -> Status: ...
+
+    def send_message(self, data: bytes, to: NodeId | None) -> None: ...
+
+
 class BlockingNode(Generic[Command, Result]):
     """What ``Node.blocking`` returns. Any number of threads can share it.
 
@@ -95,20 +111,9 @@ class BlockingNode(Generic[Command, Result]):
     :raises StoppedMeanwhile: the event loop ended during the call
     """
 
-    def __init__(
-        self,
-        node: RequestCalls[Command, Result],
-        thread: NodeThread,
-        *,
-        state: State[Command, Result],
-        status: Callable[[], Status],
-        send_message: Callable[[bytes, NodeId | None], None],
-    ) -> None:
+    def __init__(self, node: _Node, thread: NodeThread) -> None:
         self._node = node
         self._thread = thread
-        self._state = state
-        self._status = status
-        self._send_message = send_message
 
     def propose(self, command: Command, *, timeout: float | None = None) -> Result:
         """Replicate ``command`` and return the result of ``apply``. See ``Node.propose``."""
@@ -139,20 +144,20 @@ class BlockingNode(Generic[Command, Result]):
         It needs no leader. The node waits while its state is copied, which takes about a
         microsecond for each value: ``read`` only what you need of a large state.
         """
-        return self._run(lambda: deepcopy(self._state))
+        return self._run(lambda: deepcopy(self._node.state))
 
     def status(self) -> Status:
         """Return what this member knows now. See ``Node.status``."""
-        return self._run(self._status)
+        return self._run(self._node.status)
 
     def send_message(self, data: bytes, to: NodeId | None = None) -> None:
         """Send data to the other members. See ``Node.send_message``."""
-        self._run(lambda: self._send_message(data, to))
+        self._run(lambda: self._node.send_message(data, to))
 
     def call(self, start: Callable[[], Coroutine[Any, Any, T]]) -> T:
         """Await ``start()`` in the thread of the node, and return its result.
 
-        For the other methods of ``Node``: ``call(lambda: node.transfer_leadership())``.
+        For the other methods of ``Node``: ``call(lambda: node.admin.transfer_leadership())``.
         """
         return self._thread.run(start)
 

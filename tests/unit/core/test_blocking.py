@@ -12,7 +12,8 @@ from anyio.to_thread import run_sync
 from msgspec import Struct
 
 from tests.unit.core.cluster import A, eventually
-from wraft.core import node_blocking
+from wraft.core import blocking
+from wraft.core.blocking import BlockingNode, NodeThread
 from wraft.core.errors import (
     CommandFailed,
     MessageTooLarge,
@@ -24,7 +25,6 @@ from wraft.core.errors import (
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
-from wraft.core.node_blocking import BlockingNode, NodeThread
 
 THREADS = 16
 
@@ -106,13 +106,13 @@ async def test_another_thread_gets_a_state_of_its_own(node: Node[int, int]) -> N
 
 async def test_all_other_methods_can_be_called_as_well(node: Node[int, int]) -> None:
     index = await run_sync(
-        node.blocking().call, lambda: node.change_members(target_size=5, timeout=60)
+        node.blocking().call, lambda: node.admin.change_members(target_size=5, timeout=60)
     )
     assert index == node.status().configuration_index
 
 
 async def test_a_timeout_ends_the_call(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(node_blocking, "_SECONDS_BETWEEN_CHECKS", 0.001)
+    monkeypatch.setattr(blocking, "_SECONDS_BETWEEN_CHECKS", 0.001)
     async with summing(bootstrap=False) as node:
         with pytest.raises(NoLeader):
             await run_sync(partial(node.blocking().propose, 1, timeout=0.01))
@@ -192,13 +192,7 @@ async def test_an_event_loop_that_closes_at_this_moment_takes_no_call(
     thread.ident = 0
     monkeypatch.setattr(thread.loop, "is_running", lambda: True)
     with pytest.raises(Stopped, match="event loop"):
-        BlockingNode(
-            node,
-            thread,
-            state=node.state,
-            status=node.status,
-            send_message=node.send_message,
-        ).propose(1)
+        BlockingNode[int, int](node, thread).propose(1)
 
 
 async def test_a_forked_process_cannot_call_the_node(
