@@ -21,11 +21,11 @@ class Counter(msgspec.Struct):
         return self.value
 
 
-async def main(session: str, port: str, *others: str) -> None:
+async def main(cluster_key: str, port: str, *others: str) -> None:
     """Run a member, and add one for each line of the input."""
     member = Member(
         Counter(),
-        session,
+        cluster_key,
         listen=f"localhost:{port}",
         join=[f"localhost:{other}" for other in others],
         data_directory=f"build/counter-{port}",

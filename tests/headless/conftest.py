@@ -34,8 +34,8 @@ only_tcp = pytest.mark.parametrize("introducer_url", ["tcp"], indirect=True)
 
 
 @pytest.fixture
-def session(tmp_path: Path, introducer_url: str) -> Iterator[Cluster]:
-    """A new session without members."""
+def new_cluster(tmp_path: Path, introducer_url: str) -> Iterator[Cluster]:
+    """A new cluster key, without members."""
     cluster = Cluster(tmp_path, introducer_url)
     yield cluster
     cluster.kill()

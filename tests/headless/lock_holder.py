@@ -9,9 +9,9 @@ from wraft.coordination import Cluster, Coordination, LockLost
 from wraft.node import Member
 
 
-async def main(session: str, introducer: str) -> None:
+async def main(cluster_key: str, introducer: str) -> None:
     """Join a cluster, and hold the lock "job" until it is lost."""
-    async with Member(Coordination(), session, introducer=introducer) as member:
+    async with Member(Coordination(), cluster_key, introducer=introducer) as member:
         try:
             async with Cluster(member.node, ttl=3.0).lock("job") as lock:
                 print(lock.token, flush=True)

@@ -163,7 +163,7 @@ def _use_last_introducer(options: list[str]) -> list[str]:
 
 
 class Cluster:
-    """The members of one session. Its processes run until `kill`.
+    """The members with one cluster key. Its processes run until `kill`.
 
     :param introducer: "": the members use TCP
     """
@@ -173,7 +173,7 @@ class Cluster:
         self.introducer = introducer
         self.addresses: list[str] = []
         self.members: list[MemberProcess] = []
-        self.key_file = directory / "session"
+        self.key_file = directory / "cluster.key"
         assert wraft("new", "--out", self.key_file).code == 0
 
     @property

@@ -8,8 +8,8 @@ from tests.headless.processes import Cluster, MemberProcess, wait_until
 from wraft.node.exit_codes import ExitCode
 
 
-def servers(session: Cluster) -> list[MemberProcess]:
-    return [session.member(name, "--bootstrap-expect", "3") for name in "abc"]
+def servers(new_cluster: Cluster) -> list[MemberProcess]:
+    return [new_cluster.member(name, "--bootstrap-expect", "3") for name in "abc"]
 
 
 def cluster_of(members: list[MemberProcess]) -> str:
@@ -23,8 +23,8 @@ def cluster_of(members: list[MemberProcess]) -> str:
     return str(cluster)
 
 
-def test_servers_that_start_at_once_are_one_cluster(session: Cluster) -> None:
-    members = servers(session)
+def test_servers_that_start_at_once_are_one_cluster(new_cluster: Cluster) -> None:
+    members = servers(new_cluster)
     for member in members:
         member.start_without_waiting()
     cluster = cluster_of(members)
@@ -38,8 +38,8 @@ def test_servers_that_start_at_once_are_one_cluster(session: Cluster) -> None:
     assert members[1].run("get", "colour") == "red\n"
 
 
-def test_servers_start_one_after_the_other(session: Cluster) -> None:
-    first, *others = members = servers(session)
+def test_servers_start_one_after_the_other(new_cluster: Cluster) -> None:
+    first, *others = members = servers(new_cluster)
     for missing, member in zip((2, 1), members, strict=False):
         member.start()
         wait_until(lambda missing=missing: first.status["missing_members"] == missing)  # type: ignore[misc]
@@ -51,8 +51,8 @@ def test_servers_start_one_after_the_other(session: Cluster) -> None:
 
 
 @pytest.mark.slow
-def test_a_crash_in_the_middle_does_no_harm(session: Cluster) -> None:
-    members = servers(session)
+def test_a_crash_in_the_middle_does_no_harm(new_cluster: Cluster) -> None:
+    members = servers(new_cluster)
 
     def candidates() -> list[MemberProcess]:
         return [member for member in members if "candidate in term 1" in member.log]

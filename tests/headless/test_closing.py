@@ -24,13 +24,13 @@ One: TypeAlias = Member[KeyValueCommand, str | None]
 async def members(tmp_path: Path) -> AsyncIterator[list[One]]:
     """Three voters. Afterwards nothing of them may be left."""
     before = open_files()
-    session = new_key(Durability.DISK)
+    cluster_key = new_key(Durability.DISK)
     async with introducer.serve() as server, AsyncExitStack() as stack:
         started = [
             await stack.enter_async_context(
                 Member(
                     KeyValue(),
-                    session,
+                    cluster_key,
                     introducer=server.url,
                     data_directory=tmp_path / name,
                     bootstrap=name == "a",

@@ -41,10 +41,10 @@ def paste(process: subprocess.Popen[str], code: str) -> None:
 
 
 @only_webrtc
-def test_two_codes_connect_two_servers(session: Cluster) -> None:
-    first = session.start_single("a")
+def test_two_codes_connect_two_servers(new_cluster: Cluster) -> None:
+    first = new_cluster.start_single("a")
     first.run("put", "colour", "red")
-    second = session.member("b", "--introducer", NOWHERE)
+    second = new_cluster.member("b", "--introducer", NOWHERE)
     second.start()
     with connecting(first) as one, connecting(second) as other:
         offer, own = read_code(one), read_code(other)
@@ -56,8 +56,8 @@ def test_two_codes_connect_two_servers(session: Cluster) -> None:
 
 
 @only_tcp
-def test_a_server_without_webrtc_says_what_it_needs(session: Cluster) -> None:
-    member = session.start_single("a")
+def test_a_server_without_webrtc_says_what_it_needs(new_cluster: Cluster) -> None:
+    member = new_cluster.start_single("a")
     result = wraft("connect", "--data", member.directory)
     assert result.code == ExitCode.FAILED
     assert "run it with --introducer" in result.error

@@ -12,11 +12,11 @@ from tests.unit.test_documents import ROOT, blocks
 pytestmark = only_tcp
 
 
-def test_the_program_of_the_readme_uses_a_running_cluster(session: Cluster) -> None:
-    member = session.start_single("a")
+def test_the_program_of_the_readme_uses_a_running_cluster(new_cluster: Cluster) -> None:
+    member = new_cluster.start_single("a")
     (code,) = blocks(ROOT / "packages/coordination/README.md", "python")
-    code = code.replace("db1.example:7400,db2.example:7400", session.address_of(member))
-    code = code.replace("cluster.key", str(session.key_file))
+    code = code.replace("db1.example:7400,db2.example:7400", new_cluster.address_of(member))
+    code = code.replace("cluster.key", str(new_cluster.key_file))
     program = subprocess.run(
         [sys.executable, "-W", "error", "-c", code],
         check=False,

@@ -19,10 +19,10 @@ def problems(result: Result) -> list[str]:
 
 
 @pytest.fixture
-def cluster(session: Cluster) -> Cluster:
+def cluster(new_cluster: Cluster) -> Cluster:
     """One that no other test has used: the doctor also finds what these have left."""
-    session.start_three()
-    return session
+    new_cluster.start_three()
+    return new_cluster
 
 
 def test_the_doctor_finds_a_stopped_member(cluster: Cluster) -> None:

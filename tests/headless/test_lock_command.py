@@ -18,8 +18,8 @@ pytestmark = only_tcp
 
 
 @pytest.fixture
-def member(session: Cluster) -> MemberProcess:
-    return session.start_single("a")
+def member(new_cluster: Cluster) -> MemberProcess:
+    return new_cluster.start_single("a")
 
 
 class Program:

@@ -27,14 +27,14 @@ def lose_disk(member: MemberProcess) -> str:
     ids=["the one that bootstrapped", "one of those that bootstrapped together"],
 )
 def test_the_same_command_on_an_empty_disk_restores_the_member(
-    session: Cluster, first: list[str], others: list[str]
+    new_cluster: Cluster, first: list[str], others: list[str]
 ) -> None:
     for name in "abc":
-        session.member(name, *(first if name == "a" else others)).start()
-    for member in session.members:
+        new_cluster.member(name, *(first if name == "a" else others)).start()
+    for member in new_cluster.members:
         member.run("wait")
-    member = session.members[0]
-    other = session.members[1]
+    member = new_cluster.members[0]
+    other = new_cluster.members[1]
     other.run("put", "colour", "red")
 
     old = lose_disk(member)
@@ -43,7 +43,7 @@ def test_the_same_command_on_an_empty_disk_restores_the_member(
     assert name_of(member.node_id) == name_of(old)
     wait_until(lambda: old in other.status["tombstones"])
     member.run("wait")
-    ids = sorted(member.node_id for member in session.members)
+    ids = sorted(member.node_id for member in new_cluster.members)
     wait_until(lambda: sorted(member.status["voters"]) == ids)
     assert member.run("get", "colour") == "red\n"
     assert json.loads(other.run("status", "--json"))["status"]["fault_tolerance"] == 1

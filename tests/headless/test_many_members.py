@@ -85,8 +85,8 @@ async def member(
     cluster: Cluster[int, int], directory: Path, network: Network
 ) -> AsyncIterator[Node[int, int]]:
     """Start one more member of the cluster, in another network."""
-    transport = network.make_transport(cluster.session)
+    transport = network.make_transport(cluster.cluster_key)
     async with Member(
-        Counter(), cluster.session, transport=transport, data_directory=directory
+        Counter(), cluster.cluster_key, transport=transport, data_directory=directory
     ) as one:
         yield one.node

@@ -25,7 +25,7 @@ def test_a_cluster_needs_the_broker_only_to_meet(broker: Mosquitto, cluster: Clu
     a, b, c = cluster.running
     second = cluster.member("second")
     second.start("--bootstrap")
-    assert "this session already has a cluster" in second.log
+    assert "the cluster already exists" in second.log
     assert second.stop() == ExitCode.DONE
 
     broker.kill()

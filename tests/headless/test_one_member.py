@@ -24,8 +24,8 @@ NOWHERE = "ws://127.0.0.1:9/v1"
 """The address of no introducer."""
 
 
-def test_an_installed_state_is_changed_and_read_as_json(session: Cluster) -> None:
-    member = session.start_single("a", state="todo")
+def test_an_installed_state_is_changed_and_read_as_json(new_cluster: Cluster) -> None:
+    member = new_cluster.start_single("a", state="todo")
     item = "0123456789abcdef"
     command = {"type": "add", "id": item, "title": "Buy milk"}
     assert json.loads(member.run("propose", json.dumps(command)))["revision"] == 1
@@ -42,11 +42,11 @@ def test_an_installed_state_is_changed_and_read_as_json(session: Cluster) -> Non
     assert "TodoState, not Coordination" in member.call("get", "k").error
 
 
-def test_a_snapshot_replaces_the_journal(session: Cluster) -> None:
+def test_a_snapshot_replaces_the_journal(new_cluster: Cluster) -> None:
     # The path is too long for the address of a Unix socket.
-    session.directory = session.directory.joinpath(*["directory-of-20-char"] * 6)
-    session.directory.mkdir(parents=True)
-    member = session.start_single("a")
+    new_cluster.directory = new_cluster.directory.joinpath(*["directory-of-20-char"] * 6)
+    new_cluster.directory.mkdir(parents=True)
+    member = new_cluster.start_single("a")
     for number in range(3):
         member.run("put", f"k{number}", "v")
     index = json.loads(member.run("snapshot", "--json"))["snapshot_index"]
@@ -58,8 +58,8 @@ def test_a_snapshot_replaces_the_journal(session: Cluster) -> None:
     assert len(json.loads(member.run("state"))["store"]["entries"]) == 3
 
 
-def test_without_a_leader_only_local_reads_work(session: Cluster) -> None:
-    member = session.member("a", "--log-level", "debug")
+def test_without_a_leader_only_local_reads_work(new_cluster: Cluster) -> None:
+    member = new_cluster.member("a", "--log-level", "debug")
     member.start()
     for command in ("put k v", "get k", "state"):
         refused = member.call(command, "--timeout", "0.2", "--json")
@@ -88,11 +88,11 @@ def test_without_a_leader_only_local_reads_work(session: Cluster) -> None:
 
 
 @only_webrtc
-def test_a_single_member_works_without_an_introducer(session: Cluster) -> None:
-    member = session.member("a")
+def test_a_single_member_works_without_an_introducer(new_cluster: Cluster) -> None:
+    member = new_cluster.member("a")
     member.start("--bootstrap")
     member.stop()
-    index = member.options.index(session.introducer)
+    index = member.options.index(new_cluster.introducer)
     member.options = (*member.options[:index], NOWHERE, *member.options[index + 1 :])
     member.start()
     wait_until(lambda: member.report["introducer"] == "lost")
@@ -103,46 +103,46 @@ def test_a_single_member_works_without_an_introducer(session: Cluster) -> None:
 
 
 @pytest.fixture
-def stopped(session: Cluster) -> Path:
+def stopped(new_cluster: Cluster) -> Path:
     """The data directory of a stopped member with the state `coordination`."""
-    member = session.start_single("a")
-    in_use = run(session, "--data", member.directory, "--key-file", session.key_file)
+    member = new_cluster.start_single("a")
+    in_use = run(new_cluster, "--data", member.directory, "--key-file", new_cluster.key_file)
     assert in_use.code == ExitCode.FAILED
     assert f"process {member.report['pid']} runs the member in {member.directory}" in in_use.error
     member.stop()
     return member.directory
 
 
-def run(session: Cluster, *options: str | Path) -> Result:
-    return wraft_process("run", *session.network, *options)
+def run(new_cluster: Cluster, *options: str | Path) -> Result:
+    return wraft_process("run", *new_cluster.network, *options)
 
 
 @only_webrtc
-def test_a_member_that_waits_for_the_introducer_stops_at_a_signal(session: Cluster) -> None:
+def test_a_member_that_waits_for_the_introducer_stops_at_a_signal(new_cluster: Cluster) -> None:
     # Without a handler, the first process of a container would ignore the signal.
-    session.introducer = NOWHERE
-    member = session.member("a")
+    new_cluster.introducer = NOWHERE
+    member = new_cluster.member("a")
     member.start_without_waiting("--bootstrap")
     wait_until(lambda: "waits for the introducer" in member.log)
     assert member.stop() == ExitCode.DONE
     assert not member.directory.exists(), "it can still bootstrap"
 
 
-def test_a_data_directory_is_refused_for_another_state_or_session(
-    session: Cluster, stopped: Path
+def test_a_data_directory_is_refused_for_another_state_or_cluster(
+    new_cluster: Cluster, stopped: Path
 ) -> None:
-    own_session = ("--key-file", session.key_file, "--data", stopped)
-    refused = run(session, *own_session, "--state", "todo")
+    own_key = ("--key-file", new_cluster.key_file, "--data", stopped)
+    refused = run(new_cluster, *own_key, "--state", "todo")
     assert refused.code == ExitCode.FAILED
     assert "Coordination, not todo.state:TodoState" in refused.error
-    refused = run(session, "--key", "f" * 32, "--data", stopped)
+    refused = run(new_cluster, "--key", "f" * 32, "--data", stopped)
     assert refused.code == ExitCode.FAILED
-    assert "a member of another session" in refused.error
+    assert "a member of another cluster" in refused.error
 
     journal = stopped / "journal.sqlite"
     damaged = b"damaged" * 1000
     journal.write_bytes(damaged)
-    refused = run(session, *own_session)
+    refused = run(new_cluster, *own_key)
     assert refused.code == ExitCode.FAILED
     assert str(journal) in refused.error
     assert journal.read_bytes() == damaged

@@ -19,7 +19,7 @@ async def test_a_paused_program_loses_its_lock_and_learns_it_when_it_continues(
 ) -> None:
     async with Cluster(Coordination, directory=tmp_path, transport="webrtc") as members:
         process = await asyncio.create_subprocess_exec(
-            *(sys.executable, str(PROGRAM), members.session, members.introducer),
+            *(sys.executable, str(PROGRAM), members.cluster_key, members.introducer),
             stdout=asyncio.subprocess.PIPE,
         )
         assert process.stdout is not None

@@ -42,7 +42,7 @@ async def test_fails(raft_cluster):
 
 async def test_has_two_clusters(raft_cluster):
     one, other = await raft_cluster(size=1), await raft_cluster(size=1)
-    assert one.session != other.session
+    assert one.cluster_key != other.cluster_key
 """
 
 

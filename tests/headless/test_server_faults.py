@@ -20,9 +20,9 @@ pytestmark = [
 ]
 
 
-def start_servers(session: Cluster) -> list[MemberProcess]:
+def start_servers(new_cluster: Cluster) -> list[MemberProcess]:
     """Start three members with the same command."""
-    members = [session.member(name, "--bootstrap-expect", "3") for name in "abc"]
+    members = [new_cluster.member(name, "--bootstrap-expect", "3") for name in "abc"]
     for member in members:
         member.start_without_waiting()
     for member in members:
@@ -30,8 +30,8 @@ def start_servers(session: Cluster) -> list[MemberProcess]:
     return members
 
 
-def test_killed_servers_return(session: Cluster) -> None:
-    members = start_servers(session)
+def test_killed_servers_return(new_cluster: Cluster) -> None:
+    members = start_servers(new_cluster)
     with writing(members) as writers:
         for member in members:
             member.kill()
@@ -45,15 +45,15 @@ def test_killed_servers_return(session: Cluster) -> None:
 
 
 def test_a_server_with_a_full_disk_continues_when_there_is_space(
-    session: Cluster, tmp_path: Path
+    new_cluster: Cluster, tmp_path: Path
 ) -> None:
     with small_disk(tmp_path / "disk", 8 * 2**20) as disk:
-        (session.directory / "b").symlink_to(disk)
-        members = start_servers(session)
+        (new_cluster.directory / "b").symlink_to(disk)
+        members = start_servers(new_cluster)
         with writing(members) as writers:
             ballast = occupy(disk)
             wait_until(lambda: "waits until the disk takes writes" in members[1].log)
             assert "waits until its disk takes writes" in members[1].call("status").error
             writers.wait_for_writes()
             ballast.unlink()
-        session.kill()
+        new_cluster.kill()

@@ -120,10 +120,10 @@ def test_the_cluster_key_is_in_no_log_or_data_directory(cluster: Cluster) -> Non
             assert file.is_socket() or cluster.key.encode() not in file.read_bytes()
 
 
-def test_a_session_cannot_have_a_second_cluster(cluster: Cluster) -> None:
+def test_a_cluster_key_cannot_have_a_second_cluster(cluster: Cluster) -> None:
     member = cluster.member("second")
     member.start("--bootstrap")
-    assert "this session already has a cluster" in member.log
+    assert "the cluster already exists" in member.log
     wait_until(lambda: member.node_id in cluster.running[0].status["learners"])
     assert member.stop() == ExitCode.DONE
 
@@ -167,12 +167,16 @@ def test_a_cluster_continues_from_one_survivor(cluster: Cluster) -> None:
     stuck = survivor.call("put", "k", "w", "--timeout", "1")
     assert stuck.code in {ExitCode.NO_LEADER, ExitCode.OUTCOME_UNKNOWN}
 
-    assert survivor.call("recover", "--yes").code == ExitCode.FAILED, "the member is running"
+    assert survivor.call("force-new-cluster", "--yes").code == ExitCode.FAILED, (
+        "the member is running"
+    )
     survivor.stop()
-    recovered = survivor.call("recover", "--yes", "--json")
+    recovered = survivor.call("force-new-cluster", "--yes", "--json")
     assert recovered.code == ExitCode.DONE, recovered.error
     assert json.loads(recovered.out)["generation"] == 1
-    assert survivor.call("recover", "--yes").code == ExitCode.FAILED, "it was recovered already"
+    assert survivor.call("force-new-cluster", "--yes").code == ExitCode.FAILED, (
+        "it is the only voter already"
+    )
 
     survivor.start()
     assert survivor.run("get", "k") == "v\n"

@@ -1,4 +1,4 @@
-"""Two clusters in one session, of which a person chooses one."""
+"""Two clusters with one key, of which a person chooses one."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ def in_tens() -> Counter:
 
 
 @pytest.fixture
-def elsewhere(session: Cluster) -> Iterator[tuple[str, ...]]:
-    """Options with which a member and those of the session do not find each other."""
-    if not session.introducer:
+def elsewhere(new_cluster: Cluster) -> Iterator[tuple[str, ...]]:
+    """Options with which a member and the others do not find each other."""
+    if not new_cluster.introducer:
         yield ("--listen", "127.0.0.1:0", "--join", "127.0.0.1:9")
         return
     process = IntroducerProcess()
@@ -41,10 +41,10 @@ def elsewhere(session: Cluster) -> Iterator[tuple[str, ...]]:
 
 
 def start_two_clusters(
-    session: Cluster, elsewhere: tuple[str, ...]
+    new_cluster: Cluster, elsewhere: tuple[str, ...]
 ) -> tuple[MemberProcess, MemberProcess]:
     """Bootstrap twice with one key: the second member is first alone elsewhere."""
-    one, other = session.member("one"), session.member("other")
+    one, other = new_cluster.member("one"), new_cluster.member("other")
     one.start("--bootstrap")
     one.run("put", "colour", "red")
     other.start("--bootstrap", *elsewhere)
@@ -58,12 +58,12 @@ def start_two_clusters(
 
 
 def test_a_cluster_without_data_gives_way_by_itself(
-    session: Cluster, elsewhere: tuple[str, ...]
+    new_cluster: Cluster, elsewhere: tuple[str, ...]
 ) -> None:
     # The new member of the same process needs a new state, and a function makes it.
-    (session.directory / "counter.py").write_text(COUNTER)
-    one, other = (session.member(name, state="counter:in_tens") for name in ("one", "other"))
-    one.program = other.program = session.directory
+    (new_cluster.directory / "counter.py").write_text(COUNTER)
+    one, other = (new_cluster.member(name, state="counter:in_tens") for name in ("one", "other"))
+    one.program = other.program = new_cluster.directory
     one.start("--bootstrap")
     one.run("propose", "2")
     other.start("--bootstrap", *elsewhere)
@@ -76,9 +76,9 @@ def test_a_cluster_without_data_gives_way_by_itself(
 
 @pytest.mark.slow
 def test_the_members_of_the_other_cluster_join_the_chosen_one(
-    session: Cluster, elsewhere: tuple[str, ...]
+    new_cluster: Cluster, elsewhere: tuple[str, ...]
 ) -> None:
-    one, other = start_two_clusters(session, elsewhere)
+    one, other = start_two_clusters(new_cluster, elsewhere)
     assert (one.run("get", "colour"), other.run("get", "colour")) == ("red\n", "blue\n")
     (event,) = one.events("OtherClusterFound")
     assert event["level"] == "warning"
@@ -99,8 +99,8 @@ def test_the_members_of_the_other_cluster_join_the_chosen_one(
     kept = Path(event["data"])
     assert kept == other.directory / "replaced-1"
     assert json.loads((kept / "member.json").read_text())["node_id"] == before
-    old = MemberProcess(kept, *session.options, *elsewhere)
-    session.members.append(old)
+    old = MemberProcess(kept, *new_cluster.options, *elsewhere)
+    new_cluster.members.append(old)
     old.start()
     assert old.run("get", "colour", "--local") == "blue\n", "its data can still be read"
     assert old.run("get", "size") == "big\n"

@@ -60,10 +60,10 @@ def programs(tmp_path: Path) -> list[Path]:
 
 
 def test_no_write_fails_while_all_servers_are_updated(
-    session: Cluster, programs: list[Path]
+    new_cluster: Cluster, programs: list[Path]
 ) -> None:
     old, new = programs
-    members = [session.member(name, state="shop:Shop") for name in "abc"]
+    members = [new_cluster.member(name, state="shop:Shop") for name in "abc"]
     for member in members:
         member.program = old
         member.start(*(["--bootstrap"] if member is members[0] else []))

@@ -83,7 +83,7 @@ class Member:
 
 
 class Cluster:
-    """The members of a session. The member on the first host bootstraps the cluster."""
+    """The members with one cluster key. The member on the first host bootstraps the cluster."""
 
     def __init__(self, network: Network, introducer: str, directory: Path, *hosts: str) -> None:
         self.network = network

@@ -16,7 +16,7 @@ HOSTS = ("one", "two", "three")
 
 
 async def test_an_isolated_leader_is_replaced_and_returns(tmp_path: Path) -> None:
-    key = tmp_path / "session"
+    key = tmp_path / "cluster.key"
     assert wraft("new", "--out", key).code == 0
     async with network(*HOSTS) as hosts:
         join = ",".join(f"{hosts.address(host)}:7400" for host in HOSTS)

@@ -14,10 +14,10 @@ LINK = f"https://example.org/todo/#{KEY}/"
 OTHER = KEY[::-1]
 
 
-def test_a_session_comes_from_an_argument_a_file_standard_input_or_a_variable(
+def test_a_cluster_key_comes_from_an_argument_a_file_standard_input_or_a_variable(
     tmp_path: Path,
 ) -> None:
-    file = tmp_path / "session"
+    file = tmp_path / "cluster.key"
     file.write_text(f"{LINK}\n")
     variable = {"WRAFT_KEY": LINK}
     assert cluster_key(LINK, None) == KEY
@@ -31,12 +31,12 @@ def test_a_session_comes_from_an_argument_a_file_standard_input_or_a_variable(
     "text, file, message",
     [
         (None, None, "no cluster key: give --key-file FILE"),
-        (KEY, "session", "not both"),
+        (KEY, "cluster.key", "not both"),
         (None, "missing", "cannot be read"),
-        ("hello", None, "the session is invalid"),
+        ("hello", None, "the cluster key is invalid"),
     ],
 )
-def test_a_missing_or_invalid_session_is_refused(
+def test_a_missing_or_invalid_cluster_key_is_refused(
     tmp_path: Path, text: str | None, file: str | None, message: str
 ) -> None:
     with pytest.raises(InvalidArgument, match=message):

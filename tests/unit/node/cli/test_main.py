@@ -42,7 +42,7 @@ def test_wrong_usage_has_its_own_exit_code(
     with pytest.raises(SystemExit) as stopped:
         main(arguments)
     assert stopped.value.code == ExitCode.USAGE
-    assert "usage: wraft-node" in capsys.readouterr().err
+    assert "usage: wraft" in capsys.readouterr().err
 
 
 def test_the_data_directory_comes_from_an_option_or_a_variable(

@@ -26,14 +26,14 @@ def test_the_key_contains_the_durability_of_browser_windows(
     site = ["--site", "http://localhost:8000/todo/"]
     assert main(["new", "--json", "--durability", durability, *site]) == ExitCode.DONE
     created = json.loads(capsys.readouterr().out)
-    assert durability_of(created["session"]) == created["durability"] == durability
-    assert created["link"] == f"http://localhost:8000/todo/#{created['session']}/"
+    assert durability_of(created["cluster_key"]) == created["durability"] == durability
+    assert created["link"] == f"http://localhost:8000/todo/#{created['cluster_key']}/"
 
 
 def test_a_file_is_readable_only_by_its_owner_and_never_replaced(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    file = tmp_path / "session"
+    file = tmp_path / "cluster.key"
     assert main(["new", "--out", str(file)]) == ExitCode.DONE
     assert capsys.readouterr().out == ""
     assert stat.S_IMODE(file.stat().st_mode) == 0o600

@@ -8,7 +8,7 @@ from wraft.node.cli.main import main
 from wraft.node.exit_codes import ExitCode
 from wraft.node.process import logging_setup
 
-SESSION = ("--key", "f" * 32)
+KEY = ("--key", "f" * 32)
 STATE = ("--state", "coordination")
 
 
@@ -22,25 +22,25 @@ def clean_environment(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize(
     "options, code, message",
     [
-        ([*SESSION, "--state", "unknown"], ExitCode.FAILED, "no State has the name"),
-        (["--key", "hello", *STATE], ExitCode.USAGE, "the session is invalid"),
+        ([*KEY, "--state", "unknown"], ExitCode.FAILED, "no State has the name"),
+        (["--key", "hello", *STATE], ExitCode.USAGE, "the cluster key is invalid"),
         ([*STATE], ExitCode.USAGE, "no cluster key: give"),
-        ([*SESSION], ExitCode.USAGE, "no state: give"),
-        ([*SESSION, *STATE], ExitCode.USAGE, "no way to other members: give --join"),
-        ([*SESSION, *STATE, "--join", "db1"], ExitCode.USAGE, "'db1' is not an address like"),
+        ([*KEY], ExitCode.USAGE, "no state: give"),
+        ([*KEY, *STATE], ExitCode.USAGE, "no way to other members: give --join"),
+        ([*KEY, *STATE, "--join", "db1"], ExitCode.USAGE, "'db1' is not an address like"),
         (
-            [*SESSION, *STATE, "--join", "db1:1", "--tls-key", "x"],
+            [*KEY, *STATE, "--join", "db1:1", "--tls-key", "x"],
             ExitCode.USAGE,
             "--tls-cert, --tls-key and --tls-ca together",
         ),
-        ([*SESSION, *STATE, "--introducer", "localhost"], ExitCode.USAGE, "is not an address like"),
+        ([*KEY, *STATE, "--introducer", "localhost"], ExitCode.USAGE, "is not an address like"),
         (
-            [*SESSION, *STATE, "--introducer", "ws://localhost/v1", "--target-size", "2"],
+            [*KEY, *STATE, "--introducer", "ws://localhost/v1", "--target-size", "2"],
             ExitCode.USAGE,
             "target_size",
         ),
         (
-            [*SESSION, *STATE, "--introducer", "ws://localhost/v1", "--bootstrap-expect", "2"],
+            [*KEY, *STATE, "--introducer", "ws://localhost/v1", "--bootstrap-expect", "2"],
             ExitCode.USAGE,
             "bootstrap_expect is 2, but must be odd",
         ),

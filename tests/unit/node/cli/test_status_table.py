@@ -18,7 +18,7 @@ def printed(changes: dict[str, Any] | None = None, **fields: Any) -> str:
     report: dict[str, Any] = {
         "status": make_status(**(changes or {})),
         "safety": "",
-        "session": "1" * 16,
+        "cluster_name": "1" * 16,
         "state": "m:S",
         "bootstrap": True,
         "pid": 7,
@@ -59,7 +59,7 @@ def test_members_outside_the_configuration_are_listed() -> None:
 def test_other_clusters_are_shown_with_what_they_have_and_how_to_choose() -> None:
     others = {"x": OtherCluster("c2", 1, 50), "y": OtherCluster("c2", 3, 60)}
     text = printed({"cluster": "c1", "other_clusters": others})
-    assert "This session has 2 clusters, which ignore each other:" in text
+    assert "2 clusters have this key, and ignore each other:" in text
     assert row(text, "c1") == ["c1", "(this", "one)", "3", "7"]
     assert row(text, "c2") == ["c2", "3", "60", "x,", "y"]
     assert "`wraft replace-cluster c2`" in text
@@ -68,8 +68,8 @@ def test_other_clusters_are_shown_with_what_they_have_and_how_to_choose() -> Non
 def test_without_a_majority_the_status_says_what_an_operator_can_do() -> None:
     text = printed({"leader": None, "connected": ()})
     assert "Start b, c again." in text
-    assert "run `wraft recover`" in text
-    assert "recover" not in printed({"leader": None, "connected": ("b",)})
+    assert "run `wraft force-new-cluster`" in text
+    assert "force-new-cluster" not in printed({"leader": None, "connected": ("b",)})
 
 
 def test_changes_and_problems_are_shown() -> None:

@@ -201,7 +201,7 @@ def test_the_client_tells_a_stopped_member_from_a_missing_one(tmp_path: Path) ->
     with pytest.raises(RequestFailed, match="has no member") as caught:
         ControlClient(tmp_path)
     assert caught.value.code == ExitCode.NOT_RUNNING
-    identity = Identity(node_id="a", session="s", state="m:S", bootstrap=True)
+    identity = Identity(node_id="a", cluster_name="s", state="m:S", bootstrap=True)
     (tmp_path / "member.json").write_bytes(msgspec.json.encode(identity))
     with pytest.raises(RequestFailed, match="is not running: `wraft run --data"):
         ControlClient(tmp_path)

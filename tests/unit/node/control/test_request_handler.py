@@ -92,7 +92,7 @@ async def test_the_report_describes_the_member_and_its_process(tmp_path: Path) -
         data = await result(RequestHandler(member, tmp_path), GetStatus())
     report = msgspec.convert(data, Report)
     assert report.status.node_id == member.node_id
-    assert report.session == member.session
+    assert report.cluster_name == member.cluster_name
     assert report.bootstrap
     assert report.storage_bytes == 120
     assert report.introducer is None

@@ -14,7 +14,7 @@ def report(**changes: Any) -> Report:
     return Report(
         status=make_status(**changes),
         safety="",
-        session="",
+        cluster_name="",
         state="",
         bootstrap=False,
         pid=1,

@@ -1,4 +1,4 @@
-"""A data directory belongs to one member, one session and one process at a time."""
+"""A data directory belongs to one member, one cluster and one process at a time."""
 
 import itertools
 import os
@@ -15,7 +15,7 @@ import pytest
 from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
 from wraft.node.member.data_directory import DataDirectory, Identity, read_identity
 
-MEMBER = Identity(node_id="a" * 16, session="1" * 16, state="m:S", bootstrap=True)
+MEMBER = Identity(node_id="a" * 16, cluster_name="1" * 16, state="m:S", bootstrap=True)
 JOINING = msgspec.structs.replace(MEMBER, bootstrap=False)
 
 
@@ -81,11 +81,11 @@ def test_a_child_of_a_killed_process_does_not_keep_the_directory(tmp_path: Path)
 @pytest.mark.parametrize(
     "changes, message",
     [
-        ({"session": "2" * 16}, "another session: use that cluster key"),
+        ({"cluster_name": "2" * 16}, "another cluster: use its cluster key"),
         ({"state": "m:Other"}, "with the state m:S, not m:Other"),
     ],
 )
-def test_another_session_or_state_is_refused(
+def test_another_cluster_or_state_is_refused(
     tmp_path: Path, changes: dict[str, str], message: str
 ) -> None:
     directory = DataDirectory.open(tmp_path, create=True)

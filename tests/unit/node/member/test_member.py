@@ -42,7 +42,7 @@ async def test_three_members_form_a_cluster() -> None:
         assert await two.node.read(lambda state: state.items) == {"colour": "red"}
     assert one.bootstrapped
     assert not two.bootstrapped
-    assert two.session == cluster_name(KEY)
+    assert two.cluster_name == cluster_name(KEY)
     assert two.introducer_transport is None
     assert two.peer_stats() == {}
     assert two.command_type == KeyValueCommand
@@ -63,7 +63,7 @@ async def test_a_data_directory_keeps_the_member_and_its_data(tmp_path: Path) ->
         await first.node.propose(Put("k", "v"))
         with pytest.raises(DataDirectoryInUse):
             await make_member(data_directory=tmp_path).__aenter__()
-    with pytest.raises(DataDirectoryRefused, match="another session"):
+    with pytest.raises(DataDirectoryRefused, match="another cluster"):
         await make_member(KEY[::-1], data_directory=tmp_path).__aenter__()
     async with make_member(data_directory=str(tmp_path)) as again:
         assert again.node_id == first.node_id
@@ -113,7 +113,7 @@ def test_an_invalid_state_is_refused_before_anything_is_written(tmp_path: Path) 
         ({"listen": ":7400"}, "transport excludes all other options of the network"),
         ({"data_directory": "x", "storage": MemoryStorage()}, "data_directory excludes"),
         ({"data_directory": "x", "node_id": "a"}, "data_directory excludes"),
-        ({"key": None}, "session is None, but must be a cluster key"),
+        ({"key": None}, "cluster_key is None, but must be a cluster key"),
         ({"data_directory": ""}, "data_directory is '', but must name a directory"),
         ({"storage": "x"}, "storage is 'x', but must be an object with load, append"),
         ({"transport": "x"}, "transport is 'x', but must be an object with start, send, stop"),

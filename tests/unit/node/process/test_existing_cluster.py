@@ -1,4 +1,4 @@
-"""Whether a session has a cluster."""
+"""Whether a cluster with this key exists."""
 
 from __future__ import annotations
 

@@ -5,7 +5,7 @@ A program gives its member the State `Coordination`, and calls `Cluster(member.n
 
 from wraft.coordination.client.blocking import BlockingCluster
 from wraft.coordination.client.cluster import Cluster
-from wraft.coordination.client.connection import Connection
+from wraft.coordination.client.connection import MemberConnection
 from wraft.coordination.client.lease_block import Lease
 from wraft.coordination.client.locks import Lock
 from wraft.coordination.client.mirror import Mirror
@@ -23,7 +23,6 @@ __all__ = [
     "Cluster",
     "Compacted",
     "Conflict",
-    "Connection",
     "Coordination",
     "CoordinationError",
     "Delete",
@@ -35,6 +34,7 @@ __all__ = [
     "LeaseLost",
     "Lock",
     "LockLost",
+    "MemberConnection",
     "Mirror",
     "NamedNode",
     "NamedStates",

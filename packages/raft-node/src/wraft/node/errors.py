@@ -24,7 +24,7 @@ class DataDirectoryInUse(NodeError):
 
 
 class DataDirectoryRefused(NodeError):
-    """The data directory is another session's or another state's, or cannot be used."""
+    """The data directory is another cluster's or another state's, or cannot be used."""
 
 
 class NotConnected(NodeError):

@@ -8,7 +8,7 @@ from types import TracebackType
 from typing import Any, Generic, Protocol, TypeVar
 
 from wraft.coordination.client.cluster import Cluster
-from wraft.coordination.client.connection import Connection, connect
+from wraft.coordination.client.connection import MemberConnection, connect
 from wraft.coordination.client.lease_block import Lease
 from wraft.coordination.client.locks import Lock
 from wraft.coordination.client.mirror import Mirror
@@ -41,7 +41,9 @@ class BlockingBlock(Generic[B]):
     the end of the block raises `LockLost`.
     """
 
-    def __init__(self, block: B, connection: Connection, timeout: float | None = None) -> None:
+    def __init__(
+        self, block: B, connection: MemberConnection, timeout: float | None = None
+    ) -> None:
         self._block = block
         self._connection = connection
         self._timeout = timeout
@@ -84,7 +86,7 @@ class BlockingCluster:
     """
 
     def __init__(
-        self, node: Node[Any, Any] | Connection, *, name: str | None = None, ttl: float = 10.0
+        self, node: Node[Any, Any] | MemberConnection, *, name: str | None = None, ttl: float = 10.0
     ) -> None:
         self._connection = connect(node, name)
         self._cluster = Cluster(self._connection, ttl=ttl)

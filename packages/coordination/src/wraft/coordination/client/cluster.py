@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar
 
-from wraft.coordination.client.connection import Connection, connect
+from wraft.coordination.client.connection import MemberConnection, connect
 from wraft.coordination.client.lease_block import Lease
 from wraft.coordination.client.leases import SharedLease
 from wraft.coordination.client.locks import Lock
@@ -27,13 +27,13 @@ class Cluster:
     Use one in the event loop of the member, for as long as the program runs. All calls also raise
     what `Node.propose` and `Node.read` raise, for example `NoLeader`.
 
-    :param node: the member, or any other `Connection`
+    :param node: the member, or any other `MemberConnection`
     :param name: that of the `Coordination`, if the member has `NamedStates`
     :param ttl: seconds without a sign of life after which this program loses its locks
     """
 
     def __init__(
-        self, node: Node[Any, Any] | Connection, *, name: str | None = None, ttl: float = 10.0
+        self, node: Node[Any, Any] | MemberConnection, *, name: str | None = None, ttl: float = 10.0
     ) -> None:
         self._connection = connect(node, name)
         self._ttl = ttl

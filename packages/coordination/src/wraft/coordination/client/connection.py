@@ -15,7 +15,7 @@ from wraft.core import Node, RaftError, StateFailed, Status, Stopped
 T = TypeVar("T")
 
 
-class Connection(Protocol):
+class MemberConnection(Protocol):
     """The calls that all others are made of."""
 
     @property
@@ -47,7 +47,7 @@ class Connection(Protocol):
         ...
 
 
-def connect(node: Node[Any, Any] | Connection, name: str | None) -> Connection:
+def connect(node: Node[Any, Any] | MemberConnection, name: str | None) -> MemberConnection:
     """Return the connection to a member in this program, or one that was made before."""
     if isinstance(node, Node):
         return NodeConnection(node, name)
@@ -81,16 +81,16 @@ class NodeConnection:
         return self._node.node_id
 
     async def propose(self, command: Command, /) -> int:
-        """See `Connection`."""
+        """See `MemberConnection`."""
         result: int = await self._part.propose(command)
         return result
 
     async def query(self, query: Query[T], /) -> T:
-        """See `Connection`."""
+        """See `MemberConnection`."""
         return await self._part.read(query.answer)
 
     async def wait(self, query: Query[T | None], /) -> T:
-        """See `Connection`."""
+        """See `MemberConnection`."""
         while (answer := query.answer(self._state)) is None:
             if problem := _problem_of(self._node.status()):
                 raise problem
@@ -111,7 +111,7 @@ class NodeConnection:
         return answer
 
     def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
-        """See `Connection`."""
+        """See `MemberConnection`."""
         return self._node.blocking().call(start)
 
     def _on_state(self) -> None:

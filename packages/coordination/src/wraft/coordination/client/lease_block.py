@@ -6,7 +6,7 @@ import asyncio
 from types import TracebackType
 from typing import Self
 
-from wraft.coordination.client.connection import Connection
+from wraft.coordination.client.connection import MemberConnection
 from wraft.coordination.client.guarded_block import GuardedBlock
 from wraft.coordination.client.leases import RenewedLease
 from wraft.coordination.errors import LeaseLost
@@ -25,7 +25,7 @@ class Lease:
     block is cancelled, and ends with `LeaseLost`.
     """
 
-    def __init__(self, connection: Connection, ttl: float) -> None:
+    def __init__(self, connection: MemberConnection, ttl: float) -> None:
         self._connection = connection
         self._ttl = ttl
         self._lease: RenewedLease | None = None

@@ -11,7 +11,7 @@ from collections.abc import Callable, Coroutine
 from itertools import count
 from typing import Any, Final, Self, TypeVar
 
-from wraft.coordination.client.connection import Connection
+from wraft.coordination.client.connection import MemberConnection
 from wraft.coordination.state.commands import LEASE_GONE, Finish, Grant, Release, Renew, Revoke
 from wraft.core import RaftError, Stopped
 
@@ -24,7 +24,7 @@ _RENEWALS: Final = 3
 class RenewedLease:
     """One lease. Make it with `grant`."""
 
-    def __init__(self, connection: Connection, number: int, ttl: float, end: float) -> None:
+    def __init__(self, connection: MemberConnection, number: int, ttl: float, end: float) -> None:
         self.number = number
         self.claims = count(1)
         """The numbers of its claims."""
@@ -38,7 +38,7 @@ class RenewedLease:
         self._start(self._renew())
 
     @classmethod
-    async def grant(cls, connection: Connection, ttl: float) -> Self:
+    async def grant(cls, connection: MemberConnection, ttl: float) -> Self:
         """Start a lease of `ttl` seconds."""
         started = asyncio.get_running_loop().time()
         number = await connection.propose(Grant(ttl))
@@ -116,7 +116,7 @@ class RenewedLease:
 class SharedLease:
     """The lease of all locks and queue items of a program. It is granted when one needs it."""
 
-    def __init__(self, connection: Connection, ttl: float) -> None:
+    def __init__(self, connection: MemberConnection, ttl: float) -> None:
         self.connection = connection
         self._ttl = ttl
         self._lease: RenewedLease | None = None

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from types import TracebackType
 from typing import Final, Self
 
-from wraft.coordination.client.connection import Connection
+from wraft.coordination.client.connection import MemberConnection
 from wraft.coordination.state.queries import GetChanges, GetEntries
 from wraft.coordination.state.store import Entry
 from wraft.core import RaftError, Stopped
@@ -23,7 +23,7 @@ class Mirror(Mapping[str, str]):
     What one transaction has changed appears at once. To write, use the calls of the cluster.
     """
 
-    def __init__(self, connection: Connection, prefix: str) -> None:
+    def __init__(self, connection: MemberConnection, prefix: str) -> None:
         self._connection = connection
         self._prefix = prefix
         self._values: dict[str, str] = {}

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 from typing import Self
 
-from wraft.coordination.client.connection import Connection
+from wraft.coordination.client.connection import MemberConnection
 from wraft.coordination.errors import Compacted
 from wraft.coordination.state.queries import GetChanges, GetRevision
 from wraft.coordination.state.store import Entry
@@ -17,7 +17,7 @@ class Watch:
     A deleted key has the value None.
     """
 
-    def __init__(self, connection: Connection, prefix: str, after: int | None) -> None:
+    def __init__(self, connection: MemberConnection, prefix: str, after: int | None) -> None:
         self._connection = connection
         self._prefix = prefix
         self._after = after

@@ -57,7 +57,7 @@ def cluster_key(
     try:
         return parse_invitation(text)
     except InvalidInvitationError as error:
-        raise InvalidArgument(f"the session is invalid: {error}") from error
+        raise InvalidArgument(f"the cluster key is invalid: {error}") from error
 
 
 def ice_server(text: str) -> IceServer:

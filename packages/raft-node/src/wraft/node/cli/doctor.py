@@ -45,15 +45,15 @@ def doctor(options: argparse.Namespace) -> ExitCode:
 
 def _examine(options: argparse.Namespace) -> Iterator[Finding]:
     data = options.data or os.environ.get(DATA_VARIABLE)
-    if data is None and options.introducer is not None and _session(options) is None:
+    if data is None and options.introducer is not None and _given_key(options) is None:
         return examine_introducers(read_network(options))
     directory = Path(data or ".")
     if is_running(directory):
         return examine_running(directory)
-    return examine_stopped(directory, _session(options), read_network(options, may_be_empty=True))
+    return examine_stopped(directory, _given_key(options), read_network(options, may_be_empty=True))
 
 
-def _session(options: argparse.Namespace) -> str | None:
+def _given_key(options: argparse.Namespace) -> str | None:
     try:
         return cluster_key(options.key, options.key_file)
     except InvalidArgument:

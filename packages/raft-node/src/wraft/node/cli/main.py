@@ -11,7 +11,18 @@ import msgspec
 
 from wraft.coordination import CoordinationError
 from wraft.core import InvalidConfig, RaftError
-from wraft.node.cli import connect, doctor, lock, members, new, recover, run, state, status, values
+from wraft.node.cli import (
+    connect,
+    doctor,
+    force_new_cluster,
+    lock,
+    members,
+    new,
+    run,
+    state,
+    status,
+    values,
+)
 from wraft.node.cli.arguments import InvalidArgument
 from wraft.node.control.client import RequestFailed
 from wraft.node.errors import NodeError
@@ -44,13 +55,18 @@ _COMMANDS: Final[tuple[tuple[str, str, AddArguments, Run], ...]] = (
     ("transfer", "make another voter the leader", members.add_transfer_arguments, members.transfer),
     (
         "replace-cluster",
-        "choose this of two clusters in the session",
+        "choose this of two clusters with the same key",
         members.add_replace_cluster_arguments,
         members.replace_cluster,
     ),
     ("upgrade", "use a new version of the state", members.add_upgrade_arguments, members.upgrade),
     ("snapshot", "compact the journal now", members.add_snapshot_arguments, members.snapshot),
-    ("recover", "continue without a lost majority", recover.add_arguments, recover.run),
+    (
+        "force-new-cluster",
+        "continue without a lost majority",
+        force_new_cluster.add_arguments,
+        force_new_cluster.run,
+    ),
 )
 
 _EPILOG: Final = (

@@ -30,7 +30,7 @@ def add_members_arguments(parser: argparse.ArgumentParser) -> None:
         return subparser
 
     add("list", "show all members")
-    change = add("add", "make running members of the session voters")
+    change = add("add", "make running members voters")
     change.add_argument("ids", nargs="+", metavar="ID")
     change = add("remove", "remove members for ever: their ids cannot be used again")
     change.add_argument("ids", nargs="+", metavar="ID")
@@ -121,7 +121,7 @@ def add_replace_cluster_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def replace_cluster(options: argparse.Namespace) -> ExitCode:
-    """Let this member's cluster go on in place of another one in the session."""
+    """Let this member's cluster go on in place of another one with the same key."""
     with connect(options) as client:
         index = client.call(ReplaceCluster(options.timeout, options.cluster), int)
     if options.json:

@@ -1,4 +1,4 @@
-"""`wraft new` creates a session."""
+"""`wraft new` creates the cluster key of a new cluster."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def run(options: argparse.Namespace) -> ExitCode:
     if options.out is not None:
         _write_secret(options.out, link or key)
     elif options.json:
-        write_json({"session": key, "link": link, "durability": options.durability})
+        write_json({"cluster_key": key, "link": link, "durability": options.durability})
     else:
         write_line(link or key)
     return ExitCode.DONE

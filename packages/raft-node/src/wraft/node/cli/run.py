@@ -124,7 +124,7 @@ def run(options: argparse.Namespace) -> ExitCode:
     settings = Settings(
         state=load_state(state_name),
         state_name=state_name,
-        session=cluster_key(options.key, options.key_file),
+        cluster_key=cluster_key(options.key, options.key_file),
         network=network.read_network(options),
         data_directory=directory,
         name=options.name,

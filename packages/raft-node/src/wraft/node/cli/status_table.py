@@ -46,7 +46,7 @@ def report_table(report: Report) -> RenderableType:
 def _advice(status: Status) -> Iterator[Text]:
     """Say what an operator can do, or must know first."""
     if status.other_clusters:
-        yield Text("Another cluster has this session as well: see below.", style="bold red")
+        yield Text("Another cluster has this cluster key as well: see below.", style="bold red")
     if status.problem is None and (advice := advice_without_majority(status)):
         yield Text(advice)
 
@@ -57,7 +57,7 @@ def _facts(report: Report) -> list[tuple[str, str]]:
     uptime = _duration(report.uptime)
     facts = [
         ("member", f"{status.node_id} ({role}), process {report.pid}, up {uptime}"),
-        ("session", report.session),
+        ("cluster name", report.cluster_name),
         ("state", report.state),
         ("term", _term(status)),
         ("leader", status.leader or "none"),
@@ -104,13 +104,13 @@ def _members(report: Report) -> Table:
 
 
 def _other_clusters(status: Status) -> Iterator[RenderableType]:
-    """Describe all clusters in the session, and say how to choose one."""
+    """Describe all clusters with this key, and say how to choose one."""
     if not status.other_clusters:
         return
     seen: dict[str, list[NodeId]] = {}
     for peer, other in status.other_clusters.items():
         seen.setdefault(other.cluster, []).append(peer)
-    yield Text(f"\nThis session has {len(seen) + 1} clusters, which ignore each other:", "bold red")
+    yield Text(f"\n{len(seen) + 1} clusters have this key, and ignore each other:", "bold red")
     table = Table(box=None, padding=(0, 2, 0, 0), header_style="dim")
     for column in ("cluster", "voters", "entries", "members seen"):
         table.add_column(column)

@@ -50,7 +50,7 @@ _SECONDS_WITHOUT_LEADER: Final = 3.0
 class Client:
     """Uses a cluster with the State `Coordination` from a program that is not a member.
 
-        async with Client("db1.example:7400", session) as client:
+        async with Client("db1.example:7400", cluster_key) as client:
             await Cluster(client).put("colour", "red")
 
     Programs without `async` use `BlockingCluster(client)`. It connects with the first call, in each
@@ -60,13 +60,13 @@ class Client:
     address it has learned. Each command is applied once, also then.
 
     :param server: the address of a member, or several with commas between them
-    :param session: the cluster key (not the name of its file), or any member's link
+    :param cluster_key: the cluster key (not the name of its file), or any member's link
     :param data_directory: the member of this directory on this machine, in place of an address
     :param certificates: as for `Member`, if the members have certificates of their own
     :param name: that of the `Coordination`, if the members have `NamedStates`
     :param owner: the name under which this program has locks; the default is "host:process id"
     :param timeout: seconds that each call may take, also the first connection
-    :raises ValueError: the address or the session is malformed
+    :raises ValueError: the address or the cluster key is malformed
     :raises OSError: a certificate cannot be used
     """
 
@@ -80,7 +80,7 @@ class Client:
     def __init__(
         self,
         server: str | Sequence[str] | None = None,
-        session: str | None = None,
+        cluster_key: str | None = None,
         *,
         data_directory: str | os.PathLike[str] | None = None,
         certificates: Sequence[str | os.PathLike[str]] | None = None,
@@ -91,10 +91,10 @@ class Client:
         self._connector: Connector
         if data_directory is not None and server is None:
             self._connector = LocalConnector(data_directory)
-        elif data_directory is None and server is not None and session is not None:
-            self._connector = connector(server, parse_invitation(session), certificates)
+        elif data_directory is None and server is not None and cluster_key is not None:
+            self._connector = connector(server, parse_invitation(cluster_key), certificates)
         else:
-            raise ValueError("give either server and session, or data_directory")
+            raise ValueError("give either server and cluster_key, or data_directory")
         self._owner = owner
         self._name = name
         self._timeout = timeout
@@ -171,15 +171,15 @@ class Client:
         if self._own_thread is not None:
             self._own_thread.stop()
 
-    # --- the calls of a `Connection` --------------------------------------------------------------
+    # --- the calls of a `MemberConnection` --------------------------------------------------------
 
     @property
     def owner(self) -> str:
-        """See `Connection`. A process that was forked from this one has another name."""
+        """See `MemberConnection`. A process that was forked from this one has another name."""
         return self._owner or f"{socket.gethostname()}:{os.getpid()}"
 
     async def propose(self, command: Command, /) -> int:
-        """See `Connection`."""
+        """See `MemberConnection`."""
         self._require_running()
         data = encode(command if self._name is None else (self._name, command))
         version: int = getattr(command, "state_version", 0)
@@ -194,7 +194,7 @@ class Client:
         return msgspec.msgpack.decode(outcome.data, type=int)
 
     async def query(self, query: Query[T], /) -> T:
-        """See `Connection`."""
+        """See `MemberConnection`."""
         self._require_running()
         reason = "no answer in time"
         try:
@@ -212,13 +212,13 @@ class Client:
             raise NoLeader(f"{reason}: nothing was read") from None
 
     async def wait(self, query: Query[T | None], /) -> T:
-        """See `Connection`. It goes on at another member if this one stops."""
+        """See `MemberConnection`. It goes on at another member if this one stops."""
         self._require_running()
         answer: T = await self._queries.ask(query, wait=True)
         return answer
 
     def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
-        """See `Connection`."""
+        """See `MemberConnection`."""
         with self._starting:
             if not self._is_started:
                 self.__enter__()

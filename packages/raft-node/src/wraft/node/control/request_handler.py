@@ -112,7 +112,7 @@ class RequestHandler:
         return Report(
             status=status,
             safety=describe_fault_tolerance(status).sentence,
-            session=member.session,
+            cluster_name=member.cluster_name,
             state=member.state_reference,
             bootstrap=member.bootstrapped,
             pid=os.getpid(),

@@ -147,8 +147,8 @@ class Report(msgspec.Struct, frozen=True, kw_only=True):
     status: Status
     safety: str
     """The fault tolerance of the cluster, as a sentence."""
-    session: str
-    """The session's public name."""
+    cluster_name: str
+    """Derived from the cluster key. It does not let anyone join."""
     state: str
     """The class of the state, "module:Class"."""
     bootstrap: bool

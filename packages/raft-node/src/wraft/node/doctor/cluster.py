@@ -15,7 +15,7 @@ def advice_without_majority(status: Status) -> str:
         return ""
     return (
         f"Start {', '.join(lost)} again. Only if their disks are lost for ever: stop this member "
-        "and run `wraft recover`."
+        "and run `wraft force-new-cluster`."
     )
 
 

@@ -45,21 +45,23 @@ def examine_running(directory: Path) -> Iterator[Finding]:
     yield from _examine_addresses(reports, own=report.status.node_id)
 
 
-def examine_stopped(directory: Path, session: str | None, network: Network) -> Iterator[Finding]:
+def examine_stopped(
+    directory: Path, cluster_key: str | None, network: Network
+) -> Iterator[Finding]:
     """Check what a member would find if it was started now.
 
-    :param session: the cluster key; None: the addresses cannot be checked
+    :param cluster_key: None: the addresses cannot be checked
     """
     identity = read_identity(directory)
     own = "" if identity is None else identity.node_id
     if identity is not None:
         yield Finding("member", f"{own} is not running.", "Start it with `wraft run`.")
     yield from examine_machine(directory, None)
-    if session is not None and network.introducers:
+    if cluster_key is not None and network.introducers:
         yield from examine_introducers(network)
         if not network.uses_tcp:
             return
-    if session is None or not (network.uses_tcp or (directory / ADDRESSES).exists()):
+    if cluster_key is None or not (network.uses_tcp or (directory / ADDRESSES).exists()):
         yield Finding(
             "address",
             "The addresses of the others were not checked.",
@@ -71,7 +73,7 @@ def examine_stopped(directory: Path, session: str | None, network: Network) -> I
     tcp = Network(
         listen, network.join, certificates=network.certificates, discover=network.discover
     )
-    transport = tcp.make_transport(session, addresses=directory / ADDRESSES)
+    transport = tcp.make_transport(cluster_key, addresses=directory / ADDRESSES)
     reports = asyncio.run(probe_addresses(transport))
     if network.discover and not reports:
         yield Finding(

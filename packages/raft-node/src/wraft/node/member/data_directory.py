@@ -35,8 +35,8 @@ class Identity(msgspec.Struct, frozen=True, kw_only=True):
 
     format: int = FORMAT
     node_id: NodeId
-    session: str
-    """The session's public name. The cluster key is not stored."""
+    cluster_name: str = msgspec.field(name="session")
+    """The cluster key is not stored."""
     state: str
     """The class of the state, "module:Class"."""
     bootstrap: bool = msgspec.field(name="found")
@@ -94,14 +94,14 @@ class DataDirectory:
 
         While there is no journal, `new` can still make the member bootstrap the cluster.
 
-        :raises DataDirectoryRefused: the member has another session or state than `new`
+        :raises DataDirectoryRefused: the member has another cluster name or state than `new`
         """
         stored = self.identity
         if stored is None:
             return new
-        if stored.session != new.session:
+        if stored.cluster_name != new.cluster_name:
             raise DataDirectoryRefused(
-                f"{self.path} belongs to a member of another session: use that cluster key, or "
+                f"{self.path} belongs to a member of another cluster: use its cluster key, or "
                 "another directory"
             )
         if _class_name(stored.state) != _class_name(new.state):

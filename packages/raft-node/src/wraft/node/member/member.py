@@ -37,13 +37,13 @@ Result = TypeVar("Result")
 
 
 class Member(Generic[Command, Result]):
-    """A member of a session's cluster. While the block runs, `member.node` is its `Node`.
+    """A member of a cluster. While the block runs, `member.node` is its `Node`.
 
     A `Member` runs once, in one event loop. To run the member again, make a new object with the
     same `data_directory`, or with the same `storage` and `node_id`.
 
     :param state: a new, empty state. The member replicates it
-    :param session: the cluster key, or any member's link
+    :param cluster_key: the cluster key, or any member's link
     :param listen: where to accept TCP connections, "0.0.0.0:7400"; with `join` alone, port 7400 of
         all interfaces
     :param join: the TCP addresses of members, "db1.example:7400". One that can be reached is enough
@@ -69,7 +69,7 @@ class Member(Generic[Command, Result]):
         connection
     :param on_event: called for each event of the transport. Must not raise
     :param metrics: counts what the node does. Give each member its own
-    :raises InvalidInvitationError: `session` contains no key
+    :raises InvalidInvitationError: `cluster_key` contains no key
     :raises InvalidConfig: an argument is invalid, or two exclude each other
     :raises ValueError: an introducer's address is malformed
     :raises InvalidState: `state` is not a valid State
@@ -81,7 +81,7 @@ class Member(Generic[Command, Result]):
     def __init__(
         self,
         state: State[Command, Result],
-        session: str,
+        cluster_key: str,
         *,
         listen: str | None = None,
         join: Sequence[str] = (),
@@ -102,16 +102,16 @@ class Member(Generic[Command, Result]):
         on_event: Callable[[Event], None] | None = None,
         metrics: Metrics | None = None,
     ) -> None:
-        check_type("session", session, str, "a cluster key or a member's link")
+        check_type("cluster_key", cluster_key, str, "a cluster key or a member's link")
         check_bootstrap(bootstrap, bootstrap_expect)
         check_type("config", config, Config | None, "a Config")
         check_type("metrics", metrics, Metrics | None, "a Metrics")
         _check_storage(data_directory, storage, node_id)
-        key = parse_invitation(session)
+        key = parse_invitation(cluster_key)
         webrtc = (introducer, ice_servers, introducer_token_file)
         network = Network(listen, join, advertise, certificates, *webrtc, discover=discover)
-        self.session = cluster_name(key)
-        """The session's public name, for logs. It does not let anyone join."""
+        self.cluster_name = cluster_name(key)
+        """Derived from the cluster key, for logs. It does not let anyone join."""
         self.bootstrapped = bootstrap
         """Whether this member has ever started the cluster. Final once the block is entered."""
         self.command_type: Any = types_of_apply(state)[0]
@@ -132,14 +132,14 @@ class Member(Generic[Command, Result]):
         """Lock the data directory, load the journal, and start the node.
 
         :raises DataDirectoryInUse: another process runs the member of this data directory
-        :raises DataDirectoryRefused: the directory is another session's or state's, or unusable
+        :raises DataDirectoryRefused: the directory is another cluster's or state's, or unusable
         :raises RaftError: as `Node` and `Node.__aenter__`
         """
         async with AsyncExitStack() as stack:
             storage = self._storage
             identity = Identity(
                 node_id=self._new_id,
-                session=self.session,
+                cluster_name=self.cluster_name,
                 state=self.state_reference,
                 bootstrap=self.bootstrapped,
             )
@@ -149,7 +149,7 @@ class Member(Generic[Command, Result]):
                 identity = directory.match_identity(identity)
                 directory.save_identity(identity)
                 storage = sqlite_storage(
-                    directory.journal, session=identity.session, node_id=identity.node_id
+                    directory.journal, cluster_name=identity.cluster_name, node_id=identity.node_id
                 )
                 stack.push_async_callback(storage.close)
             self.node_id = identity.node_id

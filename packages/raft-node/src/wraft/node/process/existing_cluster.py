@@ -1,6 +1,6 @@
-"""Finds out whether a session has a cluster, before a member bootstraps one.
+"""Finds out whether a cluster with this key exists, before a member bootstraps one.
 
-`--bootstrap` is often repeated after the data directory was lost. A second cluster in the session
+`--bootstrap` is often repeated after the data directory was lost. A second cluster with this key
 would go on without the data of the first. So a new member first connects to the others with a
 random id and listens. Members of a cluster greet each new peer at once, also without a leader.
 """
@@ -35,18 +35,17 @@ _POLL_INTERVAL: Final = 0.02
 _log = logging.getLogger("wraft.node")
 
 
-async def find_cluster(session: str, network: Network, *, name: str = "") -> NodeId | None:
-    """Return a member of the session's cluster, or None if none was heard.
+async def find_cluster(cluster_key: str, network: Network, *, name: str = "") -> NodeId | None:
+    """Return a member of the cluster with this key, or None if none was heard.
 
     Waits for an introducer, if the network has any, however long it takes: without it, nobody knows
     that there is no cluster. Servers that are reached over TCP may know that there is one. Returns
     soon if nobody else is there.
 
-    :param session: the cluster key
     :param name: the name of the new member. A leader that adds the listener as a learner forgets it
         soon after that member has connected
     """
-    transport = network.make_transport(session, accepts=False)
+    transport = network.make_transport(cluster_key, accepts=False)
     if not isinstance(transport, TransportWithStats):
         return None
     members: list[NodeId] = []
@@ -86,8 +85,8 @@ async def _wait_for_introducer(transport: IntroducerTransport, members: list[Nod
             if one.problem is not None and one not in logged:
                 logged.add(one)
                 _log.warning(
-                    "this member waits for the introducer %s, to see whether the session already "
-                    "has a cluster: %s",
+                    "this member waits for the introducer %s, to see whether the cluster "
+                    "already exists: %s",
                     one.address,
                     one.problem,
                 )

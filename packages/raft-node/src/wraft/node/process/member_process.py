@@ -40,8 +40,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     state: State[Any, Any]
     state_name: str
     """For `load_state`, which makes another empty state if a new member starts."""
-    session: str
-    """The cluster key."""
+    cluster_key: str
     network: Network
     data_directory: Path
     name: str | None = None
@@ -115,9 +114,9 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
     metrics = None if settings.metrics_port is None else Metrics()
     member: Member[Any, Any] = Member(
         settings.state,
-        settings.session,
+        settings.cluster_key,
         transport=settings.network.make_transport(
-            settings.session,
+            settings.cluster_key,
             addresses=settings.data_directory / ADDRESSES,
             on_event=shutdown.on_transport_event,
         ),
@@ -154,15 +153,15 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
 
 
 async def _may_bootstrap(settings: Settings) -> bool:
-    """Whether the session has no cluster. A member that lost its data joins the present one."""
+    """Whether no cluster has this key. A member that lost its data joins the present one."""
     found = await find_cluster(
-        settings.session,
+        settings.cluster_key,
         settings.network,
         name=settings.name or default_name(settings.data_directory),
     )
     if found is not None:
         _log.warning(
-            "--bootstrap has no effect: this session already has a cluster, with the member %s. "
+            "--bootstrap has no effect: the cluster already exists, with the member %s. "
             "This member joins it",
             found,
         )
@@ -173,15 +172,15 @@ def _log_start(member: Member[Any, Any], settings: Settings) -> None:
     fields = {
         "event": "Started",
         "member": member.node_id,
-        "session": member.session,
+        "cluster_name": member.cluster_name,
         "state": member.state_reference,
         "data": str(settings.data_directory),
         "bootstrap": member.bootstrapped,
     }
     _log.info(
-        "started member %s of session %s with the state %s in %s",
+        "started member %s of the cluster %s with the state %s in %s",
         member.node_id,
-        member.session,
+        member.cluster_name,
         member.state_reference,
         settings.data_directory,
         extra={"fields": fields},

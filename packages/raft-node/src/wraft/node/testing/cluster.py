@@ -80,8 +80,8 @@ class Cluster(Generic[Command, Result]):
             raise InvalidConfig(f"size is {size}, but must be odd: use `add` for one more member")
         if transport not in {"webrtc", "tcp"}:
             raise InvalidConfig(f"transport is {transport!r}, but must be 'webrtc' or 'tcp'")
-        self.session = new_key(Durability.DISK)
-        """The cluster key, with which more members can join."""
+        self.cluster_key = new_key(Durability.DISK)
+        """With it, more members can join."""
         self.timeout = timeout
         self._state = state
         self._directory = Path(directory)
@@ -214,10 +214,10 @@ class Cluster(Generic[Command, Result]):
         network = Network(introducer=self.introducer)
         if self._server is None:
             network = Network(listen="127.0.0.1:0", join=tuple(self._addresses.values()))
-        transport = network.make_transport(self.session)
+        transport = network.make_transport(self.cluster_key)
         member = Member(
             self._state(),
-            self.session,
+            self.cluster_key,
             transport=PartitionedTransport(transport, self._partitions),
             data_directory=self._directory / f"member-{number}",
             bootstrap=number == 0,

@@ -18,7 +18,7 @@ an attempt begins anew."""
 
 
 async def connect_two_members(url: str, ice_servers: Sequence[IceServer]) -> None:
-    """Open a data channel between two members in this process, in a session of their own.
+    """Open a data channel between two members in this process, with a key of their own.
 
     :param ice_servers: besides those of the introducer
     :raises StepFailed: they do not connect

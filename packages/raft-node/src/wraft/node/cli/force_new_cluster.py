@@ -1,4 +1,4 @@
-"""`wraft recover` starts a new cluster from one survivor, when a majority is lost for ever."""
+"""`wraft force-new-cluster` continues with one survivor, when a majority is lost for ever."""
 
 from __future__ import annotations
 
@@ -17,11 +17,11 @@ from wraft.node.exit_codes import ExitCode
 from wraft.node.member.adapters import sqlite_storage
 from wraft.node.member.data_directory import DataDirectory, Identity
 
-_CONFIRMATION: Final = "recover"
+_CONFIRMATION: Final = "force"
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments of `recover`."""
+    """Add the arguments of `force-new-cluster`."""
     add_data_option(parser)
     add_json_option(parser)
     parser.add_argument(
@@ -39,7 +39,7 @@ def run(options: argparse.Namespace) -> ExitCode:
     try:
         identity = directory.identity
         if identity is None or not directory.journal.exists():
-            raise DataDirectoryRefused(f"{directory.path} has no member to recover")
+            raise DataDirectoryRefused(f"{directory.path} has no member")
         _describe(asyncio.run(_survey(directory.journal, identity)))
         if not options.yes:
             _confirm()
@@ -49,7 +49,7 @@ def run(options: argparse.Namespace) -> ExitCode:
     if options.json:
         write_json(recovery)
     _write(
-        f"RECOVERED: member {recovery.node_id} is the only voter of generation "
+        f"NEW CLUSTER: member {recovery.node_id} is the only voter of generation "
         f"{recovery.generation}. It has {recovery.last_index} entries. "
         f"{recovery.not_known_committed} of them were not known to be committed, and are now.\n"
         f"Start it with: wraft run --data {directory.path} ... Start new members in new "
@@ -59,12 +59,12 @@ def run(options: argparse.Namespace) -> ExitCode:
 
 
 async def _survey(journal: Path, identity: Identity) -> Survivor:
-    storage = sqlite_storage(journal, session=identity.session, node_id=identity.node_id)
+    storage = sqlite_storage(journal, cluster_name=identity.cluster_name, node_id=identity.node_id)
     return await survey(storage, identity.node_id)
 
 
 async def _recover(journal: Path, identity: Identity) -> Recovery:
-    storage = sqlite_storage(journal, session=identity.session, node_id=identity.node_id)
+    storage = sqlite_storage(journal, cluster_name=identity.cluster_name, node_id=identity.node_id)
     return await recover_from_survivor(storage, identity.node_id, others_are_gone_for_ever=True)
 
 
@@ -77,7 +77,7 @@ def _describe(survivor: Survivor) -> None:
         f"{', '.join(survivor.gone)}.\n"
         "Entries that this member has not received are LOST, also if they were acknowledged. If a "
         "majority of the voters can still be started, start it instead: nothing is lost then.\n"
-        "If there are several survivors, recover the one whose last entry has the highest term, "
+        "If there are several survivors, use the one whose last entry has the highest term, "
         "and among those the one with most entries. Start all others with empty directories."
     )
 

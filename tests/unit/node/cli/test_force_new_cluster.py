@@ -1,4 +1,4 @@
-"""`wraft recover` warns, asks for confirmation, and changes nothing without it."""
+"""`wraft force-new-cluster` warns, asks for confirmation, and changes nothing without it."""
 
 import asyncio
 import io
@@ -63,8 +63,8 @@ def node_id(directory: Path) -> str:
 def test_after_the_confirmation_the_survivor_is_the_only_voter(
     survivor: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr("sys.stdin", Terminal("recover\n"))
-    assert main(["recover", "--data", str(survivor)]) == ExitCode.DONE
+    monkeypatch.setattr("sys.stdin", Terminal("force\n"))
+    assert main(["force-new-cluster", "--data", str(survivor)]) == ExitCode.DONE
     output = capsys.readouterr().err
     for text in (
         f"Member {node_id(survivor)} has",
@@ -72,7 +72,7 @@ def test_after_the_confirmation_the_survivor_is_the_only_voter(
         node_id(survivor.with_name("b")),
         "must NEVER start again",
         "are LOST",
-        'Type "recover" to continue:',
+        'Type "force" to continue:',
         "is the only voter of generation 1",
         f"wraft run --data {survivor}",
     ):
@@ -90,8 +90,8 @@ def test_after_the_confirmation_the_survivor_is_the_only_voter(
 def test_without_a_confirmation_nothing_is_changed(
     survivor: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    recover = ["recover", "--data", str(survivor)]
-    for stdin in Terminal("yes\n"), Terminal(""), io.StringIO("recover\n"):
+    recover = ["force-new-cluster", "--data", str(survivor)]
+    for stdin in Terminal("yes\n"), Terminal(""), io.StringIO("force\n"):
         monkeypatch.setattr("sys.stdin", stdin)
         assert main(recover) == ExitCode.USAGE
         assert "nothing was changed" in capsys.readouterr().err
@@ -108,7 +108,9 @@ def test_without_a_confirmation_nothing_is_changed(
 def test_a_directory_without_a_member_is_refused(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert main(["recover", "--data", str(tmp_path), "--yes"]) == ExitCode.FAILED
-    assert "has no member to recover" in capsys.readouterr().err
-    assert main(["recover", "--data", str(tmp_path / "missing"), "--yes"]) == ExitCode.FAILED
+    assert main(["force-new-cluster", "--data", str(tmp_path), "--yes"]) == ExitCode.FAILED
+    assert "has no member" in capsys.readouterr().err
+    assert (
+        main(["force-new-cluster", "--data", str(tmp_path / "missing"), "--yes"]) == ExitCode.FAILED
+    )
     assert "cannot be used: No such file" in capsys.readouterr().err
