@@ -22,7 +22,7 @@ def make_storage(setup: wire.Setup) -> Storage:
     if not setup.journal:
         return MemoryStorage()
     path = Path(setup.journal) / f"member-{setup.position}.sqlite"
-    return SqliteStorage(path, session="bench", node_id=IDS[setup.position])
+    return SqliteStorage(path, cluster_name="bench", node_id=IDS[setup.position])
 
 
 def status(node: Member) -> wire.Status:

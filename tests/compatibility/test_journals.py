@@ -36,7 +36,7 @@ Open = Callable[[], Awaitable[tuple[str, Storage]]]
 
 def in_a_file(path: Path) -> Open:
     async def opened() -> tuple[str, Storage]:
-        storage = SqliteStorage(path, session=SESSION)
+        storage = SqliteStorage(path, cluster_name=SESSION)
         return storage.node_id, storage
 
     return opened

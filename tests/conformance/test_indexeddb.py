@@ -3,8 +3,9 @@
 ``tests/browser/storage`` runs the suite in real browsers.
 """
 
+from wraft.core import StorageError
 from wraft.core.interfaces import Storage
-from wraft.storage.indexeddb import IndexedDbStorage, StorageClosed, journal_name
+from wraft.storage.indexeddb import IndexedDbStorage, journal_name
 from wraft.storage.indexeddb.fake import QUOTA, FakeIndexedDb, fake_browser
 from wraft.testing.conformance import StorageConformance
 
@@ -21,7 +22,7 @@ class TestIndexedDbStorage(StorageConformance):
     async def crash(self, storage: Storage) -> None:
         self.databases.lose_power()
         assert isinstance(storage, IndexedDbStorage)
-        storage._fail(StorageClosed("The page has crashed."))
+        storage._fail(StorageError("The page has crashed."))
 
     async def refuse_writes(self) -> None:
         self.databases.quota = self.databases.used + 10

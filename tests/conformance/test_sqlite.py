@@ -20,7 +20,7 @@ class TestSqlite(StorageConformance):
         self.crashes = 0
 
     async def open(self) -> Storage:
-        self.storage = SqliteStorage(self.path, session="a session")
+        self.storage = SqliteStorage(self.path, cluster_name="a session")
         return self.storage
 
     async def crash(self, storage: Storage) -> None:

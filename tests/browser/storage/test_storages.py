@@ -43,8 +43,8 @@ from wraft.storage.indexeddb import clear
 await clear(this_browser(), APP, SESSION)
 """
 SESSIONS = """
-from wraft.storage.indexeddb import sessions
-json.dumps(await sessions(this_browser(), APP))
+from wraft.storage.indexeddb import clusters
+json.dumps(await clusters(this_browser(), APP))
 """
 TWO_JOURNALS = """
 name = secrets.token_hex(8)
@@ -64,7 +64,8 @@ await third.storage.close()
 json.dumps([found, other.refused])
 """
 TWO_SYNCED_STORES = """
-from wraft.storage.indexeddb import StorageAltered, SyncedRecordStore
+from wraft.core import StorageError
+from wraft.storage.indexeddb import SyncedRecordStore
 name = synced_name(APP, SESSION, secrets.token_hex(8))
 one, other = SyncedRecordStore(this_browser(), name), SyncedRecordStore(this_browser(), name)
 await one.load()
@@ -76,7 +77,7 @@ await one.close()
 try:
     await other.start_incarnation(2)
     refused = None
-except StorageAltered as error:
+except StorageError as error:
     refused = str(error)
 await other.close()
 third = SyncedRecordStore(this_browser(), name)
@@ -85,7 +86,7 @@ await third.close()
 json.dumps([errors, refused, found.incarnation, found.record.decode()])
 """
 SIZE_OF_A_MISSING_DATABASE = """
-from wraft.storage.indexeddb.stored_sessions import _size
+from wraft.storage.indexeddb.stored_clusters import _size
 missing = journal_name(APP, SESSION, secrets.token_hex(8))
 json.dumps(await _size(this_browser(), missing))
 """
@@ -117,7 +118,7 @@ def check_conformance(page: Page) -> None:
 
 
 def check_clear(page: Page) -> None:
-    """A window can remove a session while its member runs. The member then stops."""
+    """A window can remove a cluster while its member runs. The member then stops."""
     assert run(page, START) >= 10
     assert run(page, SESSIONS) != {}
     lost, refused = run(page, CLEAR + WAIT_FOR_REFUSAL)
@@ -132,7 +133,7 @@ def check_two_writers(page: Page) -> None:
     """If two windows have loaded the same data, the second one to write fails."""
     found, refused = run(page, TWO_JOURNALS)
     assert found == [1]
-    assert refused.startswith("StorageAltered: Another window has written")
+    assert refused.startswith("StorageError: Another window has written")
     errors, refused, incarnation, record = run(page, TWO_SYNCED_STORES)
     assert (errors, incarnation, record) == ([None], 1, "vote")
     assert refused.startswith("Another window has written")

@@ -75,7 +75,7 @@ async def main(options: argparse.Namespace) -> None:
         Node(
             Values(),
             node_id=options.id,
-            storage=SqliteStorage(options.journal, session="hosts", node_id=options.id),
+            storage=SqliteStorage(options.journal, cluster_name="hosts", node_id=options.id),
             transport=transport,
             bootstrap=options.bootstrap,
         ) as node,

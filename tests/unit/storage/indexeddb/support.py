@@ -9,12 +9,12 @@ from wraft.storage.indexeddb.storage import SECOND_TRANSACTION
 from wraft.testing.conformance.waiting import turns
 
 APP = "todo"
-SESSION = "0123456789abcdef"
-OTHER_SESSION = "fedcba9876543210"
+CLUSTER = "0123456789abcdef"
+OTHER_CLUSTER = "fedcba9876543210"
 MEMBER = "00000000000000aa"
 OTHER_MEMBER = "00000000000000bb"
-NAME = journal_name(APP, SESSION, MEMBER)
-SYNCED_NAME = synced_name(APP, SESSION, MEMBER)
+NAME = journal_name(APP, CLUSTER, MEMBER)
+SYNCED_NAME = synced_name(APP, CLUSTER, MEMBER)
 
 LARGE = b"x" * SECOND_TRANSACTION
 """A record that starts a second transaction."""

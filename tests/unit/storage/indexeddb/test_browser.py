@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from wraft.core import StorageUnavailable
 from wraft.storage.indexeddb.browser import this_browser
-from wraft.storage.indexeddb.errors import StorageUnavailable
 
 
 class Page(ModuleType):

@@ -3,12 +3,14 @@ import asyncio
 import pytest
 
 from tests.unit.storage.indexeddb.support import NAME, settled, until_open
-from wraft.storage.indexeddb.connection import Connection, open_connection
-from wraft.storage.indexeddb.errors import StorageAltered, StorageFull, StorageRefused
+from wraft.core import StorageError, StorageFull
+from wraft.storage.indexeddb.connection import DatabaseConnection, open_connection
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage, FakeRequest
 
 
-async def connected(page: FakePage, losses: list[Exception], *, create: bool = True) -> Connection:
+async def connected(
+    page: FakePage, losses: list[Exception], *, create: bool = True
+) -> DatabaseConnection:
     return await open_connection(
         page.browser, NAME, on_lost=losses.append, on_aborted=lambda _: None, create=create
     )
@@ -28,7 +30,7 @@ async def test_a_new_database_has_only_its_head() -> None:
 async def test_a_missing_database_is_refused_if_it_must_not_be_created() -> None:
     databases = FakeIndexedDb()
     page = FakePage(databases)
-    with pytest.raises(StorageRefused):
+    with pytest.raises(StorageError):
         await connected(page, [], create=False)
     assert databases.stored == {}
     assert page.proxies == set()
@@ -71,7 +73,7 @@ async def test_a_removal_is_noticed_as_soon_as_the_database_is_open() -> None:
     assert not opening.done()
     databases.delete(FakeRequest(), NAME)
     databases.delete(FakeRequest(), NAME)
-    assert [type(loss) for loss in losses] == [StorageAltered]
+    assert [type(loss) for loss in losses] == [StorageError]
     assert NAME not in databases.stored
     assert (await opening).problem is losses[0]
 
@@ -80,9 +82,9 @@ async def test_a_closed_database_cannot_be_used() -> None:
     databases = FakeIndexedDb()
     connection = await connected(FakePage(databases), [])
     databases.evict(NAME)
-    with pytest.raises(StorageRefused):
+    with pytest.raises(StorageError):
         await connection.read(NAME)
-    with pytest.raises(StorageAltered):
+    with pytest.raises(StorageError):
         await connection.remove_above(0)
 
 

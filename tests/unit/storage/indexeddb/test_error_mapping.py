@@ -1,13 +1,7 @@
 import pytest
 
+from wraft.core import StorageError, StorageFull, UnsupportedVersion
 from wraft.storage.indexeddb.error_mapping import storage_error
-from wraft.storage.indexeddb.errors import (
-    IndexedDbError,
-    StorageAltered,
-    StorageFull,
-    StorageRefused,
-    UnknownFormat,
-)
 from wraft.storage.indexeddb.fake import FakeJsError
 
 
@@ -15,13 +9,13 @@ from wraft.storage.indexeddb.fake import FakeJsError
     "name, kind",
     [
         ("QuotaExceededError", StorageFull),
-        ("ConstraintError", StorageAltered),
-        ("VersionError", UnknownFormat),
-        ("AbortError", StorageRefused),
-        ("UnknownError", StorageRefused),
+        ("ConstraintError", StorageError),
+        ("VersionError", UnsupportedVersion),
+        ("AbortError", StorageError),
+        ("UnknownError", StorageError),
     ],
 )
-def test_an_error_of_the_browser_becomes_one_of_ours(name: str, kind: type[IndexedDbError]) -> None:
+def test_an_error_of_the_browser_becomes_one_of_ours(name: str, kind: type[StorageError]) -> None:
     error = FakeJsError(name, "the browser's words")
     found = storage_error(error)
     assert type(found) is kind

@@ -1,6 +1,6 @@
 import pytest
 
-from wraft.storage.indexeddb.errors import StorageDamaged
+from wraft.core import JournalDamaged
 from wraft.storage.indexeddb.journal import Block, Checkpoint, Records, encode_block, read_blocks
 
 
@@ -55,11 +55,11 @@ def test_a_first_block_that_does_not_acknowledge_the_others_is_refused() -> None
     ],
 )
 def test_a_gap_that_was_acknowledged_is_damage(blocks: tuple[Block, ...]) -> None:
-    with pytest.raises(StorageDamaged, match="database the name is damaged: number"):
+    with pytest.raises(JournalDamaged, match="database the name is damaged: number"):
         read(*blocks)
 
 
 @pytest.mark.parametrize("value", [b"", b"noise", encode_block(Records(1, 0, []))])
 def test_a_value_of_another_kind_is_damage(value: bytes) -> None:
-    with pytest.raises(StorageDamaged):
+    with pytest.raises(JournalDamaged):
         read_blocks("the name", [value])

@@ -15,14 +15,10 @@ from tests.unit.storage.indexeddb.support import (
     opened,
     settled,
 )
+from tests.unit.storage.refusals import is_refusal
+from wraft.core import InvalidConfig, StorageError, StorageFull
 from wraft.core.interfaces import BoundedStorage
-from wraft.storage.indexeddb import (
-    IndexedDbStorage,
-    InvalidName,
-    StorageClosed,
-    StorageFull,
-    StorageRefused,
-)
+from wraft.storage.indexeddb import IndexedDbStorage
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage
 from wraft.storage.indexeddb.storage import MOST_TRANSACTIONS, SECOND_TRANSACTION
 
@@ -142,7 +138,7 @@ async def test_a_transaction_that_fails_while_it_is_built_stores_nothing(failing
     page.storage._browser = replace(page.browser, **broken)
     (page.put if failing == "record" else page.put_checkpoint)(b"refused")
     await settled(databases)
-    assert isinstance(page.answers[b"refused"], StorageRefused)
+    assert is_refusal(page.answers[b"refused"], "refused access")
     assert reports == []
     await page.storage.close()
     journal = await loaded(databases)
@@ -157,7 +153,7 @@ async def test_close_stores_everything_and_leaves_nothing_open() -> None:
     await asyncio.sleep(0)
     page.put(b"too late")
     await closing
-    assert isinstance(page.answers.pop(b"too late"), StorageClosed)
+    assert is_refusal(page.answers.pop(b"too late"), "is closed")
     assert page.answers == dict.fromkeys(records(20))
     assert page.proxies == set()
     assert databases.stored[NAME].connections == []
@@ -177,7 +173,7 @@ async def test_writes_before_load_fail_and_a_closed_storage_does_not_load() -> N
     page = Page(FakeIndexedDb())
     page.put(b"early")
     page.put_checkpoint(b"early, too")
-    assert [type(error) for error in page.answers.values()] == [StorageClosed] * 2
+    assert [type(error) for error in page.answers.values()] == [StorageError] * 2
     await page.storage.close()
     with pytest.raises(RuntimeError, match="loads only once"):
         await page.storage.load()
@@ -234,5 +230,5 @@ async def test_a_record_must_be_bytes() -> None:
 
 def test_the_name_must_be_that_of_a_journal() -> None:
     for name in ("", "journal", SYNCED_NAME):
-        with pytest.raises(InvalidName, match="is not the name of a journal database"):
+        with pytest.raises(InvalidConfig, match="is not the name of a journal database"):
             Page(FakeIndexedDb(), name)

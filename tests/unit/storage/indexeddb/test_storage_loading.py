@@ -11,14 +11,14 @@ from tests.unit.storage.indexeddb.support import (
     opened,
     settled,
 )
-from wraft.storage.indexeddb import (
-    IndexedDbStorage,
-    StorageDamaged,
-    StorageRefused,
+from wraft.core import (
+    JournalDamaged,
+    StorageError,
     StorageUnavailable,
-    UnknownFormat,
-    WrongMember,
+    UnsupportedVersion,
+    WrongJournal,
 )
+from wraft.storage.indexeddb import IndexedDbStorage
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage, FakeUint8Array
 from wraft.storage.indexeddb.journal import Records, encode_block
 from wraft.storage.indexeddb.reading import PAGE
@@ -43,7 +43,7 @@ async def test_a_missing_record_is_damage_and_nothing_is_changed() -> None:
     data = databases.stored[NAME].data
     del data[2]
     before = dict(data)
-    with pytest.raises(StorageDamaged, match="number 2 is missing"):
+    with pytest.raises(JournalDamaged, match="number 2 is missing"):
         await loaded(databases)
     assert databases.stored[NAME].data == before
 
@@ -51,12 +51,12 @@ async def test_a_missing_record_is_damage_and_nothing_is_changed() -> None:
 @pytest.mark.parametrize(
     "key, value, error, message",
     [
-        (0, None, StorageDamaged, "head is missing"),
-        (0, f"2 {NAME}", UnknownFormat, "has format '2'"),
-        (0, f"1 {NAME.replace('00000000000000aa', OTHER_MEMBER)}", WrongMember, OTHER_MEMBER),
-        (1, "text", StorageDamaged, "is not a Uint8Array"),
-        (1, FakeUint8Array(b"noise"), StorageDamaged, "cannot be read"),
-        (1, FakeUint8Array(encode_block(Records(1, 0, []))), StorageDamaged, "has no records"),
+        (0, None, JournalDamaged, "head is missing"),
+        (0, f"2 {NAME}", UnsupportedVersion, "has format '2'"),
+        (0, f"1 {NAME.replace('00000000000000aa', OTHER_MEMBER)}", WrongJournal, OTHER_MEMBER),
+        (1, "text", JournalDamaged, "is not a Uint8Array"),
+        (1, FakeUint8Array(b"noise"), JournalDamaged, "cannot be read"),
+        (1, FakeUint8Array(encode_block(Records(1, 0, []))), JournalDamaged, "has no records"),
     ],
 )
 async def test_a_database_with_other_contents_is_refused(
@@ -73,11 +73,11 @@ async def test_a_database_that_the_browser_does_not_open_is_refused() -> None:
     databases = FakeIndexedDb()
     await loaded(databases)
     databases.version = 2
-    with pytest.raises(UnknownFormat, match="later version"):
+    with pytest.raises(UnsupportedVersion, match="later version"):
         await loaded(databases)
     databases.fail_open = FakeJsError("UnknownError", "Internal error opening backing store")
     page = Page(databases)
-    with pytest.raises(StorageRefused, match="backing store"):
+    with pytest.raises(StorageError, match="backing store"):
         await page.storage.load()
     assert page.proxies == set()
 

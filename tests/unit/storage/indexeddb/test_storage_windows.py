@@ -13,7 +13,8 @@ from tests.unit.storage.indexeddb.support import (
     settled,
     until_open,
 )
-from wraft.storage.indexeddb import StorageAltered
+from tests.unit.storage.refusals import is_refusal
+from wraft.core import StorageError
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakeRequest
 
 
@@ -26,7 +27,7 @@ async def test_the_second_window_that_writes_fails() -> None:
     await settled(databases)
     one.put(b"third")
     await settled(databases)
-    assert isinstance(other.answers[b"second"], StorageAltered)
+    assert is_refusal(other.answers[b"second"], "Another window has written")
     assert (await loaded(databases)).records == [b"first", b"third"]
 
 
@@ -37,7 +38,7 @@ async def test_a_second_transaction_of_the_other_window_is_never_loaded() -> Non
     await settled(databases)
     other.put(b"refused", LARGE)
     await settled(databases)
-    assert [type(answer) for answer in other.answers.values()] == [StorageAltered] * 2
+    assert [type(answer) for answer in other.answers.values()] == [StorageError] * 2
     assert len(databases.stored[NAME].data) == 3, "it has succeeded"
     assert (await loaded(databases)).records == [b"first"]
     later = await opened(databases)
@@ -59,7 +60,7 @@ async def test_the_second_window_fails_after_checkpoints_as_well(is_checkpoint: 
     (other.put_checkpoint if is_checkpoint else other.put)(b"late")
     one.put(b"third")
     await settled(databases)
-    assert isinstance(other.answers[b"late"], StorageAltered)
+    assert is_refusal(other.answers[b"late"], "Another window has written")
     journal = await loaded(databases)
     assert (journal.checkpoint, journal.records) == (b"larger checkpoint", [b"third"])
 
@@ -94,7 +95,7 @@ async def test_a_window_lets_another_one_remove_its_database_and_stops() -> None
     assert NAME not in databases.stored
     assert len(page.losses) == 1
     page.put(b"too late")
-    assert isinstance(page.answers[b"too late"], StorageAltered)
+    assert is_refusal(page.answers[b"too late"], "Another window has deleted")
     await page.storage.close()
     assert page.proxies == set()
 
@@ -105,7 +106,7 @@ async def test_a_removal_during_the_load_fails_the_load() -> None:
     loading = asyncio.ensure_future(page.storage.load())
     await until_open(databases)
     databases.delete(FakeRequest(), NAME)
-    with pytest.raises(StorageAltered, match="Another window has deleted"):
+    with pytest.raises(StorageError, match="Another window has deleted"):
         await loading
     assert page.proxies == set()
 
@@ -118,7 +119,7 @@ async def test_running_transactions_fail_when_the_browser_clears_the_site() -> N
     await settled(databases)
     page.put(b"later")
     assert len(page.losses) == 1
-    assert isinstance(page.answers.pop(b"later"), StorageAltered)
+    assert is_refusal(page.answers.pop(b"later"), "browser has closed")
     assert set(page.answers.values()) == set(page.losses)
 
 

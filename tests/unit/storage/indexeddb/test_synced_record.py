@@ -1,13 +1,8 @@
 import pytest
 
 from tests.unit.storage.indexeddb.support import SYNCED_NAME, Answers, settled
-from wraft.storage.indexeddb import (
-    StorageAltered,
-    StorageDamaged,
-    StorageFull,
-    SyncedData,
-    SyncedRecordStore,
-)
+from wraft.core import JournalDamaged, StorageError, StorageFull
+from wraft.storage.indexeddb import SyncedData, SyncedRecordStore
 from wraft.storage.indexeddb.fake import (
     FakeIndexedDb,
     FakeJsError,
@@ -75,7 +70,7 @@ async def test_only_one_of_two_windows_can_start_an_incarnation() -> None:
     await one.start_incarnation(1)
     answers: Answers = []
     one.put(b"vote", answers.append)
-    with pytest.raises(StorageAltered):
+    with pytest.raises(StorageError):
         await other.start_incarnation(2)
     assert answers == [None]
     assert await loaded(databases) == SyncedData(1, b"vote")
@@ -118,5 +113,5 @@ async def test_a_database_with_other_contents_is_damaged(
     databases = FakeIndexedDb()
     await loaded(databases)
     databases.stored[SYNCED_NAME].data[1] = FakeUint8Array(encode_block(block))
-    with pytest.raises(StorageDamaged, match=message):
+    with pytest.raises(JournalDamaged, match=message):
         await loaded(databases)

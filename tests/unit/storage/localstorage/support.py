@@ -9,11 +9,11 @@ from wraft.storage.localstorage.fake import FakeArea, FakeJsError
 T = TypeVar("T")
 
 APP = "todo"
-SESSION = "0123456789abcdef"
-OTHER_SESSION = "fedcba9876543210"
+CLUSTER = "0123456789abcdef"
+OTHER_CLUSTER = "fedcba9876543210"
 MEMBER = "00000000000000aa"
 OTHER_MEMBER = "00000000000000bb"
-PREFIX = journal_prefix(APP, SESSION, MEMBER)
+PREFIX = journal_prefix(APP, CLUSTER, MEMBER)
 
 
 def run(coroutine: Coroutine[Any, Any, T]) -> T:

@@ -4,8 +4,8 @@ from typing import Any
 
 import pytest
 
+from wraft.core import StorageUnavailable
 from wraft.storage.localstorage.area import code_units, keys_under, local_area
-from wraft.storage.localstorage.errors import StorageUnavailable
 from wraft.storage.localstorage.fake import FakeArea, FakeJsError, Missing
 
 

@@ -1,7 +1,7 @@
 import pytest
 
 from tests.unit.storage.localstorage.support import PREFIX
-from wraft.storage.localstorage.errors import StorageDamaged
+from wraft.core import JournalDamaged
 from wraft.storage.localstorage.fake import FakeArea, Missing
 from wraft.storage.localstorage.journal import encode_checkpoint, read_journal
 from wraft.storage.localstorage.packing import pack
@@ -66,7 +66,7 @@ def test_records_that_the_checkpoint_replaced_do_not_count() -> None:
 def test_missing_and_changed_keys_are_damage(items: dict[str, str], key: str, what: str) -> None:
     area = area_with(**items)
     before = dict(area.items)
-    with pytest.raises(StorageDamaged) as caught:
+    with pytest.raises(JournalDamaged) as caught:
         read_journal(area, PREFIX)
     assert f"at the key {PREFIX}{key}: " in str(caught.value)
     assert what in str(caught.value)
@@ -76,7 +76,7 @@ def test_missing_and_changed_keys_are_damage(items: dict[str, str], key: str, wh
 def test_a_journal_without_its_owner_key_is_damaged() -> None:
     area = area_with(**{R1: "a"})
     area.removeItem(PREFIX + "owner")
-    with pytest.raises(StorageDamaged, match=r"owner: it is missing, so a part .* was removed"):
+    with pytest.raises(JournalDamaged, match=r"owner: it is missing, so a part .* was removed"):
         read_journal(area, PREFIX)
 
 
@@ -88,5 +88,5 @@ def test_a_key_can_disappear_during_the_load(name: str) -> None:
 
     area = Fleeting()
     area.items = area_with(**{R1: "a", "checkpoint": encode_checkpoint(0, b"c")}).items
-    with pytest.raises(StorageDamaged, match=f"{name}: it is missing"):
+    with pytest.raises(JournalDamaged, match=f"{name}: it is missing"):
         read_journal(area, PREFIX)

@@ -2,22 +2,22 @@ from typing import Any
 
 import pytest
 
-from tests.unit.storage.localstorage.support import APP, MEMBER, PREFIX, SESSION
-from wraft.storage.localstorage.errors import InvalidName
+from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER, PREFIX
+from wraft.core import InvalidConfig
 from wraft.storage.localstorage.keys import (
     app_prefix,
     check_journal_prefix,
+    cluster_prefix,
     journal_prefix,
     record_name,
     sequence_of,
-    session_prefix,
 )
 
 
 def test_each_prefix_starts_with_the_one_before() -> None:
     assert app_prefix("my-app_2") == "raft/my-app_2/"
-    assert session_prefix("todo", SESSION) == f"raft/todo/{SESSION}/"
-    assert journal_prefix("todo", SESSION, MEMBER) == f"raft/todo/{SESSION}/{MEMBER}/"
+    assert cluster_prefix("todo", CLUSTER) == f"raft/todo/{CLUSTER}/"
+    assert journal_prefix("todo", CLUSTER, MEMBER) == f"raft/todo/{CLUSTER}/{MEMBER}/"
     assert check_journal_prefix(PREFIX) == PREFIX
 
 
@@ -25,29 +25,31 @@ def test_each_prefix_starts_with_the_one_before() -> None:
     "app", ["", "a/b", "../x", "Todo", "-a", "a b", "a\n", "größe", "x" * 33, "٣", None]
 )
 def test_a_name_that_cannot_be_an_app_is_refused(app: Any) -> None:
-    with pytest.raises(InvalidName, match="app must be 1 to 32 of a-z"):
+    with pytest.raises(InvalidConfig, match="app must be 1 to 32 of a-z"):
         app_prefix(app)
 
 
-@pytest.mark.parametrize("session", ["", SESSION.upper(), f"{SESSION[:-1]}/", SESSION * 2, 5])
-def test_a_name_that_cannot_be_a_session_is_refused_and_not_repeated(session: Any) -> None:
-    """It could be the secret key of the session."""
-    with pytest.raises(InvalidName, match="session must be the first 16") as caught:
-        session_prefix(APP, session)
-    assert not session or str(session) not in str(caught.value)
+@pytest.mark.parametrize("cluster_name", ["", CLUSTER.upper(), f"{CLUSTER[:-1]}/", CLUSTER * 2, 5])
+def test_a_name_that_cannot_be_a_cluster_is_refused_and_not_repeated(cluster_name: Any) -> None:
+    """It could be the cluster key."""
+    with pytest.raises(InvalidConfig, match="cluster_name must be the first 16") as caught:
+        cluster_prefix(APP, cluster_name)
+    assert not cluster_name or str(cluster_name) not in str(caught.value)
 
 
 @pytest.mark.parametrize("member", ["", "zz", MEMBER + "0", None])
 def test_a_name_that_cannot_be_a_member_is_refused(member: Any) -> None:
-    with pytest.raises(InvalidName, match="member must be 16 hexadecimal digits"):
-        journal_prefix(APP, SESSION, member)
+    with pytest.raises(InvalidConfig, match="member must be 16 hexadecimal digits"):
+        journal_prefix(APP, CLUSTER, member)
 
 
 @pytest.mark.parametrize("prefix", ["", PREFIX[:-1], PREFIX + "r", PREFIX + "/", f"b{PREFIX}"])
 def test_another_prefix_is_refused(prefix: str) -> None:
-    with pytest.raises(InvalidName, match=r"is not the prefix of a journal: use journal_prefix\("):
+    with pytest.raises(
+        InvalidConfig, match=r"is not the prefix of a journal: use journal_prefix\("
+    ):
         check_journal_prefix(prefix)
-    with pytest.raises(InvalidName, match="app must be"):
+    with pytest.raises(InvalidConfig, match="app must be"):
         check_journal_prefix(PREFIX.replace("todo", "TODO"))
 
 

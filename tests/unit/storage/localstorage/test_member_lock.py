@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
-from tests.unit.storage.localstorage.support import APP, MEMBER, OTHER_MEMBER, PREFIX, SESSION
-from wraft.storage.localstorage.errors import InvalidName, LocksUnavailable, MemberInUse
+from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER, OTHER_MEMBER, PREFIX
+from wraft.core import InvalidConfig, StorageError, StorageInUse
 from wraft.storage.localstorage.fake import FakeJsError, Missing
 from wraft.storage.localstorage.member_lock import lock_member
 
@@ -116,18 +116,18 @@ async def settled() -> None:
 
 
 async def test_one_tab_at_a_time_holds_the_lock_of_a_member(locks: Locks) -> None:
-    lock = await lock_member(APP, SESSION, MEMBER)
-    with pytest.raises(MemberInUse, match="Another tab of this browser already runs"):
-        await lock_member(APP, SESSION, MEMBER)
+    lock = await lock_member(APP, CLUSTER, MEMBER)
+    with pytest.raises(StorageInUse, match="Another tab of this browser already runs"):
+        await lock_member(APP, CLUSTER, MEMBER)
     assert locks.held == {PREFIX} == {lock.name}
     lock.release()
     lock.release()
     await settled()
     assert locks.held == set()
     assert not any(callback.alive for callback in locks.callbacks)
-    await lock_member(APP, SESSION, MEMBER)
-    await lock_member(APP, SESSION, OTHER_MEMBER)
-    await lock_member("bench", SESSION, MEMBER)
+    await lock_member(APP, CLUSTER, MEMBER)
+    await lock_member(APP, CLUSTER, OTHER_MEMBER)
+    await lock_member("bench", CLUSTER, MEMBER)
     assert len(locks.held) == 3
 
 
@@ -136,19 +136,19 @@ async def test_a_page_without_web_locks_is_refused(
     monkeypatch: pytest.MonkeyPatch, navigator: object
 ) -> None:
     open_page(monkeypatch, navigator)
-    with pytest.raises(LocksUnavailable, match="only over https and on localhost"):
-        await lock_member(APP, SESSION, MEMBER)
+    with pytest.raises(StorageError, match="only over https and on localhost"):
+        await lock_member(APP, CLUSTER, MEMBER)
 
 
 async def test_a_page_that_may_not_use_web_locks_is_refused(locks: Locks) -> None:
     locks.error = FakeJsError("SecurityError", "a reason")
-    with pytest.raises(LocksUnavailable, match="a reason"):
-        await lock_member(APP, SESSION, MEMBER)
+    with pytest.raises(StorageError, match="a reason"):
+        await lock_member(APP, CLUSTER, MEMBER)
     assert [callback.alive for callback in locks.callbacks] == [False]
 
 
 async def test_a_stolen_lock_raises_no_error(locks: Locks) -> None:
-    lock = await lock_member(APP, SESSION, MEMBER)
+    lock = await lock_member(APP, CLUSTER, MEMBER)
     locks.promises[0].future.set_exception(FakeJsError("AbortError", "stolen"))
     await settled()
     lock.release()
@@ -156,7 +156,7 @@ async def test_a_stolen_lock_raises_no_error(locks: Locks) -> None:
 
 
 async def test_a_cancelled_request_holds_no_lock(locks: Locks) -> None:
-    task = asyncio.get_running_loop().create_task(lock_member(APP, SESSION, MEMBER))
+    task = asyncio.get_running_loop().create_task(lock_member(APP, CLUSTER, MEMBER))
     await asyncio.sleep(0)
     task.cancel()
     with pytest.raises(asyncio.CancelledError):
@@ -167,6 +167,6 @@ async def test_a_cancelled_request_holds_no_lock(locks: Locks) -> None:
 
 
 async def test_the_names_are_checked(locks: Locks) -> None:
-    with pytest.raises(InvalidName):
+    with pytest.raises(InvalidConfig):
         await lock_member(APP, "", MEMBER)
     assert locks.callbacks == []

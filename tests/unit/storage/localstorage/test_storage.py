@@ -13,15 +13,9 @@ from tests.unit.storage.localstorage.support import (
     opened,
     run,
 )
+from tests.unit.storage.refusals import is_refusal
+from wraft.core import InvalidConfig, JournalDamaged, StorageError, StorageFull
 from wraft.storage.localstorage import LocalStorage
-from wraft.storage.localstorage.errors import (
-    InvalidName,
-    StorageAltered,
-    StorageClosed,
-    StorageDamaged,
-    StorageFull,
-    StorageRefused,
-)
 from wraft.storage.localstorage.fake import FakeArea, FakeJsError, Missing
 
 FIRST = f"{PREFIX}r000000000001"
@@ -67,7 +61,7 @@ def test_a_record_must_be_bytes() -> None:
 
 
 def test_the_prefix_must_be_that_of_a_journal() -> None:
-    with pytest.raises(InvalidName):
+    with pytest.raises(InvalidConfig):
         LocalStorage(FakeArea(), PREFIX[:-1])
 
 
@@ -82,13 +76,13 @@ def test_a_storage_loads_once() -> None:
 def test_writes_before_load_and_after_close_fail() -> None:
     area = FakeArea()
     storage = LocalStorage(area, PREFIX)
-    assert isinstance(append(storage, b"early"), StorageClosed)
-    assert isinstance(checkpoint(storage, b"early"), StorageClosed)
+    assert is_refusal(append(storage, b"early"), "not loaded yet")
+    assert is_refusal(checkpoint(storage, b"early"), "not loaded yet")
     assert area.items == {}
     run(storage.load())
     run(storage.close())
-    assert isinstance(append(storage, b"late"), StorageClosed)
-    assert isinstance(checkpoint(storage, b"late"), StorageClosed)
+    assert is_refusal(append(storage, b"late"), "is closed")
+    assert is_refusal(checkpoint(storage, b"late"), "is closed")
     assert loaded(area).records == []
 
 
@@ -110,7 +104,7 @@ def test_an_area_that_cannot_be_read_is_refused() -> None:
 
     area = Forbidden()
     area.setItem("k", "v")
-    with pytest.raises(StorageRefused, match="a reason"):
+    with pytest.raises(StorageError, match="a reason"):
         run(LocalStorage(area, PREFIX).load())
 
 
@@ -119,7 +113,7 @@ def test_every_error_of_the_browser_fails_the_write() -> None:
     storage = opened(area)
     del area.items  # now every access fails
     refused = append(storage, b"1")
-    assert isinstance(refused, StorageRefused)
+    assert isinstance(refused, StorageError)
     area.items = {}
     assert append(storage, b"2") is refused
 
@@ -130,10 +124,10 @@ def test_a_checkpoint_counts_even_if_the_old_records_cannot_be_removed() -> None
     append(storage, b"1")
     fail(area, "remove", "/r")
     assert checkpoint(storage, b"all") is None
-    assert isinstance(append(storage, b"2"), StorageRefused)
+    assert is_refusal(append(storage, b"2"), "refused access")
     storage = LocalStorage(area, PREFIX)
     assert run(storage.load()).checkpoint == b"all"
-    assert isinstance(append(storage, b"2"), StorageRefused)
+    assert is_refusal(append(storage, b"2"), "refused access")
     assert FIRST in area.items
     area.before_change = None
     assert (loaded(area).checkpoint, loaded(area).records) == (b"all", [])
@@ -152,7 +146,7 @@ def test_a_member_notices_that_its_journal_was_removed(
     append(storage, b"1")
     area.clear()
     refused = write(storage, b"2")
-    assert isinstance(refused, StorageAltered)
+    assert isinstance(refused, StorageError)
     assert "was removed" in str(refused)
     assert append(storage, b"3") is refused
     assert area.items == {}
@@ -163,10 +157,10 @@ def test_only_the_window_that_loaded_last_can_write() -> None:
     early, late = opened(area), opened(area)
     assert append(late, b"1") is None
     refused = append(early, b"2")
-    assert isinstance(refused, StorageAltered)
+    assert isinstance(refused, StorageError)
     assert "Another window" in str(refused)
     assert checkpoint(opened(area), b"all") is None
-    assert isinstance(append(late, b"2"), StorageAltered)
+    assert is_refusal(append(late, b"2"), "Another window has opened")
     assert loaded(area).checkpoint == b"all"
 
 
@@ -176,9 +170,9 @@ def test_a_damaged_journal_is_not_changed() -> None:
     area.setItem(FIRST, "\u20ac")
     before = dict(area.items)
     storage = LocalStorage(area, PREFIX)
-    with pytest.raises(StorageDamaged):
+    with pytest.raises(JournalDamaged):
         run(storage.load())
-    assert isinstance(append(storage, b"2"), StorageClosed)
+    assert is_refusal(append(storage, b"2"), "not loaded yet")
     assert area.items == before
 
 
@@ -190,7 +184,7 @@ def test_the_next_load_returns_the_shutdown_marker() -> None:
     storage = opened(area)
     append(storage, b"one")
     storage.shut_down("start 7, cleanly")
-    assert isinstance(append(storage, b"late"), StorageClosed)
+    assert is_refusal(append(storage, b"late"), "shut down")
     storage.shut_down("start 8")
     assert loaded(area).shutdown_marker == "start 7, cleanly"
     assert loaded(area).shutdown_marker is None, "the load before did not shut down"
@@ -212,7 +206,7 @@ def test_a_storage_whose_writes_fail_stores_no_marker() -> None:
     storage = opened(area)
     fail(area, "set", "owner")
     storage.shut_down("start 7")
-    assert isinstance(storage.problem, StorageRefused)
+    assert is_refusal(storage.problem, "refused access")
     area.before_change = None
     assert loaded(area).shutdown_marker is None
     replaced = opened(area)

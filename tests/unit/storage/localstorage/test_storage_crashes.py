@@ -15,19 +15,20 @@ from hypothesis.stateful import (
 
 from tests.unit.storage.localstorage.support import (
     APP,
+    CLUSTER,
     MEMBER,
     PREFIX,
-    SESSION,
     append,
     checkpoint,
     loaded,
     opened,
     run,
 )
-from wraft.storage.localstorage import LocalStorage, StorageDamaged, StorageFull, clear, find_member
+from wraft.core import JournalDamaged, StorageFull
+from wraft.storage.localstorage import LocalStorage, clear, find_member
 from wraft.storage.localstorage.fake import FakeArea
 
-FOREIGN = {"theme": "dark", "raft/todo2/x": "1", f"raft/todo/{SESSION}0/y": "2"}
+FOREIGN = {"theme": "dark", "raft/todo2/x": "1", f"raft/todo/{CLUSTER}0/y": "2"}
 Contents = tuple[bytes | None, tuple[bytes, ...]]
 
 CONTENT = st.one_of(
@@ -123,14 +124,14 @@ class CrashingTab(RuleBasedStateMachine):
 
     @rule(changes=st.integers(0, 12))
     def clear(self, changes: int) -> None:
-        """Clear the session. If that crashes, the rest must not look like a shorter journal."""
-        if self.crashes(changes, lambda: clear(self.area, APP, SESSION)) and changes:
-            if find_member(self.area, APP, SESSION) == MEMBER:
-                with pytest.raises(StorageDamaged):
+        """Clear the cluster. If that crashes, the rest must not look like a shorter journal."""
+        if self.crashes(changes, lambda: clear(self.area, APP, CLUSTER)) and changes:
+            if find_member(self.area, APP, CLUSTER) == MEMBER:
+                with pytest.raises(JournalDamaged):
                     loaded(self.area)
-            clear(self.area, APP, SESSION)
+            clear(self.area, APP, CLUSTER)
         elif changes:
-            assert find_member(self.area, APP, SESSION) is None
+            assert find_member(self.area, APP, CLUSTER) is None
         if changes:
             self.acknowledged = (None, ())
         assert self.restart() == self.acknowledged

@@ -5,7 +5,7 @@ import pytest
 from tests.unit.storage.localstorage.support import (
     APP,
     MEMBER,
-    OTHER_SESSION,
+    OTHER_CLUSTER,
     PREFIX,
     append,
     checkpoint,
@@ -13,9 +13,9 @@ from tests.unit.storage.localstorage.support import (
     loaded,
     opened,
 )
+from wraft.core import JournalDamaged, StorageFull
 from wraft.storage.localstorage import LocalStorage, journal_prefix
 from wraft.storage.localstorage.area import QUOTA
-from wraft.storage.localstorage.errors import StorageDamaged, StorageFull
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.storage.localstorage.packing import is_packed
 
@@ -84,14 +84,14 @@ def test_a_missing_record_is_found_while_records_are_packed() -> None:
     area, storage = full()
     area.removeItem(f"{PREFIX}r000000000001")
     refused = checkpoint(storage, b"\xff" * 1000)
-    assert isinstance(refused, StorageDamaged)
+    assert isinstance(refused, JournalDamaged)
     assert append(storage, b"") is refused
 
 
 def test_free_space_is_the_quota_minus_this_journal_and_all_others() -> None:
     area = FakeArea()
     area.setItem("theirs", "x" * 1000)
-    storage, other = opened(area), opened(area, journal_prefix(APP, OTHER_SESSION, MEMBER))
+    storage, other = opened(area), opened(area, journal_prefix(APP, OTHER_CLUSTER, MEMBER))
     before = storage.free_space()
     assert before == QUOTA - area.used
     for _ in range(30):

@@ -14,7 +14,7 @@ import sys
 
 from wraft.storage.sqlite import SqliteStorage
 
-SESSION = "0123456789abcdef"
+CLUSTER = "0123456789abcdef"
 
 
 async def write(storage: SqliteStorage) -> None:
@@ -26,7 +26,7 @@ async def write(storage: SqliteStorage) -> None:
 
 def main() -> None:
     path, state, end = sys.argv[1:]
-    storage = SqliteStorage(path, session=SESSION)
+    storage = SqliteStorage(path, cluster_name=CLUSTER)
     if state == "loaded":
         asyncio.run(write(storage))
     if os.fork() == 0:

@@ -9,13 +9,13 @@ from pathlib import Path
 
 from wraft.storage.sqlite import Journal, SqliteStorage
 
-SESSION = "0123456789abcdef"
+CLUSTER = "0123456789abcdef"
 
 
 @asynccontextmanager
 async def opened(path: Path) -> AsyncIterator[SqliteStorage]:
     """A loaded storage, closed at the end."""
-    storage = SqliteStorage(path, session=SESSION)
+    storage = SqliteStorage(path, cluster_name=CLUSTER)
     try:
         await storage.load()
         yield storage
@@ -25,7 +25,7 @@ async def opened(path: Path) -> AsyncIterator[SqliteStorage]:
 
 async def loaded(path: Path) -> Journal:
     """What a new storage loads."""
-    storage = SqliteStorage(path, session=SESSION)
+    storage = SqliteStorage(path, cluster_name=CLUSTER)
     try:
         return await storage.load()
     finally:

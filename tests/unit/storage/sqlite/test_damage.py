@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.support import files, flip, killed, loaded, size, written
-from wraft.storage.sqlite import Journal, SqliteStorageError, StorageDamaged, WrongJournal, journal
+from wraft.core import JournalDamaged, StorageError, WrongJournal
+from wraft.storage.sqlite import Journal, journal
 
 RECORDS = [f"record {number} ".encode() * (1 + number * 3) for number in range(30)]
 """The largest do not fit into one page."""
@@ -22,12 +23,12 @@ async def path(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path / "good.db"
 
 
-async def found(path: Path) -> Journal | SqliteStorageError:
+async def found(path: Path) -> Journal | StorageError:
     """The journal, or the error of loading it. An error must not change any file."""
     before = files(path)
     try:
         return await loaded(path)
-    except SqliteStorageError as error:
+    except StorageError as error:
         result = error
     assert files(path) == before, f"something was changed: {result}"
     return result
@@ -51,7 +52,7 @@ async def test_a_changed_byte_is_found_or_harmless(path: Path) -> None:
         result = await found(damaged)
         if isinstance(result, Exception):
             errors += 1
-            assert isinstance(result, StorageDamaged | WrongJournal), f"byte {offset}: {result!r}"
+            assert isinstance(result, JournalDamaged | WrongJournal), f"byte {offset}: {result!r}"
         else:
             assert result == Journal(RECORDS, CHECKPOINT), f"byte {offset} changed the journal"
     assert errors > flips // 2
@@ -68,7 +69,7 @@ async def test_a_changed_byte_in_the_log_costs_at_most_the_last_commit(tmp_path:
         flip(Path(f"{damaged}-wal"), offset)
         result = await found(damaged)
         if isinstance(result, Exception):
-            assert isinstance(result, StorageDamaged), f"byte {offset}: {result!r}"
+            assert isinstance(result, JournalDamaged), f"byte {offset}: {result!r}"
         else:
             assert result in (Journal(records), Journal(records[:-1])), f"byte {offset}"
 
@@ -77,10 +78,10 @@ async def test_a_changed_byte_in_the_log_costs_at_most_the_last_commit(tmp_path:
 async def test_a_shortened_file_is_found(path: Path, length: int) -> None:
     with path.open("r+b") as file:
         file.truncate(length)
-    assert isinstance(await found(path), StorageDamaged | WrongJournal)
+    assert isinstance(await found(path), JournalDamaged | WrongJournal)
 
 
 async def test_a_wrong_list_of_free_pages_is_found(path: Path) -> None:
     """No record has changed, but the next one could overwrite another."""
     flip(path, 39)
-    assert isinstance(await found(path), StorageDamaged)
+    assert isinstance(await found(path), JournalDamaged)

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.storage.sqlite.support import SESSION, files, killed, loaded
-from wraft.storage.sqlite import StorageDamaged, StorageInUse, WrongSession
+from tests.unit.storage.sqlite.support import CLUSTER, files, killed, loaded
+from wraft.core import JournalDamaged, StorageInUse, WrongJournal
 from wraft.storage.sqlite.database import Database
 
 
@@ -17,11 +17,11 @@ def path(tmp_path: Path) -> Path:
 
 
 def open_and_close(path: Path) -> None:
-    Database(path, SESSION, None).close()
+    Database(path, CLUSTER, None).close()
 
 
 def test_all_files_of_a_running_member_are_private(path: Path) -> None:
-    database = Database(path, SESSION, None)
+    database = Database(path, CLUSTER, None)
     database.read()
     database.start_writing()
     assert {stat.S_IMODE(one.stat().st_mode) for one in path.parent.iterdir()} == {0o600}
@@ -41,7 +41,7 @@ def test_a_file_that_another_program_has_open_is_in_use(path: Path) -> None:
 
 def test_other_programs_stay_excluded_after_a_second_attempt_to_open(path: Path) -> None:
     """To open and close a file removes the POSIX locks that the process has on it."""
-    database = Database(path, SESSION, None)
+    database = Database(path, CLUSTER, None)
     with pytest.raises(StorageInUse):
         open_and_close(path)
     code = (
@@ -55,7 +55,7 @@ def test_other_programs_stay_excluded_after_a_second_attempt_to_open(path: Path)
 
 
 def test_every_commit_waits_for_the_disk(path: Path) -> None:
-    database = Database(path, SESSION, None)
+    database = Database(path, CLUSTER, None)
     settings = {
         name: database._connection.execute(f"PRAGMA {name}").fetchone()[0]
         for name in ("journal_mode", "synchronous", "locking_mode")
@@ -69,7 +69,7 @@ async def test_the_log_of_a_killed_member_must_not_be_missing(path: Path) -> Non
     log = path.with_name("member.db-wal")
     content = log.read_bytes()
     log.unlink()
-    with pytest.raises(StorageDamaged, match="-wal is missing"):
+    with pytest.raises(JournalDamaged, match="-wal is missing"):
         open_and_close(path)
     log.write_bytes(content)
     assert (await loaded(path)).records == [b"first", b"second"]
@@ -83,7 +83,7 @@ async def test_the_log_may_be_missing_after_another_program_merged_it(path: Path
             other.execute(statement).fetchall()
         other.close()
         if statement.startswith("SELECT"):
-            with pytest.raises(StorageDamaged):
+            with pytest.raises(JournalDamaged):
                 open_and_close(path)
     assert (await loaded(path)).records == [b"first", b"second"]
 
@@ -91,7 +91,7 @@ async def test_the_log_may_be_missing_after_another_program_merged_it(path: Path
 async def test_the_journal_of_a_killed_member_survives_a_refused_opening(path: Path) -> None:
     await killed(path, [b"first", b"second"])
     for _ in range(2):
-        with pytest.raises(WrongSession):
+        with pytest.raises(WrongJournal):
             Database(path, "another", None)
     assert (await loaded(path)).records == [b"first", b"second"]
 
@@ -101,6 +101,6 @@ async def test_a_damaged_log_is_not_changed(path: Path) -> None:
     log = path.with_name("member.db-wal")
     log.write_bytes(b"\0" * 10 + log.read_bytes()[10:])
     before = files(path)
-    with pytest.raises(StorageDamaged):
+    with pytest.raises(JournalDamaged):
         open_and_close(path)
     assert files(path) == before

@@ -3,8 +3,8 @@ from pathlib import Path
 
 import pytest
 
+from wraft.core import JournalDamaged, StorageError, StorageFull, StorageInUse
 from wraft.storage.sqlite.error_mapping import storage_error
-from wraft.storage.sqlite.errors import StorageDamaged, StorageFull, StorageInUse, StorageRefused
 
 PATH = Path("/data/member.db")
 
@@ -21,12 +21,12 @@ def sqlite_error(code: int) -> sqlite3.Error:
         (sqlite_error(sqlite3.SQLITE_FULL), StorageFull, "is full"),
         (sqlite_error(sqlite3.SQLITE_BUSY), StorageInUse, "already open"),
         (sqlite_error(sqlite3.SQLITE_BUSY_RECOVERY), StorageInUse, "already open"),
-        (sqlite_error(sqlite3.SQLITE_CORRUPT), StorageDamaged, "the words of SQLite"),
-        (sqlite_error(sqlite3.SQLITE_NOTADB), StorageDamaged, "the words of SQLite"),
-        (sqlite_error(sqlite3.SQLITE_ERROR), StorageDamaged, "the words of SQLite"),
-        (sqlite_error(sqlite3.SQLITE_READONLY), StorageRefused, "not writable"),
-        (sqlite_error(sqlite3.SQLITE_IOERR_FSYNC), StorageRefused, "the words of SQLite"),
-        (PermissionError(13, "Permission denied"), StorageRefused, "Permission denied"),
+        (sqlite_error(sqlite3.SQLITE_CORRUPT), JournalDamaged, "the words of SQLite"),
+        (sqlite_error(sqlite3.SQLITE_NOTADB), JournalDamaged, "the words of SQLite"),
+        (sqlite_error(sqlite3.SQLITE_ERROR), JournalDamaged, "the words of SQLite"),
+        (sqlite_error(sqlite3.SQLITE_READONLY), StorageError, "not writable"),
+        (sqlite_error(sqlite3.SQLITE_IOERR_FSYNC), StorageError, "the words of SQLite"),
+        (PermissionError(13, "Permission denied"), StorageError, "Permission denied"),
     ],
 )
 def test_an_error_of_sqlite_or_the_system_becomes_one_of_ours(

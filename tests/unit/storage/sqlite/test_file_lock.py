@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from wraft.storage.sqlite.errors import StorageInUse
+from wraft.core import StorageInUse
 from wraft.storage.sqlite.file_lock import FileLock
 
 

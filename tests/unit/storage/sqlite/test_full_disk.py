@@ -6,8 +6,9 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.small_disk import occupy, small_disk
-from tests.unit.storage.sqlite.support import SESSION, append, checkpoint, loaded, names, opened
-from wraft.storage.sqlite import SqliteStorage, SqliteStorageError, StorageFull
+from tests.unit.storage.sqlite.support import CLUSTER, append, checkpoint, loaded, names, opened
+from wraft.core import StorageError, StorageFull
+from wraft.storage.sqlite import SqliteStorage
 
 SIZE = 1024 * 1024
 
@@ -51,6 +52,6 @@ async def test_a_journal_on_a_full_disk_loads_and_continues_when_there_is_space(
 
 async def test_a_new_journal_on_a_full_disk_leaves_no_file(disk: Path) -> None:
     occupy(disk)
-    with pytest.raises(SqliteStorageError):
-        SqliteStorage(disk / "member.db", session=SESSION)
+    with pytest.raises(StorageError):
+        SqliteStorage(disk / "member.db", cluster_name=CLUSTER)
     assert names(disk) == ["ballast"]

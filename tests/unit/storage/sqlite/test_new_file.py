@@ -7,8 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.storage.sqlite.support import SESSION, files, loaded
-from wraft.storage.sqlite import Journal, StorageRefused
+from tests.unit.storage.sqlite.support import CLUSTER, files, loaded
+from wraft.core import StorageError
+from wraft.storage.sqlite import Journal
 from wraft.storage.sqlite.new_file import create_journal
 
 
@@ -18,15 +19,15 @@ def path(tmp_path: Path) -> Path:
 
 
 def test_a_new_file_is_private_and_empty(path: Path) -> None:
-    create_journal(path, SESSION, "anna")
+    create_journal(path, CLUSTER, "anna")
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
     assert list(files(path)) == [path.name]
     assert asyncio.run(loaded(path)) == Journal([])
 
 
 def test_a_missing_directory_is_not_created(path: Path) -> None:
-    with pytest.raises(StorageRefused, match=r"missing .*does not exist.*mounted"):
-        create_journal(path.parent / "missing" / "member.db", SESSION, "anna")
+    with pytest.raises(StorageError, match=r"missing .*does not exist.*mounted"):
+        create_journal(path.parent / "missing" / "member.db", CLUSTER, "anna")
     assert list(path.parent.iterdir()) == []
 
 
@@ -34,7 +35,7 @@ def test_a_missing_directory_is_not_created(path: Path) -> None:
 def test_a_crash_during_creation_leaves_no_journal(path: Path, step: str) -> None:
     code = (
         f"import os, pathlib, sys\nfrom wraft.storage.sqlite import new_file\n{step} = lambda *_: "
-        f"os._exit(3)\nnew_file.create_journal(pathlib.Path(sys.argv[1]), {SESSION!r}, 'anna')"
+        f"os._exit(3)\nnew_file.create_journal(pathlib.Path(sys.argv[1]), {CLUSTER!r}, 'anna')"
     )
     ended = subprocess.run([sys.executable, "-c", code, path], check=False)
     assert ended.returncode == 3
@@ -51,5 +52,5 @@ def test_a_file_that_another_process_creates_meanwhile_is_not_replaced(
         link(draft, name)
 
     monkeypatch.setattr(os, "link", slow_link)
-    create_journal(path, SESSION, "anna")
+    create_journal(path, CLUSTER, "anna")
     assert files(path) == {path.name: b"the other one"}

@@ -9,8 +9,9 @@ from pathlib import Path
 import pytest
 import uvloop
 
+from tests.unit.storage.refusals import is_refusal
 from tests.unit.storage.sqlite.support import (
-    SESSION,
+    CLUSTER,
     append,
     checkpoint,
     connection_of,
@@ -23,15 +24,9 @@ from tests.unit.storage.sqlite.support import (
     until,
     written,
 )
+from wraft.core import InvalidConfig, JournalDamaged, StorageInUse
 from wraft.core.interfaces import BoundedStorage
-from wraft.storage.sqlite import (
-    InvalidName,
-    SqliteStorage,
-    StorageAltered,
-    StorageClosed,
-    StorageDamaged,
-    StorageInUse,
-)
+from wraft.storage.sqlite import SqliteStorage
 
 
 @pytest.fixture
@@ -45,20 +40,22 @@ def threads() -> list[str]:
 
 @pytest.mark.parametrize("name", ["", "x" * 201, "two\nlines", "nul\0"])
 def test_a_name_must_be_printable_and_short(path: Path, name: str) -> None:
-    with pytest.raises(InvalidName, match="session must have 1 to 200 printable characters, not"):
-        SqliteStorage(path, session=name)
-    with pytest.raises(InvalidName, match="node_id must have"):
-        SqliteStorage(path, session=SESSION, node_id=name)
+    with pytest.raises(
+        InvalidConfig, match="cluster_name must have 1 to 200 printable characters, not"
+    ):
+        SqliteStorage(path, cluster_name=name)
+    with pytest.raises(InvalidConfig, match="node_id must have"):
+        SqliteStorage(path, cluster_name=CLUSTER, node_id=name)
     assert names(path.parent) == []
 
 
 def test_a_name_must_be_a_string(path: Path) -> None:
-    with pytest.raises(TypeError, match="session must be a str, not int"):
-        SqliteStorage(path, session=5)  # type: ignore[arg-type]  # the mistake
+    with pytest.raises(TypeError, match="cluster_name must be a str, not int"):
+        SqliteStorage(path, cluster_name=5)  # type: ignore[arg-type]  # the mistake
 
 
 async def test_a_record_must_be_bytes(path: Path) -> None:
-    storage = SqliteStorage(path, session=SESSION)
+    storage = SqliteStorage(path, cluster_name=CLUSTER)
     await storage.load()
     for write in (storage.append, storage.checkpoint):
         with pytest.raises(TypeError, match="record must be bytes, not NoneType"):
@@ -67,12 +64,12 @@ async def test_a_record_must_be_bytes(path: Path) -> None:
 
 
 async def test_the_file_is_locked_until_the_storage_is_closed(path: Path) -> None:
-    storage = SqliteStorage(path, session=SESSION)
+    storage = SqliteStorage(path, cluster_name=CLUSTER)
     with pytest.raises(StorageInUse):
-        SqliteStorage(path, session=SESSION)
+        SqliteStorage(path, cluster_name=CLUSTER)
     await storage.load()
     with pytest.raises(StorageInUse):
-        SqliteStorage(path, session=SESSION)
+        SqliteStorage(path, cluster_name=CLUSTER)
     await storage.close()
     assert (await loaded(path)).records == []
 
@@ -96,12 +93,12 @@ async def test_a_storage_loads_once(path: Path) -> None:
 
 
 async def test_writes_before_load_and_after_close_fail(path: Path) -> None:
-    storage = SqliteStorage(path, session=SESSION)
-    assert isinstance(await append(storage, b"too early"), StorageClosed)
+    storage = SqliteStorage(path, cluster_name=CLUSTER)
+    assert is_refusal(await append(storage, b"too early"), "not loaded yet")
     await storage.load()
     await storage.close()
-    assert isinstance(await append(storage, b"too late"), StorageClosed)
-    assert isinstance(await checkpoint(storage, b"too late"), StorageClosed)
+    assert is_refusal(await append(storage, b"too late"), "is closed")
+    assert is_refusal(await checkpoint(storage, b"too late"), "is closed")
     assert (await loaded(path)).records == []
 
 
@@ -147,7 +144,7 @@ async def test_writes_to_a_removed_or_replaced_file_fail(
         path.with_name(name).unlink()
         if replacement is not None:
             path.write_bytes(replacement)  # noqa: ASYNC240 - it is short
-        assert isinstance(await append(storage, b"lost"), StorageAltered)
+        assert is_refusal(await append(storage, b"lost"), "removed or replaced")
     assert files(path).get(name) == replacement
 
 
@@ -209,7 +206,7 @@ async def test_a_cancelled_close_still_closes(path: Path) -> None:
 
 
 async def test_a_storage_can_be_closed_after_a_cancelled_load(path: Path) -> None:
-    storage = SqliteStorage(path, session=SESSION)
+    storage = SqliteStorage(path, cluster_name=CLUSTER)
     loading = asyncio.ensure_future(storage.load())
     await asyncio.sleep(0)
     loading.cancel()
@@ -222,10 +219,10 @@ async def test_a_storage_can_be_closed_after_a_cancelled_load(path: Path) -> Non
 async def test_a_failed_load_unlocks_the_file(path: Path) -> None:
     await written(path, [b"first", b"second"])
     replace_bytes(path, b"second", b"sekond")
-    storage = SqliteStorage(path, session=SESSION)
-    with pytest.raises(StorageDamaged, match="record 2 has a wrong checksum"):
+    storage = SqliteStorage(path, cluster_name=CLUSTER)
+    with pytest.raises(JournalDamaged, match="record 2 has a wrong checksum"):
         await storage.load()
-    assert isinstance(await append(storage, b"x"), StorageClosed)
+    assert is_refusal(await append(storage, b"x"), "not loaded yet")
     replace_bytes(path, b"sekond", b"second")
     assert (await loaded(path)).records == [b"first", b"second"]
     await storage.close()
@@ -233,7 +230,7 @@ async def test_a_failed_load_unlocks_the_file(path: Path) -> None:
 
 def test_a_forgotten_storage_warns_and_closes(path: Path) -> None:
     async def forget(*, load: bool) -> None:
-        storage = SqliteStorage(path, session=SESSION)
+        storage = SqliteStorage(path, cluster_name=CLUSTER)
         if load:
             await storage.load()
             storage.append(b"record", lambda _: None)
@@ -251,7 +248,7 @@ def test_a_forgotten_storage_warns_and_closes(path: Path) -> None:
 
 def test_a_storage_that_its_callbacks_refer_to_is_closed_too(path: Path) -> None:
     async def forget() -> None:
-        storage = SqliteStorage(path, session=SESSION)
+        storage = SqliteStorage(path, cluster_name=CLUSTER)
         await storage.load()
         done = asyncio.Event()
         storage.append(b"record", lambda _, owner=storage: done.set())  # type: ignore[misc]
@@ -270,7 +267,7 @@ def test_a_storage_that_its_callbacks_refer_to_is_closed_too(path: Path) -> None
 
 def test_a_storage_can_be_closed_after_its_event_loop(path: Path) -> None:
     async def start() -> SqliteStorage:
-        storage = SqliteStorage(path, session=SESSION)
+        storage = SqliteStorage(path, cluster_name=CLUSTER)
         await storage.load()
         storage.append(b"record", lambda _: None)
         return storage

@@ -19,7 +19,8 @@ from tests.unit.storage.sqlite.support import (
     size,
     until,
 )
-from wraft.storage.sqlite import SqliteStorage, SqliteStorageError, StorageFull, database, writer
+from wraft.core import StorageError, StorageFull
+from wraft.storage.sqlite import SqliteStorage, database, writer
 from wraft.storage.sqlite.writer import FAST_COMMITS, SMALL_RECORD, Writer
 
 LOOP, THREAD = "loop", "thread"
@@ -158,7 +159,7 @@ async def test_a_commit_that_succeeds_before_one_that_fails_is_acknowledged(path
             spin(lambda number=number: calls[0] == number)  # type: ignore[misc]
         spin(lambda: one._problem is not None)
     assert answers[0] is None
-    assert isinstance(answers[1], SqliteStorageError)
+    assert isinstance(answers[1], StorageError)
     assert (await loaded(path)).records == [b"record", b"1"]
 
 

@@ -24,7 +24,7 @@ from math import inf
 
 from wraft.storage.sqlite import Journal, SqliteStorage, database, journal, writer
 
-SESSION = "0123456789abcdef"
+CLUSTER = "0123456789abcdef"
 OUTSTANDING = {"thread": 5, "loop": 1}
 CHECKPOINT_EVERY = 23
 RECORDS = 400
@@ -95,7 +95,7 @@ def prepare_death(storage: SqliteStorage, when: str, count: int) -> None:
 
 
 async def run(path: str, who: str, when: str, count: int) -> None:
-    storage = SqliteStorage(path, session=SESSION)
+    storage = SqliteStorage(path, cluster_name=CLUSTER)
     last = check(await storage.load())
     say("found", last)
     complete = asyncio.Event()

@@ -3,7 +3,6 @@
 import pytest
 
 from wraft.core import errors
-from wraft.storage import indexeddb, localstorage
 from wraft.web.notices.start_errors import error_screen
 from wraft.web.storage.storage_choice import StorageMismatch
 
@@ -11,21 +10,17 @@ from wraft.web.storage.storage_choice import StorageMismatch
 @pytest.mark.parametrize(
     "error, sentence, hint",
     [
-        (localstorage.MemberInUse("Another tab runs it."), "open in another tab", "use it here"),
-        (localstorage.StorageDamaged("record 3"), "list is damaged.", "open the link again"),
+        (errors.StorageInUse("Another tab runs it."), "open in another tab", "use it here"),
+        (errors.JournalDamaged("record 3"), "list is damaged.", "open the link again"),
         (errors.JournalDamaged("a term"), "list is damaged.", "Other devices still have"),
         (errors.WrongJournal("of b"), "belongs to another device.", "Your lists"),
         (errors.UnsupportedVersion("version 9"), "newer version", "Reload"),
         (errors.StorageFailed("the quota"), "store anything: the quota.", "Free some"),
         (errors.InvalidConfig("odd number"), "wrong setting: odd number.", "site.json"),
-        (localstorage.StorageFull("It."), "is full.", "Delete what you do not need"),
-        (localstorage.SeveralMembers("Two members."), "list is damaged.", "Your lists"),
-        (indexeddb.SeveralMembers("Two members."), "list is damaged.", "Your lists"),
-        (indexeddb.StorageDamaged("A gap."), "list is damaged.", "Your lists"),
-        (indexeddb.WrongMember("Of b."), "list is damaged.", "Your lists"),
-        (indexeddb.UnknownFormat("Later."), "newer version", "Reload"),
-        (indexeddb.StorageUnavailable("No database."), "No database.", "Nothing"),
-        (indexeddb.StorageRefused("It says no."), "It says no.", "Solve that problem"),
+        (errors.StorageFull("It."), "is full.", "Delete what you do not need"),
+        (errors.UnsupportedVersion("Later."), "newer version", "Reload"),
+        (errors.StorageUnavailable("No database."), "No database.", "Nothing"),
+        (errors.StorageError("It says no."), "It says no.", "Solve that problem"),
         (StorageMismatch("No votes."), "list is damaged.", "open the link again"),
         (RuntimeError("boom"), "unexpected error stopped this page: boom.", "console"),
         (

@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from tests.unit.web.shell.session import Browser
+from wraft.core import StorageInUse
 from wraft.storage.indexeddb.fake import fake_browser
-from wraft.storage.localstorage import MemberInUse
 from wraft.transport.common.cluster_key import Durability, durability_of, new_key
 from wraft.web.shell import overview
 from wraft.web.shell.overview import Overview
@@ -72,7 +72,7 @@ async def opened(monkeypatch: pytest.MonkeyPatch) -> Opened:
 
     async def hold(*_names: str) -> Any:
         if opened.in_use:
-            raise MemberInUse("another tab")
+            raise StorageInUse("another tab")
         return SimpleNamespace(release=lambda: None)
 
     monkeypatch.setattr(overview, "lock_member", hold)

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from wraft.storage.indexeddb import IndexedDbError, SyncedRecordStore, synced_name
+from wraft.core import StorageError
+from wraft.storage.indexeddb import SyncedRecordStore, synced_name
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
 from wraft.storage.localstorage import LocalStorage, journal_prefix
 from wraft.storage.localstorage.fake import FakeArea
@@ -21,7 +22,7 @@ class FakeBrowser:
         self.databases = FakeIndexedDb()
         self.page = FakePage(self.databases)
 
-    def open_page(self, on_lost: Callable[[IndexedDbError], None] | None = None) -> BrowserStorage:
+    def open_page(self, on_lost: Callable[[StorageError], None] | None = None) -> BrowserStorage:
         """Return the storage of a new page. It is not loaded."""
         self.page = FakePage(self.databases)
         return BrowserStorage(

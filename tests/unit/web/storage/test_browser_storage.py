@@ -8,11 +8,10 @@ from functools import partial
 import pytest
 
 from tests.unit.web.storage.browser import NAMES, FakeBrowser
+from wraft.core import StorageError, StorageFull
 from wraft.core.interfaces import BoundedStorage
-from wraft.storage.indexeddb import StorageAltered, SyncedRecordStore, synced_name
-from wraft.storage.indexeddb import StorageFull as DatabaseFull
+from wraft.storage.indexeddb import SyncedRecordStore, synced_name
 from wraft.storage.indexeddb.fake.javascript import FakeJsError
-from wraft.storage.localstorage import StorageClosed, StorageFull
 from wraft.testing.conformance.waiting import turns
 from wraft.web.storage.browser_storage import BrowserStorage, Loaded
 
@@ -120,7 +119,7 @@ async def test_a_done_callback_that_raises_does_not_stop_the_others(member: Memb
     member.storage.append(b"refused", fail, sync=True)
     member.append(b"refused too")
     await member.storage.close()
-    assert isinstance(member.results[b"refused too"], DatabaseFull)
+    assert isinstance(member.results[b"refused too"], StorageFull)
 
 
 # --- clean and unclean shutdowns ----------------------------------------------------------------
@@ -222,7 +221,7 @@ async def test_before_load_and_after_a_shutdown_writes_are_refused(member: Membe
         storage.append(b"record", errors.append)
         storage.append(b"vote", errors.append, sync=True)
         storage.checkpoint(b"checkpoint", errors.append)
-        assert [type(error) for error in errors] == [StorageClosed] * 3
+        assert [type(error) for error in errors] == [StorageError] * 3
     assert member.results == {b"first": None}
     assert (await member.load()).records == [b"first"]
 
@@ -252,7 +251,7 @@ async def test_after_a_refused_synced_record_all_writes_are_refused(
         member.checkpoint(b"later too")
         member.storage.stop()
     assert member.results.pop(b"first") is None
-    assert {type(error) for error in member.results.values()} == {DatabaseFull}
+    assert {type(error) for error in member.results.values()} == {StorageFull}
     loaded = await member.load()
     assert (loaded.records, loaded.unclean_shutdown) == ([b"first"], True)
 
@@ -270,7 +269,7 @@ async def test_if_local_storage_is_full_no_synced_record_is_written(member: Memb
 async def test_a_refused_load_is_a_clean_shutdown(member: Member) -> None:
     member.storage.stop()
     member.databases.fail_next = FakeJsError("QuotaExceededError")
-    with pytest.raises(DatabaseFull):
+    with pytest.raises(StorageFull):
         await member.load()
     assert not await member.is_unclean()
 
@@ -289,13 +288,13 @@ async def test_if_the_browser_deletes_the_synced_records_the_member_must_stop(
         member.storage.stop()
         await member.storage.close()
         monkeypatch.setattr(SyncedRecordStore, "start_incarnation", delete_after_start)
-        with pytest.raises(StorageAltered):
+        with pytest.raises(StorageError, match="Reload the page"):
             await member.load()
     else:
         member.databases.evict(synced_name(*NAMES))
     assert len(member.losses) == 1
     member.append(b"too late")
-    assert isinstance(member.results[b"too late"], StorageAltered)
+    assert isinstance(member.results[b"too late"], StorageError)
     await member.storage.close()
     assert member.page.proxies == set()
 

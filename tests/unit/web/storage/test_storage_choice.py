@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from wraft.storage.indexeddb import IndexedDbStorage, SeveralMembers, journal_name, synced_name
+from wraft.core import JournalDamaged
+from wraft.storage.indexeddb import IndexedDbStorage, journal_name, synced_name
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
 from wraft.storage.localstorage import journal_prefix
 from wraft.storage.localstorage.fake import FakeArea
@@ -133,7 +134,7 @@ async def test_two_members_of_one_session_are_refused(durability: str) -> None:
     for member in (MEMBER, OTHER):
         await browser.write(member)
         browser.area.clear()
-    with pytest.raises(SeveralMembers, match="2 members"):
+    with pytest.raises(JournalDamaged, match="2 members"):
         await browser.store().find_member()
 
 

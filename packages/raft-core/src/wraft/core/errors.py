@@ -24,10 +24,13 @@ RaftError
 |       `-- Superseded         a newer incarnation runs from a clone of its journal
 |-- PeerError                  a peer sent an invalid message, which was dropped
 |   |-- MalformedMessage       it cannot be decoded
-|   `-- UnsupportedVersion     a later version wrote it. Also for journals and snapshots
+|   `-- UnsupportedVersion     a later version wrote it. Also a StorageError, for journals
 |-- StorageError               the journal cannot be used or written; the member stops
 |   |-- JournalDamaged         a record is damaged or missing
-|   |-- WrongJournal           the journal belongs to another member
+|   |-- WrongJournal           the journal belongs to another member or cluster
+|   |-- StorageInUse           another process or tab has the journal open
+|   |-- StorageUnavailable     the browser has no such storage for this page
+|   |-- StorageFull            the disk or the browser's quota is used up
 |   `-- StorageFailed          the storage refused a write
 `-- InvariantBroken            a bug in this package; the member stops
 """
@@ -216,12 +219,16 @@ class MalformedMessage(PeerError):
     """A message cannot be decoded."""
 
 
-class UnsupportedVersion(PeerError):
-    """A message, journal or snapshot was written by a later version. Update this program."""
-
-
 class StorageError(RaftError):
-    """The journal cannot be used or written. The member stops, and the journal stays as it is."""
+    """The journal cannot be used or written. The member stops, and the journal stays as it is.
+
+    The message says what happened, what is intact, and what to do. A storage raises this class
+    itself if the system refuses access, if the journal was removed, or if it is not open.
+    """
+
+
+class UnsupportedVersion(PeerError, StorageError):
+    """A message, journal or snapshot was written by a later version. Update this program."""
 
 
 class JournalDamaged(StorageError):
@@ -229,7 +236,19 @@ class JournalDamaged(StorageError):
 
 
 class WrongJournal(StorageError):
-    """The journal belongs to another member."""
+    """The journal belongs to another member or cluster, or the file is no journal."""
+
+
+class StorageInUse(StorageError):
+    """Another process, tab or storage object has the journal open."""
+
+
+class StorageUnavailable(StorageError):
+    """The browser has no such storage for this page, or none that is durable."""
+
+
+class StorageFull(StorageError):
+    """The disk is full, or the browser's quota for this site is used up."""
 
 
 class StorageFailed(StorageError):

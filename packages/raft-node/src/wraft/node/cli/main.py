@@ -27,7 +27,6 @@ from wraft.node.cli.arguments import InvalidArgument
 from wraft.node.control.client import RequestFailed
 from wraft.node.errors import NodeError
 from wraft.node.exit_codes import ExitCode, exit_code_of
-from wraft.storage.sqlite import SqliteStorageError
 
 AddArguments = Callable[[argparse.ArgumentParser], None]
 Run = Callable[[argparse.Namespace], int]
@@ -92,7 +91,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return _fail(error.code, error.error, str(error), as_json=as_json)
     except (InvalidArgument, InvalidConfig) as error:
         return _fail(ExitCode.USAGE, type(error).__name__, str(error), as_json=as_json)
-    except (NodeError, RaftError, SqliteStorageError, CoordinationError) as error:
+    except (NodeError, RaftError, CoordinationError) as error:
         return _fail(exit_code_of(error), type(error).__name__, str(error), as_json=as_json)
     except OSError as error:  # of the network: files have errors of their own
         message = error.strerror or str(error)

@@ -55,6 +55,6 @@ class TransportWithStats(Transport, Protocol):
 def sqlite_storage(path: Path, *, cluster_name: str, node_id: NodeId) -> Storage:
     """Open a journal in an SQLite file, and lock the file until `close`.
 
-    :raises SqliteStorageError: the file cannot be used
+    :raises StorageError: the file cannot be used
     """
-    return SqliteStorage(path, session=cluster_name, node_id=node_id)
+    return SqliteStorage(path, cluster_name=cluster_name, node_id=node_id)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Final, NamedTuple
 
 from wraft.core import errors
-from wraft.storage import indexeddb, localstorage
 from wraft.web.page.text import error_text
 from wraft.web.storage.storage_choice import StorageMismatch
 
@@ -30,28 +29,19 @@ class ErrorScreen(NamedTuple):
 
 _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
     (
-        localstorage.MemberInUse,
+        errors.StorageInUse,
         "This {noun} is open in another tab of this browser.",
         (
             "Go on there, or use it here instead. To see what others see, open the link in a "
             "private window or in another browser."
         ),
     ),
-    (localstorage.SeveralMembers, _DAMAGED, _CLEAR),
-    (localstorage.StorageDamaged, _DAMAGED, _CLEAR),
-    (localstorage.StorageFull, _FULL, _FREE),
-    (localstorage.LocalStorageError, "{error}.", _RETRY),
-    (indexeddb.SeveralMembers, _DAMAGED, _CLEAR),
-    (indexeddb.StorageDamaged, _DAMAGED, _CLEAR),
-    (indexeddb.UnknownFormat, _NEWER, _UPDATE),
-    (indexeddb.WrongJournal, _DAMAGED, _CLEAR),
     (
-        indexeddb.StorageUnavailable,
+        errors.StorageUnavailable,
         "{error}.",
         "Nothing was stored. Allow site data for this page, or leave private browsing.",
     ),
-    (indexeddb.StorageFull, _FULL, _FREE),
-    (indexeddb.IndexedDbError, "{error}.", _RETRY),
+    (errors.StorageFull, _FULL, _FREE),
     (StorageMismatch, _DAMAGED, _CLEAR),
     (errors.JournalDamaged, _DAMAGED, _CLEAR),
     (errors.WrongJournal, "This browser's copy belongs to another device.", _CLEAR),
@@ -69,6 +59,7 @@ _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
             "before is still there."
         ),
     ),
+    (errors.StorageError, "{error}.", _RETRY),
     (
         errors.RecoveryRefused,
         "It is not possible to go on with this device's copy.",

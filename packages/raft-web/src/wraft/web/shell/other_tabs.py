@@ -8,7 +8,8 @@ from typing import Any, Final
 
 from js import BroadcastChannel
 
-from wraft.storage.localstorage import MemberInUse, MemberLock, lock_member
+from wraft.core import StorageInUse
+from wraft.storage.localstorage import MemberLock, lock_member
 from wraft.web.elements import listen
 
 _FIRST: Final = "0" * 16
@@ -45,7 +46,7 @@ class OtherTabs:
     async def lock(self) -> MemberLock:
         """Lock the session for this tab.
 
-        :raises MemberInUse: another tab has it
+        :raises StorageInUse: another tab has it
         """
         # The lock has the name of a member with the session's name.
         return await lock_member(*self._names)
@@ -76,6 +77,6 @@ async def _lock_soon(names: tuple[str, str, str]) -> MemberLock | None:
     for _ in range(_ATTEMPTS):
         try:
             return await lock_member(*names)
-        except MemberInUse:
+        except StorageInUse:
             await asyncio.sleep(_INTERVAL)
     return None

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from wraft.storage.indexeddb import Browser, IndexedDbError
-from wraft.storage.localstorage import Area, MemberInUse, lock_member
+from wraft.core import StorageError, StorageInUse
+from wraft.storage.indexeddb import Browser
+from wraft.storage.localstorage import Area, lock_member
 from wraft.transport.common.cluster_key import (
     Durability,
     InvalidInvitationError,
@@ -124,7 +125,7 @@ class Overview:
         for stored in await self._sessions(session):
             try:
                 lock = await lock_member(app, stored.session, stored.session)
-            except MemberInUse:
+            except StorageInUse:
                 messages.show(
                     f"One {self._services.settings.noun} was not deleted, because it is open in "
                     "another tab. Close that tab, then delete again."
@@ -135,7 +136,7 @@ class Overview:
                 clear_waiting_changes(self._area, app, stored.session)
                 clear_names(self._area, app, stored.session)
                 delete_replaced_data(self._area, app, stored.session)
-            except IndexedDbError as error:
+            except StorageError as error:
                 messages.show(f"{error_text(error)}.")
             lock.release()
         await self.show()

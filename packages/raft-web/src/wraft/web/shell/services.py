@@ -7,7 +7,7 @@ import logging
 from collections.abc import Coroutine
 from typing import TYPE_CHECKING, Any
 
-from wraft.storage.localstorage import MemberInUse
+from wraft.core import StorageInUse
 from wraft.web.notices.start_errors import error_screen
 from wraft.web.page.dialog import ConfirmDialog
 from wraft.web.page.message_bar import MessageBar
@@ -58,7 +58,7 @@ class Services:
         try:
             await work
         except Exception as error:  # noqa: BLE001  (the user must learn of any error)
-            if not isinstance(error, MemberInUse):
+            if not isinstance(error, StorageInUse):
                 _log.exception("The page cannot continue")
             self.document.show_error(*error_screen(error, self.settings.noun))
 

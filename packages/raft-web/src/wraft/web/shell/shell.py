@@ -14,8 +14,9 @@ import msgspec
 from js import Date, Object, document, history, location, navigator, window
 from pyodide.ffi import JsException, to_js
 
+from wraft.core import StorageInUse
 from wraft.storage.indexeddb import Browser, this_browser
-from wraft.storage.localstorage import Area, MemberInUse, local_area
+from wraft.storage.localstorage import Area, local_area
 from wraft.transport.common.cluster_key import new_key
 from wraft.transport.webrtc import LinkSettings, MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport
@@ -205,7 +206,7 @@ class Shell:
         # none, and both create one.
         try:
             lock = await self._other_tabs.lock()
-        except MemberInUse as error:
+        except StorageInUse as error:
             if parse_fragment(text := str(location.hash)).code:
                 self._other_tabs.pass_on(text)
                 self._document.show_error(*CODE_PASSED_ON, title="Almost there", button="Close")

@@ -28,7 +28,8 @@ from enum import Enum
 
 from msgspec import Struct
 
-from wraft.storage.indexeddb import IndexedDbError, SyncedRecordStore, call_each
+from wraft.core import StorageError
+from wraft.storage.indexeddb import SyncedRecordStore, call_each
 from wraft.storage.localstorage import QUOTA, LocalStorage
 
 Done = Callable[[Exception | None], None]
@@ -78,9 +79,9 @@ class BrowserStorage:
     def __init__(
         self,
         journal: LocalStorage,
-        open_synced: Callable[[Callable[[IndexedDbError], None]], SyncedRecordStore],
+        open_synced: Callable[[Callable[[StorageError], None]], SyncedRecordStore],
         *,
-        on_lost: Callable[[IndexedDbError], None] | None = None,
+        on_lost: Callable[[StorageError], None] | None = None,
     ) -> None:
         self._journal = journal
         self._synced = open_synced(self._on_lost)
@@ -102,7 +103,7 @@ class BrowserStorage:
     async def load(self) -> Loaded:
         """Read the journal and start a new incarnation.
 
-        :raises IndexedDbError, LocalStorageError: the data is damaged, or cannot be read
+        :raises StorageError: the data is damaged, or cannot be read
         """
         stored = await self._synced.load()
         found = await self._journal.load()
@@ -227,7 +228,7 @@ class BrowserStorage:
         if self._idle is not None:
             self._idle.set()
 
-    def _on_lost(self, error: IndexedDbError) -> None:
+    def _on_lost(self, error: StorageError) -> None:
         self._fail(error)
         if self._lost is not None:
             self._lost(error)

@@ -13,8 +13,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TypeAlias
 
+from wraft.core import StorageError
 from wraft.storage import indexeddb, localstorage
-from wraft.storage.indexeddb import Browser, IndexedDbError, IndexedDbStorage, SyncedRecordStore
+from wraft.storage.indexeddb import Browser, IndexedDbStorage, SyncedRecordStore
 from wraft.storage.indexeddb.names import SYNCED
 from wraft.storage.localstorage import Area, LocalStorage, journal_prefix
 from wraft.transport.common.cluster_key import Durability, cluster_name, durability_of
@@ -47,7 +48,7 @@ class SessionStore:
         """Return the id of the member that has its journal here, or None if there is none.
 
         :raises StorageMismatch: parts of the data are missing, or are of another member or mode
-        :raises LocalStorageError, IndexedDbError: there are several members, or the browser refuses
+        :raises StorageError: there are several members, or the browser refuses
         """
         local = localstorage.find_member(self.area, self.app, self.session)
         if self.durability is Durability.DISK:
@@ -64,7 +65,7 @@ class SessionStore:
         return synced
 
     def open(
-        self, member: str, *, on_lost: Callable[[IndexedDbError], None] | None = None
+        self, member: str, *, on_lost: Callable[[StorageError], None] | None = None
     ) -> MemberStorage:
         """Return a new storage for this member. Use only one at a time.
 

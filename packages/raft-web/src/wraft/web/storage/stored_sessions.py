@@ -14,7 +14,7 @@ import msgspec
 
 from wraft.storage import indexeddb, localstorage
 from wraft.storage.indexeddb import Browser
-from wraft.storage.localstorage import Area, session_prefix, usage
+from wraft.storage.localstorage import Area, cluster_prefix, usage
 from wraft.storage.localstorage.area import keys_under
 from wraft.transport.common.cluster_key import cluster_name
 from wraft.web.storage.storage_choice import SessionStore
@@ -42,7 +42,7 @@ class StoredSession(NamedTuple):
 async def stored_sessions(area: Area, browser: Browser, app: str) -> list[StoredSession]:
     """Return all stored sessions of `app`, the last used one first. Reads all of their data.
 
-    :raises IndexedDbError: the browser refuses to list its databases
+    :raises StorageError: the browser refuses to list its databases
     """
     bookmarks = {
         session: bookmark
@@ -55,10 +55,10 @@ async def stored_sessions(area: Area, browser: Browser, app: str) -> list[Stored
             session,
             bookmarks.get(session),
             on_disk.get(session, 0)
-            + usage(area, session_prefix(app, session))
+            + usage(area, cluster_prefix(app, session))
             + usage(area, _name(app, session)),
         )
-        for session in {**localstorage.sessions(area, app), **on_disk, **bookmarks}
+        for session in {**localstorage.clusters(area, app), **on_disk, **bookmarks}
     ]
     return sorted(found, key=lambda one: (-(one.bookmark.used if one.bookmark else 0), one.session))
 
@@ -86,7 +86,7 @@ async def clear_session(area: Area, browser: Browser, app: str, session: str) ->
 
     If this is interrupted, the rest can be cleared again.
 
-    :raises IndexedDbError: the browser refuses, or another tab uses the data
+    :raises StorageError: the browser refuses, or another tab uses the data
     """
     # A journal without its votes does not start, so the votes go last.
     localstorage.clear(area, app, session)

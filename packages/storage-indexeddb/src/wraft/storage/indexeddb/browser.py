@@ -5,7 +5,7 @@ from typing import Any
 
 from msgspec import Struct
 
-from wraft.storage.indexeddb.errors import StorageUnavailable
+from wraft.core import StorageUnavailable
 
 
 class Browser(Struct, frozen=True):

@@ -9,9 +9,9 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
+from wraft.core import StorageError, StorageUnavailable
 from wraft.storage.indexeddb.browser import Browser
 from wraft.storage.indexeddb.error_mapping import storage_error
-from wraft.storage.indexeddb.errors import IndexedDbError, StorageAltered, StorageUnavailable
 from wraft.storage.indexeddb.journal import FORMAT, HEAD, STORE
 from wraft.storage.indexeddb.reading import Reading
 
@@ -23,7 +23,7 @@ _CLOSED = (
 )
 
 
-class Connection:
+class DatabaseConnection:
     """An open database. `open_connection` makes one.
 
     :param on_lost: called once if the browser or another window closes the database
@@ -35,8 +35,8 @@ class Connection:
         browser: Browser,
         database: Any,
         *,
-        on_lost: Callable[[IndexedDbError], None],
-        on_aborted: Callable[[IndexedDbError], None],
+        on_lost: Callable[[StorageError], None],
+        on_aborted: Callable[[StorageError], None],
     ) -> None:
         self.browser = browser
         self._database = database
@@ -45,7 +45,7 @@ class Connection:
         self._strict = browser.strict
         self._on_lost = on_lost
         self._on_aborted = on_aborted
-        self.problem: IndexedDbError | None = None
+        self.problem: StorageError | None = None
         """Why the database was closed, unless by `close`."""
         self._proxies: list[Any] = []
         self._failed: Any = None
@@ -70,7 +70,7 @@ class Connection:
         The caller must add all requests at once, and then call `commit`.
 
         :param on_complete: a proxy, called once the transaction is on the disk
-        :raises StorageAltered: the browser has closed the database. `on_lost` was called
+        :raises StorageError: the browser has closed the database. `on_lost` was called
         """
         try:
             transaction = self._transaction(STORE, "readwrite", self._strict)
@@ -93,7 +93,7 @@ class Connection:
 
         :param name: the expected name of the database, which the head must have
         :raises StorageUnavailable: the browser does not support strict durability
-        :raises IndexedDbError: the database is another one, or cannot be read
+        :raises StorageError: the database is another one, or cannot be read
         """
         try:
             transaction = self._transaction(STORE, "readonly", self._strict)
@@ -114,7 +114,7 @@ class Connection:
     async def remove_above(self, number: int) -> None:
         """Remove all values with a key above `number`.
 
-        :raises IndexedDbError: the browser refuses it
+        :raises StorageError: the browser refuses it
         """
         removed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
 
@@ -174,10 +174,10 @@ class Connection:
     def _on_close(self, _event: Any) -> None:
         self._lose(_CLOSED)
 
-    def _lose(self, why: str) -> IndexedDbError:
+    def _lose(self, why: str) -> StorageError:
         """Report the loss, unless it is known. Return the first reason."""
         if self.problem is None:
-            self.problem = StorageAltered(why)
+            self.problem = StorageError(why)
             self._on_lost(self.problem)
         return self.problem
 
@@ -198,18 +198,18 @@ async def open_connection(
     browser: Browser,
     name: str,
     *,
-    on_lost: Callable[[IndexedDbError], None],
-    on_aborted: Callable[[IndexedDbError], None],
+    on_lost: Callable[[StorageError], None],
+    on_aborted: Callable[[StorageError], None],
     create: bool = True,
-) -> Connection:
+) -> DatabaseConnection:
     """Open the database `name`.
 
-    :param on_lost, on_aborted: as for `Connection`
+    :param on_lost, on_aborted: as for `DatabaseConnection`
     :param create: whether to create a database that does not exist. If not, it is refused
-    :raises UnknownFormat: a later version of this package made it
-    :raises StorageFull, StorageRefused: the browser refuses it
+    :raises UnsupportedVersion: a later version of this package made it
+    :raises StorageFull, StorageError: the browser refuses it
     """
-    opening: asyncio.Future[Connection] = asyncio.get_running_loop().create_future()
+    opening: asyncio.Future[DatabaseConnection] = asyncio.get_running_loop().create_future()
     ended: list[bool] = []
 
     def make(_event: Any) -> None:
@@ -222,7 +222,9 @@ async def open_connection(
         else:
             # The connection needs its handlers at once: another window may remove the database
             # before the task that waits here continues.
-            connection = Connection(browser, request.result, on_lost=on_lost, on_aborted=on_aborted)
+            connection = DatabaseConnection(
+                browser, request.result, on_lost=on_lost, on_aborted=on_aborted
+            )
             opening.set_result(connection)
 
     def failed(_event: Any) -> None:

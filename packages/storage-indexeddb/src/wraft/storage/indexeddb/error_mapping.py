@@ -2,32 +2,25 @@
 
 from typing import Any
 
-from wraft.storage.indexeddb.errors import (
-    IndexedDbError,
-    StorageAltered,
-    StorageDamaged,
-    StorageFull,
-    StorageRefused,
-    UnknownFormat,
-)
+from wraft.core import JournalDamaged, StorageError, StorageFull, UnsupportedVersion
 
 NEW_MEMBER = (
-    "Nothing was changed. If the session has other members, they have the data: clear this "
-    "session's storage here and join again as a new member."
+    "Nothing was changed. If the cluster has other members, they have the data: clear this "
+    "cluster's storage here and join again as a new member."
 )
 """What a user can do when a database cannot be used."""
 
 
-def storage_error(error: Any) -> IndexedDbError:
+def storage_error(error: Any) -> StorageError:
     """Return the error of this package for an exception, or for the reason of an abort.
 
     Reads the name of the error, because its class exists only inside Pyodide. The reason of an
     abort can be null.
     """
-    if isinstance(error, IndexedDbError):
+    if isinstance(error, StorageError):
         return error
     name = str(getattr(error, "name", ""))
-    found: IndexedDbError
+    found: StorageError
     if name == "QuotaExceededError":
         found = StorageFull(
             "The browser's storage for this site is full, so this member has stopped writing. "
@@ -35,18 +28,18 @@ def storage_error(error: Any) -> IndexedDbError:
             "then reload."
         )
     elif name == "ConstraintError":
-        found = StorageAltered(
+        found = StorageError(
             "Another window has written to this member's database, so this window has stopped "
             "writing. Use the other window, or close it and reload this one."
         )
     elif name == "VersionError":
-        found = UnknownFormat(
+        found = UnsupportedVersion(
             "A later version of this program has stored this member's data. Nothing was changed. "
             "Reload the page to get that version."
         )
     else:
         reason = f"{name}: {getattr(error, 'message', '')}" if name else f"no reason given, {error}"
-        found = StorageRefused(
+        found = StorageError(
             f"The browser refused access to this site's database ({reason}), so this member has "
             "stopped writing. Everything stored before is intact. Check that the browser allows "
             "this site to store data and that the disk is not full, then reload."
@@ -56,6 +49,6 @@ def storage_error(error: Any) -> IndexedDbError:
     return found
 
 
-def damaged(name: str, what: str) -> StorageDamaged:
+def damaged(name: str, what: str) -> JournalDamaged:
     """Return the error for missing or changed data in the database `name`."""
-    return StorageDamaged(f"This member's database {name} is damaged: {what}. {NEW_MEMBER}")
+    return JournalDamaged(f"This member's database {name} is damaged: {what}. {NEW_MEMBER}")

@@ -80,7 +80,7 @@ def read_blocks(name: str, values: Iterable[bytes]) -> StoredJournal:
     """Read a journal from its blocks, in the order of their keys.
 
     :param name: the name of the database, for error messages
-    :raises StorageDamaged: data is missing or changed
+    :raises JournalDamaged: data is missing or changed
     """
     journal = Journal([])
     records: list[bytes] = []

@@ -2,14 +2,14 @@
 
 Each member has its own:
 
-raft/<app>/<session>/<member>/journal     the whole journal
-raft/<app>/<session>/<member>/vital       the newest synced record, if the journal is elsewhere
+raft/<app>/<cluster>/<member>/journal     the whole journal
+raft/<app>/<cluster>/<member>/vital       the newest synced record, if the journal is elsewhere
 """
 
 import re
 from typing import NamedTuple
 
-from wraft.storage.indexeddb.errors import InvalidName
+from wraft.core import InvalidConfig
 
 JOURNAL = "journal"
 SYNCED = "vital"
@@ -23,7 +23,7 @@ class DatabaseName(NamedTuple):
     """The parts of a database's name."""
 
     app: str
-    session: str
+    cluster_name: str
     member: str
     purpose: str
 
@@ -31,24 +31,24 @@ class DatabaseName(NamedTuple):
         return "/".join(("raft", *self))
 
 
-def journal_name(app: str, session: str, member: str) -> str:
+def journal_name(app: str, cluster_name: str, member: str) -> str:
     """Return the name of the database for a member's journal.
 
     :param app: 1 to 32 of a-z, 0-9, "-" and "_", starting with a letter or a digit
-    :param session: the first 16 hexadecimal digits of a room id
+    :param cluster_name: the first 16 hexadecimal digits of a room id
     :param member: 16 hexadecimal digits; or a name of at most 32 of a-z, 0-9 and "-", then "-"
         and 8 of them
-    :raises InvalidName: one of them is something else
+    :raises InvalidConfig: one of them is something else
     """
-    return _checked(DatabaseName(app, session, member, JOURNAL))
+    return _checked(DatabaseName(app, cluster_name, member, JOURNAL))
 
 
-def synced_name(app: str, session: str, member: str) -> str:
+def synced_name(app: str, cluster_name: str, member: str) -> str:
     """Return the name of the database for a member's synced record.
 
-    :raises InvalidName: as `journal_name`
+    :raises InvalidConfig: as `journal_name`
     """
-    return _checked(DatabaseName(app, session, member, SYNCED))
+    return _checked(DatabaseName(app, cluster_name, member, SYNCED))
 
 
 def parse_name(name: str) -> DatabaseName | None:
@@ -59,7 +59,7 @@ def parse_name(name: str) -> DatabaseName | None:
     found = DatabaseName(*parts[1:])
     try:
         _checked(found)
-    except InvalidName:
+    except InvalidConfig:
         return None
     return found
 
@@ -67,38 +67,38 @@ def parse_name(name: str) -> DatabaseName | None:
 def check_name(name: str, purpose: str) -> str:
     """Return `name`, if it is the name of a database for this purpose.
 
-    :raises InvalidName: it is not
+    :raises InvalidConfig: it is not
     """
     parts = parse_name(str(name))
     if parts is None or parts.purpose != purpose:
-        raise InvalidName(f"{name!r} is not the name of a {purpose} database")
+        raise InvalidConfig(f"{name!r} is not the name of a {purpose} database")
     return name
 
 
 def check_app(app: str) -> None:
-    """:raises InvalidName: `app` is no name of an app"""
+    """:raises InvalidConfig: `app` is no name of an app"""
     if not _matches(_APP, app):
-        raise InvalidName(
+        raise InvalidConfig(
             "app must be 1 to 32 of a-z, 0-9, '-' and '_', starting with a letter or a digit, not "
             f"{app!r}"
         )
 
 
-def check_session(session: str) -> None:
-    """:raises InvalidName: `session` is no name of a session, but for example its key"""
-    if not _matches(_ID, session):
-        # The message must not show the value: it could be the session's secret key.
-        raise InvalidName(
-            "session must be the first 16 hexadecimal digits (0-9, a-f) of a room id, not "
-            f"{len(str(session))} characters or other ones"
+def check_cluster_name(cluster_name: str) -> None:
+    """:raises InvalidConfig: `cluster_name` is no name of a cluster, but for example its key"""
+    if not _matches(_ID, cluster_name):
+        # The message must not show the value: it could be the cluster key.
+        raise InvalidConfig(
+            "cluster_name must be the first 16 hexadecimal digits (0-9, a-f) of a room id, not "
+            f"{len(str(cluster_name))} characters or other ones"
         )
 
 
 def _checked(name: DatabaseName) -> str:
     check_app(name.app)
-    check_session(name.session)
+    check_cluster_name(name.cluster_name)
     if not _matches(_MEMBER, name.member):
-        raise InvalidName(
+        raise InvalidConfig(
             "member must be 16 hexadecimal digits (0-9, a-f), or a name, '-' and 8 of them, not "
             f"{name.member!r}"
         )

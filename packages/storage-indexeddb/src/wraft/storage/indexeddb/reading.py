@@ -3,9 +3,9 @@
 import asyncio
 from typing import Any
 
+from wraft.core import StorageError, UnsupportedVersion, WrongJournal
 from wraft.storage.indexeddb.browser import Browser
 from wraft.storage.indexeddb.error_mapping import NEW_MEMBER, damaged, storage_error
-from wraft.storage.indexeddb.errors import IndexedDbError, UnknownFormat, WrongMember
 from wraft.storage.indexeddb.journal import FORMAT, HEAD
 
 PAGE = 64
@@ -17,7 +17,7 @@ class Reading:
 
     :param store: the object store, in a transaction that reads
     :param name: the expected name of the database
-    :raises IndexedDbError: the browser refuses access
+    :raises StorageError: the browser refuses access
     """
 
     def __init__(self, browser: Browser, store: Any, name: str) -> None:
@@ -61,14 +61,14 @@ class Reading:
             self._fail(damaged(self._name, "its head is missing"))
         elif version != FORMAT:
             self._fail(
-                UnknownFormat(
+                UnsupportedVersion(
                     f"This member's database {self._name} has format {version!r}, but this program "
                     f"reads format {FORMAT}. Nothing was changed. Reload the page to get the "
                     "program that wrote it."
                 )
             )
         elif name != self._name:
-            self._fail(WrongMember(f"The database {self._name} belongs to {name!r}. {NEW_MEMBER}"))
+            self._fail(WrongJournal(f"The database {self._name} belongs to {name!r}. {NEW_MEMBER}"))
         else:
             self._send(self._store.getAllKeys(self._next_range(), PAGE), self._keys_proxy)
 
@@ -92,6 +92,6 @@ class Reading:
     def _on_error(self, event: Any) -> None:
         self._fail(storage_error(event.target.error))
 
-    def _fail(self, error: IndexedDbError) -> None:
+    def _fail(self, error: StorageError) -> None:
         if not self.result.done():
             self.result.set_exception(error)

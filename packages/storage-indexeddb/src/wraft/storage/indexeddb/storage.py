@@ -16,11 +16,11 @@ from collections import deque
 from collections.abc import Callable
 from typing import Any
 
+from wraft.core import StorageError
 from wraft.storage.indexeddb.browser import Browser
 from wraft.storage.indexeddb.callbacks import call_each
-from wraft.storage.indexeddb.connection import Connection, open_connection
+from wraft.storage.indexeddb.connection import DatabaseConnection, open_connection
 from wraft.storage.indexeddb.error_mapping import storage_error
-from wraft.storage.indexeddb.errors import IndexedDbError, StorageClosed
 from wraft.storage.indexeddb.free_space import FreeSpace
 from wraft.storage.indexeddb.journal import (
     HEAD,
@@ -53,7 +53,7 @@ class IndexedDbStorage:
     :param on_lost: called once if the database is removed while this object is in use. Every later
         write fails
     :param purpose: what the database is for; see `names`
-    :raises InvalidName: `name` is no name for this purpose
+    :raises InvalidConfig: `name` is no name for this purpose
     """
 
     __slots__ = (
@@ -88,15 +88,15 @@ class IndexedDbStorage:
         browser: Browser,
         name: str,
         *,
-        on_lost: Callable[[IndexedDbError], None] | None = None,
+        on_lost: Callable[[StorageError], None] | None = None,
         purpose: str = JOURNAL,
     ) -> None:
         self._browser = browser
         self._name = check_name(name, purpose)
         self._on_lost = on_lost
         self._fresh = True
-        self._problem: IndexedDbError | None = StorageClosed("The database is not loaded yet.")
-        self._connection: Connection | None = None
+        self._problem: StorageError | None = StorageError("The database is not loaded yet.")
+        self._connection: DatabaseConnection | None = None
         self._on_complete: Any = None
         self._free_space = FreeSpace(browser)
         self.used = 0
@@ -118,9 +118,9 @@ class IndexedDbStorage:
     async def load(self) -> Journal:
         """Read and check the whole journal.
 
-        :raises StorageDamaged: data is missing or changed
+        :raises JournalDamaged: data is missing or changed
         :raises WrongJournal: the database belongs to another member, or has another format
-        :raises StorageUnavailable, StorageFull, StorageRefused: it cannot be read or created
+        :raises StorageUnavailable, StorageFull, StorageError: it cannot be read or created
         :raises RuntimeError: the storage was loaded or closed before
         """
         if not self._fresh:
@@ -138,7 +138,7 @@ class IndexedDbStorage:
         except BaseException as error:
             connection.close()
             self._free_space.close()
-            if connection.problem is not None and isinstance(error, IndexedDbError):
+            if connection.problem is not None and isinstance(error, StorageError):
                 raise connection.problem from error
             raise
         if connection.problem is not None:
@@ -204,11 +204,11 @@ class IndexedDbStorage:
     async def close(self) -> None:
         """Store everything that was appended, call each `done`, and close the database. Idempotent.
 
-        Later writes fail with `StorageClosed`.
+        Later writes fail with `StorageError`.
         """
         self._fresh = False
         if self._problem is None:
-            self._problem = StorageClosed("The database is closed. Make a new storage and load it.")
+            self._problem = StorageError("The database is closed. Make a new storage and load it.")
         if self._running or self._dones:
             self._idle = self._idle or asyncio.Event()
             await self._idle.wait()
@@ -284,7 +284,7 @@ class IndexedDbStorage:
             self._begin()
         self._check_idle()
 
-    def _fail(self, error: IndexedDbError) -> None:
+    def _fail(self, error: StorageError) -> None:
         """Fail everything that is not acknowledged, and every later write.
 
         A second transaction that was already running may still succeed. The next load removes what
@@ -304,7 +304,7 @@ class IndexedDbStorage:
         if self._idle is not None and not self._running and not self._dones:
             self._idle.set()
 
-    def _lose(self, error: IndexedDbError) -> None:
+    def _lose(self, error: StorageError) -> None:
         self._fail(error)
         self._problem = error  # more precise than the errors of the transactions that it aborted
         if self._on_lost is not None:

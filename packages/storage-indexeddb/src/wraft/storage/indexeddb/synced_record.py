@@ -13,9 +13,9 @@ from collections.abc import Callable
 import msgspec
 from msgspec import Struct
 
+from wraft.core import StorageError
 from wraft.storage.indexeddb.browser import Browser
 from wraft.storage.indexeddb.error_mapping import damaged
-from wraft.storage.indexeddb.errors import IndexedDbError
 from wraft.storage.indexeddb.names import SYNCED
 from wraft.storage.indexeddb.storage import Done, IndexedDbStorage
 
@@ -41,7 +41,7 @@ class SyncedRecordStore:
 
     :param name: a name that `synced_name` returned
     :param on_lost: as for `IndexedDbStorage`
-    :raises InvalidName: `name` is something else
+    :raises InvalidConfig: `name` is something else
     """
 
     def __init__(
@@ -49,7 +49,7 @@ class SyncedRecordStore:
         browser: Browser,
         name: str,
         *,
-        on_lost: Callable[[IndexedDbError], None] | None = None,
+        on_lost: Callable[[StorageError], None] | None = None,
     ) -> None:
         self._name = name
         self._storage = IndexedDbStorage(browser, name, on_lost=on_lost, purpose=SYNCED)
@@ -58,7 +58,7 @@ class SyncedRecordStore:
     async def load(self) -> SyncedData:
         """Return the newest record, and the number of the last incarnation.
 
-        :raises IndexedDbError, RuntimeError: as `IndexedDbStorage.load`
+        :raises StorageError, RuntimeError: as `IndexedDbStorage.load`
         """
         journal = await self._storage.load()
         if journal.records:
@@ -74,7 +74,7 @@ class SyncedRecordStore:
         """Store the number of a new incarnation. Returns once it is on the disk.
 
         :param number: higher than that of the last incarnation
-        :raises IndexedDbError: the browser refuses it
+        :raises StorageError: the browser refuses it
         """
         stored: asyncio.Future[None] = asyncio.get_running_loop().create_future()
 

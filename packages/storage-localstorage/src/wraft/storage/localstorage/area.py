@@ -4,7 +4,7 @@
 
 from typing import Any, Protocol
 
-from wraft.storage.localstorage.errors import StorageUnavailable
+from wraft.core import StorageUnavailable
 
 QUOTA = 5_242_880
 """The UTF-16 code units, keys included, that Chromium and Firefox allow an origin."""

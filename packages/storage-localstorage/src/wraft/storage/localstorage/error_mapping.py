@@ -1,6 +1,6 @@
 """Turns errors of the browser into errors of this package."""
 
-from wraft.storage.localstorage.errors import LocalStorageError, StorageFull, StorageRefused
+from wraft.core import StorageError, StorageFull
 
 
 def is_quota_error(error: Exception) -> bool:
@@ -11,11 +11,11 @@ def is_quota_error(error: Exception) -> bool:
     return getattr(error, "name", None) == "QuotaExceededError"
 
 
-def storage_error(error: Exception) -> LocalStorageError:
+def storage_error(error: Exception) -> StorageError:
     """Return the error of this package for an exception of the browser."""
-    if isinstance(error, LocalStorageError):
+    if isinstance(error, StorageError):
         return error
-    found: LocalStorageError
+    found: StorageError
     if is_quota_error(error):
         found = StorageFull(
             "The browser's storage for this site is full, so this member has stopped writing. "
@@ -23,7 +23,7 @@ def storage_error(error: Exception) -> LocalStorageError:
             "then reload."
         )
     else:
-        found = StorageRefused(
+        found = StorageError(
             f"The browser refused access to this site's storage ({error}), so this member has "
             "stopped writing. Everything stored before is intact. Check that the browser allows "
             "this site to store data, then reload."

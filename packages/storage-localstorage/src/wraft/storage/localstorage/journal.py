@@ -5,8 +5,8 @@ from typing import Any
 
 from msgspec import Struct
 
+from wraft.core import JournalDamaged
 from wraft.storage.localstorage.area import Area, code_units, keys_under
-from wraft.storage.localstorage.errors import StorageDamaged
 from wraft.storage.localstorage.keys import CHECKPOINT, DIGITS, OWNER, record_name, sequence_of
 from wraft.storage.localstorage.packing import is_packed, pack, unpack
 
@@ -57,7 +57,7 @@ def encode_checkpoint(covers: int, content: bytes) -> str:
 def read_journal(area: Area, prefix: str) -> StoredJournal:
     """Read and check a journal.
 
-    :raises StorageDamaged: data is missing or changed
+    :raises JournalDamaged: data is missing or changed
     """
     names = {key[len(prefix) :] for key in keys_under(area, prefix)}
     owner = _check_owner(area, prefix, names) if names else ""
@@ -90,7 +90,7 @@ def read_journal(area: Area, prefix: str) -> StoredJournal:
 def decode_record(key: str, value: Any) -> bytes:
     """Return the record from the value that `getItem` returned for `key`.
 
-    :raises StorageDamaged: the key is missing, or the value is no record
+    :raises JournalDamaged: the key is missing, or the value is no record
     """
     if not isinstance(value, str):
         raise _damaged(key, "it is missing")
@@ -149,9 +149,9 @@ def _check_sequences(prefix: str, names: set[str], covers: int) -> list[int]:
     return sequences
 
 
-def _damaged(key: str, what: str) -> StorageDamaged:
-    return StorageDamaged(
+def _damaged(key: str, what: str) -> JournalDamaged:
+    return JournalDamaged(
         f"This member's journal in the browser's storage is damaged at the key {key}: {what}. "
-        "Nothing was changed. If the session has other members, they have the data: clear this "
-        "session's storage here and join again as a new member."
+        "Nothing was changed. If the cluster has other members, they have the data: clear this "
+        "cluster's storage here and join again as a new member."
     )

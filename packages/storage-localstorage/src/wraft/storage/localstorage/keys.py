@@ -1,6 +1,6 @@
 """The names of keys.
 
-All keys of a member start with `raft/<app>/<session>/<member>/`:
+All keys of a member start with `raft/<app>/<cluster>/<member>/`:
 
 owner           the version of the format, and a token of the last window that loaded the journal
 checkpoint      the checkpoint, if there is one
@@ -9,7 +9,7 @@ r000000000001   one record; the numbers have no gaps
 
 import re
 
-from wraft.storage.localstorage.errors import InvalidName
+from wraft.core import InvalidConfig
 
 OWNER = "owner"
 CHECKPOINT = "checkpoint"
@@ -25,54 +25,54 @@ def app_prefix(app: str) -> str:
     """Return the start of all keys of an app.
 
     :param app: 1 to 32 of a-z, 0-9, "-" and "_", starting with a letter or a digit
-    :raises InvalidName: it is something else
+    :raises InvalidConfig: it is something else
     """
     if not _matches(_APP, app):
-        raise InvalidName(
+        raise InvalidConfig(
             "app must be 1 to 32 of a-z, 0-9, '-' and '_', starting with a letter or a digit, not "
             f"{app!r}"
         )
     return f"raft/{app}/"
 
 
-def session_prefix(app: str, session: str) -> str:
-    """Return the start of all keys of a session.
+def cluster_prefix(app: str, cluster_name: str) -> str:
+    """Return the start of all keys of a cluster.
 
-    :param session: the first 16 hexadecimal digits of a room id
-    :raises InvalidName: it is something else, or as `app_prefix`
+    :param cluster_name: the first 16 hexadecimal digits of a room id
+    :raises InvalidConfig: it is something else, or as `app_prefix`
     """
-    if not _matches(_ID, session):
-        # The message must not show the value: it could be the session's secret key.
-        raise InvalidName(
-            "session must be the first 16 hexadecimal digits (0-9, a-f) of a room id, not "
-            f"{len(str(session))} characters or other ones"
+    if not _matches(_ID, cluster_name):
+        # The message must not show the value: it could be the cluster key.
+        raise InvalidConfig(
+            "cluster_name must be the first 16 hexadecimal digits (0-9, a-f) of a room id, not "
+            f"{len(str(cluster_name))} characters or other ones"
         )
-    return f"{app_prefix(app)}{session}/"
+    return f"{app_prefix(app)}{cluster_name}/"
 
 
-def journal_prefix(app: str, session: str, member: str) -> str:
+def journal_prefix(app: str, cluster_name: str, member: str) -> str:
     """Return the start of all keys of a member.
 
     :param member: 16 hexadecimal digits; or a name of at most 32 of a-z, 0-9 and "-", then "-"
         and 8 of them
-    :raises InvalidName: it is something else, or as `session_prefix`
+    :raises InvalidConfig: it is something else, or as `cluster_prefix`
     """
     if not _matches(_MEMBER, member):
-        raise InvalidName(
+        raise InvalidConfig(
             "member must be 16 hexadecimal digits (0-9, a-f), or a name, '-' and 8 of them, not "
             f"{member!r}"
         )
-    return f"{session_prefix(app, session)}{member}/"
+    return f"{cluster_prefix(app, cluster_name)}{member}/"
 
 
 def check_journal_prefix(prefix: str) -> str:
     """Return `prefix`, if `journal_prefix` could have returned it.
 
-    :raises InvalidName: it could not
+    :raises InvalidConfig: it could not
     """
     parts = str(prefix).split("/")
     if len(parts) != 5 or parts[0] != "raft" or parts[4] != "":
-        raise InvalidName(f"{prefix!r} is not the prefix of a journal: use journal_prefix()")
+        raise InvalidConfig(f"{prefix!r} is not the prefix of a journal: use journal_prefix()")
     return journal_prefix(*parts[1:4])
 
 

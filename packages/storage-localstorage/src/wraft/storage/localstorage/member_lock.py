@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Callable
 from typing import Any
 
-from wraft.storage.localstorage.errors import LocksUnavailable, MemberInUse
+from wraft.core import StorageError, StorageInUse
 from wraft.storage.localstorage.keys import journal_prefix
 
 
@@ -25,19 +25,19 @@ class MemberLock:
         self._release()
 
 
-async def lock_member(app: str, session: str, member: str) -> MemberLock:
+async def lock_member(app: str, cluster_name: str, member: str) -> MemberLock:
     """Lock a member for this tab. Do it before you load its journal.
 
-    :raises MemberInUse: another tab of this browser has the lock
-    :raises LocksUnavailable: the browser has no Web Locks for this page
-    :raises InvalidName: as `journal_prefix`
+    :raises StorageInUse: another tab of this browser has the lock
+    :raises StorageError: the browser has no Web Locks for this page
+    :raises InvalidConfig: as `journal_prefix`
     """
     from js import navigator  # noqa: PLC0415 - it exists only inside Pyodide
 
-    name = journal_prefix(app, session, member)
+    name = journal_prefix(app, cluster_name, member)
     locks: Any = getattr(navigator, "locks", None)
     if not hasattr(locks, "request"):
-        raise LocksUnavailable(
+        raise StorageError(
             "This page cannot ensure that only one tab runs this member, because browsers offer "
             "Web Locks only over https and on localhost. Open the page at such an address, or in "
             "another browser."
@@ -50,7 +50,7 @@ async def lock_member(app: str, session: str, member: str) -> MemberLock:
         release()
         raise
     if not is_available:
-        raise MemberInUse(
+        raise StorageInUse(
             "Another tab of this browser already runs this member. Use that tab, or close it and "
             "reload this one. A further member needs another host name, browser or profile."
         )
@@ -80,7 +80,7 @@ def _request_lock(locks: Any, name: str) -> tuple[asyncio.Future[bool], Callable
         callback.destroy()
         if not answer.done():
             answer.set_exception(
-                LocksUnavailable(
+                StorageError(
                     f"The browser refuses this page its Web Locks ({error}), which ensure that "
                     "only one tab runs this member. Allow this site to store data, then reload."
                 )

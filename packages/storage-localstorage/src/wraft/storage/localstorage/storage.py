@@ -16,9 +16,9 @@ The newest records can still be removed by hand without anybody noticing.
 import secrets
 from collections.abc import Callable
 
+from wraft.core import StorageError
 from wraft.storage.localstorage.area import QUOTA, Area
 from wraft.storage.localstorage.error_mapping import is_quota_error, storage_error
-from wraft.storage.localstorage.errors import LocalStorageError, StorageAltered, StorageClosed
 from wraft.storage.localstorage.journal import (
     FORMAT,
     Journal,
@@ -36,7 +36,7 @@ from wraft.storage.localstorage.keys import (
 )
 from wraft.storage.localstorage.packing import is_packed, pack, packed_units
 from wraft.storage.localstorage.records import Records, records_of
-from wraft.storage.localstorage.stored_sessions import units_of_others
+from wraft.storage.localstorage.stored_clusters import units_of_others
 
 Done = Callable[[Exception | None], None]
 
@@ -53,7 +53,7 @@ class LocalStorage:
 
     :param area: `local_area()`, or an object with the same methods
     :param prefix: a prefix that `journal_prefix` returned
-    :raises InvalidName: `prefix` is something else
+    :raises InvalidConfig: `prefix` is something else
     """
 
     __slots__ = (
@@ -95,7 +95,7 @@ class LocalStorage:
         """Code units of all other keys of the origin."""
         self._measured_at = 0
         self._fresh = True
-        self._problem: Exception | None = StorageClosed("The journal is not loaded yet.")
+        self._problem: Exception | None = StorageError("The journal is not loaded yet.")
 
     async def load(self) -> Journal:
         """Read and check the whole journal. Another window that has loaded it can write no more.
@@ -103,8 +103,8 @@ class LocalStorage:
         If the storage is too full even for the owner key, the journal is returned all the same, and
         every write fails.
 
-        :raises StorageDamaged: data is missing or changed
-        :raises StorageRefused: the browser does not allow it to be read
+        :raises JournalDamaged: data is missing or changed
+        :raises StorageError: the browser does not allow it to be read
         :raises RuntimeError: the storage was loaded or closed before
         """
         if not self._fresh:
@@ -112,7 +112,7 @@ class LocalStorage:
         self._fresh = False
         try:
             found = read_journal(self._area, self._prefix)
-        except LocalStorageError:
+        except StorageError:
             raise
         except Exception as error:
             raise storage_error(error) from error
@@ -210,11 +210,11 @@ class LocalStorage:
         lost the marker too. If writes fail already, this does nothing.
 
         :param marker: None stores no marker
-        :param problem: the error of later writes, `StorageClosed` by default
+        :param problem: the error of later writes, `StorageError` by default
         """
         if self._problem is not None:
             return
-        self._problem = problem or StorageClosed("The journal was shut down. Reload to continue.")
+        self._problem = problem or StorageError("The journal was shut down. Reload to continue.")
         if marker is not None:
             try:
                 if self._get(self._owner_key) == self._token:
@@ -225,7 +225,7 @@ class LocalStorage:
     async def close(self) -> None:
         """Make every later call fail. Idempotent. Everything is stored already."""
         self._fresh = False
-        self._problem = StorageClosed("The journal is closed. Make a new storage and load it.")
+        self._problem = StorageError("The journal is closed. Make a new storage and load it.")
 
     def _put_checkpoint(self, value: str, size: int) -> None:
         key = self._prefix + CHECKPOINT
@@ -265,14 +265,14 @@ class LocalStorage:
         self._packed_units = 0
         self.used = len(self._owner_key) + len(self._token) + self._checkpoint_units
 
-    def _altered(self) -> StorageAltered:
+    def _altered(self) -> StorageError:
         if isinstance(self._get(self._owner_key), str):
             what = "Another window has opened this member's journal"
             advice = "Use the other window, or close it and reload this one"
         else:
             what = "This member's journal was removed from the browser's storage"
             advice = "Reload, and join again as a new member"
-        return StorageAltered(f"{what}, so this window has stopped writing. {advice}.")
+        return StorageError(f"{what}, so this window has stopped writing. {advice}.")
 
 
 def _check_record(record: bytes) -> None:

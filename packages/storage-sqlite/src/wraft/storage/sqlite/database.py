@@ -11,8 +11,8 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from wraft.core import StorageError
 from wraft.storage.sqlite.error_mapping import DamageFound, translated
-from wraft.storage.sqlite.errors import StorageAltered
 from wraft.storage.sqlite.file_lock import FileLock
 from wraft.storage.sqlite.identity import check_header, read_member
 from wraft.storage.sqlite.journal import (
@@ -47,10 +47,10 @@ class Database:
     """The journal in the file `path`, locked for this object. Creates the file if there is none.
 
     :param node_id: the member's id, or None for the stored one (a random one in a new file)
-    :raises SqliteStorageError: the file cannot be used. Nothing was changed
+    :raises StorageError: the file cannot be used. Nothing was changed
     """
 
-    def __init__(self, path: Path, session: str, node_id: str | None) -> None:
+    def __init__(self, path: Path, cluster_name: str, node_id: str | None) -> None:
         self.path = path
         self._log = path.with_name(f"{path.name}-wal")
         self._last = 0
@@ -59,7 +59,7 @@ class Database:
         """About how many bytes the log has grown since it was last merged."""
         with translated(path):
             if not path.exists():
-                create_journal(path, session, node_id or secrets.token_hex(8))
+                create_journal(path, cluster_name, node_id or secrets.token_hex(8))
             self._lock = FileLock(path)
         try:
             check_header(path, self._lock.file)
@@ -73,7 +73,7 @@ class Database:
             raise
         try:
             with translated(path):
-                self.node_id = read_member(self._connection, path, session, node_id)
+                self.node_id = read_member(self._connection, path, cluster_name, node_id)
                 self._check_log_exists()
         except BaseException:
             self._release()
@@ -82,8 +82,8 @@ class Database:
     def read(self) -> Journal:
         """Read and check the whole journal. After an error, the file is closed.
 
-        :raises StorageDamaged: data is missing or changed
-        :raises SqliteStorageError: the file cannot be read
+        :raises JournalDamaged: data is missing or changed
+        :raises StorageError: the file cannot be read
         """
         try:
             with translated(self.path):
@@ -98,7 +98,7 @@ class Database:
 
         Also empties the log, so that no old frames follow the new ones.
 
-        :raises SqliteStorageError: the file cannot be written
+        :raises StorageError: the file cannot be written
         """
         self._needs_log = True
         with translated(self.path):
@@ -108,14 +108,14 @@ class Database:
     def write(self, checkpoint: bytes | None, records: Sequence[bytes]) -> None:
         """Write a checkpoint, if given, and then records, in one durable commit.
 
-        :raises SqliteStorageError: nothing of it is stored
+        :raises StorageError: nothing of it is stored
         """
         with translated(self.path):
             # `access` and not `stat` for the log. Since Linux 6.13, a file whose times were read
             # stores the time of its next write exactly, which costs some file systems one more
             # write in each commit.
             if not self._lock.is_valid() or not os.access(self._log, os.F_OK):
-                raise StorageAltered(
+                raise StorageError(
                     f"The journal {self.path} or its -wal was removed or replaced, so this member "
                     "has stopped writing. Put the files back, or start again as a new member."
                 )

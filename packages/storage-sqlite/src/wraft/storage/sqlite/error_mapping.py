@@ -3,13 +3,7 @@
 import sqlite3
 from pathlib import Path
 
-from wraft.storage.sqlite.errors import (
-    SqliteStorageError,
-    StorageDamaged,
-    StorageFull,
-    StorageInUse,
-    StorageRefused,
-)
+from wraft.core import JournalDamaged, StorageError, StorageFull, StorageInUse
 
 
 class DamageFound(Exception):
@@ -17,7 +11,7 @@ class DamageFound(Exception):
 
 
 class translated:  # noqa: N801  it reads as a statement
-    """Context manager: each error inside becomes a `SqliteStorageError` about the file `path`."""
+    """Context manager: each error inside becomes a `StorageError` about the file `path`."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -32,11 +26,11 @@ class translated:  # noqa: N801  it reads as a statement
             raise storage_error(error, self._path) from error
 
 
-def storage_error(error: Exception, path: Path) -> SqliteStorageError:
+def storage_error(error: Exception, path: Path) -> StorageError:
     """Return the error of this package for an error of SQLite or of the system."""
-    if isinstance(error, SqliteStorageError):
+    if isinstance(error, StorageError):
         return error
-    found: SqliteStorageError
+    found: StorageError
     code = getattr(error, "sqlite_errorcode", 0) & 0xFF
     if code == sqlite3.SQLITE_FULL:
         found = StorageFull(
@@ -48,12 +42,12 @@ def storage_error(error: Exception, path: Path) -> SqliteStorageError:
     elif code in {sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB} or _is_schema_error(error, code):
         found = damaged(path, f"SQLite reports: {error}")
     elif code == sqlite3.SQLITE_READONLY:
-        found = StorageRefused(
+        found = StorageError(
             f"The journal {path} or its directory is not writable ({error}). Everything stored "
             "before is intact. Allow this user to write to both."
         )
     else:
-        found = StorageRefused(
+        found = StorageError(
             f"The system refused access to {path} ({error}), so this member has stopped writing. "
             "Everything stored before is intact. Check that the disk is mounted, healthy and "
             "writable, then start the member again."
@@ -62,9 +56,9 @@ def storage_error(error: Exception, path: Path) -> SqliteStorageError:
     return found
 
 
-def damaged(path: Path, what: str) -> StorageDamaged:
+def damaged(path: Path, what: str) -> JournalDamaged:
     """Return the error for missing or changed data."""
-    return StorageDamaged(
+    return JournalDamaged(
         f"The journal {path} is damaged: {what}. Nothing was changed. If the cluster has other "
         f"members, they have the data: move {path.name} and {path.name}-wal away, start again as a "
         "new member, and remove this one from the cluster."

@@ -5,8 +5,8 @@ import os
 import warnings
 from pathlib import Path
 
+from wraft.core import InvalidConfig, StorageError
 from wraft.storage.sqlite.database import Database
-from wraft.storage.sqlite.errors import InvalidName, SqliteStorageError, StorageClosed
 from wraft.storage.sqlite.journal import Journal
 from wraft.storage.sqlite.writer import Done, Job, Writer
 
@@ -23,39 +23,39 @@ class SqliteStorage:
     make a new object to continue.
 
     :param path: its directory must exist
-    :param session: the session that the journal belongs to, 1 to 200 printable characters. Stored
-        in the file in plain text: never use the cluster key
+    :param cluster_name: the cluster that the journal belongs to, 1 to 200 printable characters.
+        Stored in the file in plain text: never use the cluster key
     :param node_id: the member's id, 1 to 200 printable characters. None: the stored id, or a random
         one in a new file
     :raises StorageInUse: the file is open already
-    :raises WrongJournal: the file is no journal, or belongs to another session, member or version
-    :raises StorageDamaged: data is missing or changed
+    :raises WrongJournal: the file is no journal, or belongs to another cluster, member or version
+    :raises JournalDamaged: data is missing or changed
     :raises StorageFull: the disk is too full to create the file
-    :raises StorageRefused: the file cannot be opened, or its directory does not exist
-    :raises InvalidName: `session` or `node_id` is too long, empty or not printable
+    :raises StorageError: the file cannot be opened, or its directory does not exist
+    :raises InvalidConfig: `cluster_name` or `node_id` is too long, empty or not printable
     """
 
     _database: Database | None = None
     _writer: Writer | None = None
 
     def __init__(
-        self, path: str | os.PathLike[str], *, session: str, node_id: str | None = None
+        self, path: str | os.PathLike[str], *, cluster_name: str, node_id: str | None = None
     ) -> None:
-        self._problem: SqliteStorageError | None = StorageClosed("The journal is not loaded yet.")
-        _check_name("session", session)
+        self._problem: StorageError | None = StorageError("The journal is not loaded yet.")
+        _check_name("cluster_name", cluster_name)
         if node_id is not None:
             _check_name("node_id", node_id)
         # The write-ahead log lies beside the file itself, not beside a link to it.
         self.path = Path(path).resolve()
-        self._database = Database(self.path, session, node_id)
+        self._database = Database(self.path, cluster_name, node_id)
         self.node_id = self._database.node_id
         """The id of the member, stored in the file."""
 
     async def load(self) -> Journal:
         """Read and check the whole journal, in a thread.
 
-        :raises StorageDamaged: data is missing or changed
-        :raises StorageRefused: the file cannot be read
+        :raises JournalDamaged: data is missing or changed
+        :raises StorageError: the file cannot be read
         :raises RuntimeError: the storage was loaded or closed before
         """
         database = self._database
@@ -103,7 +103,7 @@ class SqliteStorage:
 
     async def close(self) -> None:
         """Write everything that was appended, call each `done`, and close the file. Idempotent."""
-        self._problem = StorageClosed("The journal is closed. Make a new storage and load it.")
+        self._problem = StorageError("The journal is closed. Make a new storage and load it.")
         database, self._database = self._database, None
         if database is not None:
             database.close()
@@ -133,6 +133,6 @@ def _check_name(parameter: str, name: str) -> None:
     if not isinstance(name, str):
         raise TypeError(f"{parameter} must be a str, not {type(name).__name__}")
     if not 0 < len(name) <= _LONGEST_NAME or not name.isprintable():
-        raise InvalidName(
+        raise InvalidConfig(
             f"{parameter} must have 1 to {_LONGEST_NAME} printable characters, not {name!r}"
         )

@@ -20,9 +20,9 @@ from typing import TypeVar
 
 from msgspec import Struct
 
+from wraft.core import StorageError
 from wraft.storage.sqlite.database import Database
 from wraft.storage.sqlite.error_mapping import storage_error
-from wraft.storage.sqlite.errors import SqliteStorageError
 from wraft.storage.sqlite.journal import Journal
 
 Done = Callable[[Exception | None], None]
@@ -60,7 +60,7 @@ class Writer:
         self._database = database
         self._loop = loop
         self._stopping = False
-        self._problem: SqliteStorageError | None = None
+        self._problem: StorageError | None = None
         """The first error. Every later job fails with it."""
         self._fast_commits = 0
         """How many commits in a row were fast."""
@@ -125,7 +125,7 @@ class Writer:
             self._in_thread += 1
             self._queue.put(self._new.popleft())
 
-    def _finish(self, dones: list[Done], problem: SqliteStorageError | None, count: int) -> None:
+    def _finish(self, dones: list[Done], problem: StorageError | None, count: int) -> None:
         """Call each `done`. `count` jobs have left the thread."""
         self._in_thread -= count
         for done in dones:
@@ -183,7 +183,7 @@ class Writer:
 
     # --- in either -----------------------------------------------------------------------------
 
-    def _write(self, batch: list[Job]) -> SqliteStorageError | None:
+    def _write(self, batch: list[Job]) -> StorageError | None:
         """Write all jobs in one commit. Return the error of this commit or an earlier one."""
         if self._problem is not None:
             return self._problem
@@ -202,9 +202,7 @@ class Writer:
         self._fast_commits = self._fast_commits + 1 if is_fast else 0
         return self._problem
 
-    def _attempt(
-        self, change: Callable[..., None], *arguments: object
-    ) -> SqliteStorageError | None:
+    def _attempt(self, change: Callable[..., None], *arguments: object) -> StorageError | None:
         try:
             change(*arguments)
         except Exception as error:  # noqa: BLE001  each `done` receives it

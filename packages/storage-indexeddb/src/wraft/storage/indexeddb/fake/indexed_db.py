@@ -159,7 +159,9 @@ class FakeIndexedDb:
         """Remove a database while it is open, as a browser does when it clears a site's data."""
         stored = self.stored.pop(name)
         for transaction in list(stored.transactions):
-            transaction.fail(FakeJsError("UnknownError", "Connection is closing"))  # as Chromium
+            transaction.fail(
+                FakeJsError("UnknownError", "DatabaseConnection is closing")
+            )  # as Chromium
         for database in stored.connections:
             database.is_open = False
             fire(database.onclose, database)

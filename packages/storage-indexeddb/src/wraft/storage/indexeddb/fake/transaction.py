@@ -31,7 +31,7 @@ class FakeRequest:
         self.onblocked: Any = None
 
 
-class Connection(Protocol):
+class DatabaseConnection(Protocol):
     """What a transaction needs of the database connection that it belongs to."""
 
     onerror: Any
@@ -58,7 +58,7 @@ class Connection(Protocol):
 class FakeTransaction:
     """An `IDBTransaction`."""
 
-    def __init__(self, connection: Connection, mode: str, options: Any) -> None:
+    def __init__(self, connection: DatabaseConnection, mode: str, options: Any) -> None:
         self.mode = mode
         self.durability = (options or {}).get("durability", "default")
         self.oncomplete: Any = None

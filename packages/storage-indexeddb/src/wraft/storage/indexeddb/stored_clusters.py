@@ -3,94 +3,89 @@
 import asyncio
 from typing import Any
 
+from wraft.core import JournalDamaged, StorageError
 from wraft.storage.indexeddb.browser import Browser
 from wraft.storage.indexeddb.connection import open_connection
 from wraft.storage.indexeddb.error_mapping import storage_error
-from wraft.storage.indexeddb.errors import (
-    IndexedDbError,
-    SeveralMembers,
-    StorageInUse,
-    StorageRefused,
-)
 from wraft.storage.indexeddb.names import (
     JOURNAL,
     DatabaseName,
     check_app,
-    check_session,
+    check_cluster_name,
     parse_name,
 )
 
 
-async def sessions(browser: Browser, app: str, purpose: str = JOURNAL) -> dict[str, list[str]]:
-    """Return the members with a database for this purpose, by session, both sorted.
+async def clusters(browser: Browser, app: str, purpose: str = JOURNAL) -> dict[str, list[str]]:
+    """Return the members with a database for this purpose, by cluster, both sorted.
 
-    :raises StorageRefused: the browser does not list its databases
-    :raises InvalidName: as `journal_name`; also in the functions below
+    :raises StorageError: the browser does not list its databases
+    :raises InvalidConfig: as `journal_name`; also in the functions below
     """
     check_app(app)
     found: dict[str, list[str]] = {}
     for name in sorted(await _databases(browser)):
         if name.app == app and name.purpose == purpose:
-            found.setdefault(name.session, []).append(name.member)
+            found.setdefault(name.cluster_name, []).append(name.member)
     return found
 
 
 async def find_member(
-    browser: Browser, app: str, session: str, purpose: str = JOURNAL
+    browser: Browser, app: str, cluster_name: str, purpose: str = JOURNAL
 ) -> str | None:
-    """Return the id of the member that this browser stores for a session, or None.
+    """Return the id of the member that this browser stores for a cluster, or None.
 
-    :raises SeveralMembers: there are several
-    :raises StorageRefused: the browser does not list its databases
+    :raises JournalDamaged: there are several
+    :raises StorageError: the browser does not list its databases
     """
-    check_session(session)
-    members = (await sessions(browser, app, purpose)).get(session, [])
+    check_cluster_name(cluster_name)
+    members = (await clusters(browser, app, purpose)).get(cluster_name, [])
     if len(members) > 1:
-        raise SeveralMembers(
-            f"This browser stores {len(members)} members of one session of {app!r} "
-            f"({', '.join(members)}), but there can be only one. Clear this session's storage here "
+        raise JournalDamaged(
+            f"This browser stores {len(members)} members of one cluster of {app!r} "
+            f"({', '.join(members)}), but there can be only one. Clear this cluster's storage here "
             "and join again as a new member."
         )
     return members[0] if members else None
 
 
 async def usage(browser: Browser, app: str) -> dict[str, int]:
-    """Return the bytes in all databases of each session. The browser needs more for them.
+    """Return the bytes in all databases of each cluster. The browser needs more for them.
 
     Reads all databases of the app. One that cannot be read counts nothing.
 
-    :raises StorageRefused: the browser does not list its databases
+    :raises StorageError: the browser does not list its databases
     """
     check_app(app)
     names = [name for name in await _databases(browser) if name.app == app]
     sizes = await asyncio.gather(*(_size(browser, str(name)) for name in names))
     sums: dict[str, int] = {}
     for name, size in zip(names, sizes, strict=True):
-        sums[name.session] = sums.get(name.session, 0) + size
+        sums[name.cluster_name] = sums.get(name.cluster_name, 0) + size
     return sums
 
 
-async def clear(browser: Browser, app: str, session: str) -> None:
-    """Remove all databases of a session.
+async def clear(browser: Browser, app: str, cluster_name: str) -> None:
+    """Remove all databases of a cluster.
 
     A member that still runs on one of them is notified and stops.
 
-    :raises StorageInUse: another tab does not close a database. It is removed when the tab closes
-    :raises IndexedDbError: the browser refuses it
+    :raises StorageError: another tab does not close a database. It is removed when the tab closes
+    :raises StorageError: the browser refuses it
     """
     check_app(app)
-    check_session(session)
+    check_cluster_name(cluster_name)
     for name in await _databases(browser):
-        if (name.app, name.session) == (app, session):
+        if (name.app, name.cluster_name) == (app, cluster_name):
             await _remove(browser, str(name))
 
 
 async def _size(browser: Browser, name: str) -> int:
-    def ignore(_error: IndexedDbError) -> None:
+    def ignore(_error: StorageError) -> None:
         """Nothing is written here, and the connection closes by itself when it must."""
 
     try:
-        # `create=False`: a session that was cleared a moment ago must not exist again, as a member
+        # `create=False`: a cluster that was cleared a moment ago must not exist again, as a member
         # without its data.
         connection = await open_connection(
             browser, name, on_lost=ignore, on_aborted=ignore, create=False
@@ -99,7 +94,7 @@ async def _size(browser: Browser, name: str) -> int:
             return sum(map(len, await connection.read(name)))
         finally:
             connection.close()
-    except IndexedDbError:
+    except StorageError:
         return 0
 
 
@@ -107,7 +102,7 @@ async def _databases(browser: Browser) -> list[DatabaseName]:
     try:
         found = await browser.indexed_db.databases()
     except AttributeError as error:
-        raise StorageRefused(
+        raise StorageError(
             "This browser does not list the databases of a site, so a member cannot be found "
             "again. Update the browser, or use another one."
         ) from error
@@ -134,7 +129,7 @@ async def _remove(browser: Browser, name: str) -> None:
     def blocked(_event: Any) -> None:
         if not removed.done():
             removed.set_exception(
-                StorageInUse(
+                StorageError(
                     f"Another tab of this browser does not close the database {name}. The database "
                     "is removed when you close that tab."
                 )

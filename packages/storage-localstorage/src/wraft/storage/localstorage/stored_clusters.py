@@ -5,15 +5,15 @@ Each function reads all keys of the origin, about 3 microseconds a key.
 
 from collections.abc import Iterable
 
+from wraft.core import JournalDamaged
 from wraft.storage.localstorage.area import QUOTA, Area, code_units, keys_under
-from wraft.storage.localstorage.errors import SeveralMembers
 from wraft.storage.localstorage.keys import (
     CHECKPOINT,
     OWNER,
     app_prefix,
+    cluster_prefix,
     record_name,
     sequence_of,
-    session_prefix,
 )
 
 
@@ -22,12 +22,12 @@ def usage(area: Area, prefix: str) -> int:
     return sum(units_at(area, key) for key in keys_under(area, prefix))
 
 
-def free_space(area: Area, app: str, session: str, used: int) -> int:
-    """Return the code units that are free if this session uses `used`.
+def free_space(area: Area, app: str, cluster_name: str, used: int) -> int:
+    """Return the code units that are free if this cluster uses `used`.
 
-    Reads no values of this session.
+    Reads no values of this cluster.
     """
-    return QUOTA - units_of_others(area, session_prefix(app, session)) - used
+    return QUOTA - units_of_others(area, cluster_prefix(app, cluster_name)) - used
 
 
 def units_of_others(area: Area, prefix: str) -> int:
@@ -44,35 +44,35 @@ def units_at(area: Area, key: str) -> int:
     return code_units(key) + (code_units(value) if isinstance(value, str) else 0)
 
 
-def find_member(area: Area, app: str, session: str) -> str | None:
-    """Return the id of the member that this browser stores for a session, or None.
+def find_member(area: Area, app: str, cluster_name: str) -> str | None:
+    """Return the id of the member that this browser stores for a cluster, or None.
 
     A member that has stored nothing does not count, and neither do remains (`remove_remains`).
 
-    :raises SeveralMembers: there are several
+    :raises JournalDamaged: there are several
     """
-    members = _members(keys_under(area, session_prefix(app, session))).get(session, ())
+    members = _members(keys_under(area, cluster_prefix(app, cluster_name))).get(cluster_name, ())
     if len(members) > 1:
-        raise SeveralMembers(
-            f"This browser stores {len(members)} members of one session of {app!r} "
-            f"({', '.join(members)}), but there can be only one. Clear this session's storage here "
+        raise JournalDamaged(
+            f"This browser stores {len(members)} members of one cluster of {app!r} "
+            f"({', '.join(members)}), but there can be only one. Clear this cluster's storage here "
             "and join again as a new member."
         )
     return members[0] if members else None
 
 
-def sessions(area: Area, app: str) -> dict[str, tuple[str, ...]]:
-    """Return the members with a journal, by session, both sorted."""
+def clusters(area: Area, app: str) -> dict[str, tuple[str, ...]]:
+    """Return the members with a journal, by cluster, both sorted."""
     return _members(keys_under(area, app_prefix(app)))
 
 
-def clear(area: Area, app: str, session: str) -> None:
-    """Remove everything that is stored for a session.
+def clear(area: Area, app: str, cluster_name: str) -> None:
+    """Remove everything that is stored for a cluster.
 
     A member that still runs notices it at its next write. If a crash interrupts the removal, the
-    rest does not load (`StorageDamaged`), and can be cleared again.
+    rest does not load (`JournalDamaged`), and can be cleared again.
     """
-    keys = keys_under(area, session_prefix(app, session))
+    keys = keys_under(area, cluster_prefix(app, cluster_name))
     # Owner keys first, because a journal does not load without its owner key. Otherwise a half
     # removed journal could look like a complete one that ends earlier.
     keys.sort(key=lambda key: not key.endswith(f"/{OWNER}"))
@@ -80,15 +80,15 @@ def clear(area: Area, app: str, session: str) -> None:
         area.removeItem(key)
 
 
-def remove_remains(area: Area, app: str, session: str) -> int:
-    """Remove records of a session whose journal has no beginning. Return how many there were.
+def remove_remains(area: Area, app: str, cluster_name: str) -> int:
+    """Remove records of a cluster whose journal has no beginning. Return how many there were.
 
     A browser can keep records that a window writes while the user clears the site's data. They
     belong to no journal that could be loaded.
     """
     remains = [
         f"{prefix}{name}"
-        for prefix, names in _journals(keys_under(area, session_prefix(app, session))).items()
+        for prefix, names in _journals(keys_under(area, cluster_prefix(app, cluster_name))).items()
         if _are_remains(names)
         for name in names
     ]
@@ -101,9 +101,9 @@ def _members(keys: Iterable[str]) -> dict[str, tuple[str, ...]]:
     found: dict[str, list[str]] = {}
     for prefix, names in sorted(_journals(keys).items()):
         if names != {OWNER} and not _are_remains(names):
-            _, _, session, member, _ = prefix.split("/")
-            found.setdefault(session, []).append(member)
-    return {session: tuple(members) for session, members in found.items()}
+            _, _, cluster_name, member, _ = prefix.split("/")
+            found.setdefault(cluster_name, []).append(member)
+    return {cluster_name: tuple(members) for cluster_name, members in found.items()}
 
 
 def _journals(keys: Iterable[str]) -> dict[str, set[str]]:
