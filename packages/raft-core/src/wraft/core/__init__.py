@@ -4,8 +4,9 @@ Start with ``Node``, a ``State`` of your own, and the adapters of ``wraft.core.m
 packages beside this one. ``wraft.core.consensus.raft`` is the algorithm without any of it.
 """
 
-from wraft.core.admin import Admin
-from wraft.core.blocking import BlockingNode
+from importlib import import_module
+from typing import TYPE_CHECKING
+
 from wraft.core.config import Config
 from wraft.core.errors import (
     CallerError,
@@ -58,9 +59,23 @@ from wraft.core.interfaces import (
     Transport,
     VersionedState,
 )
-from wraft.core.node import Node
-from wraft.core.observability.status import PeerLogSummary, PeerStatus, Status
 from wraft.core.types import NodeId, Role
+
+if TYPE_CHECKING:
+    from wraft.core.admin import Admin
+    from wraft.core.blocking import BlockingNode
+    from wraft.core.node import Node
+    from wraft.core.observability.status import PeerLogSummary, PeerStatus, Status
+else:
+
+    def __getattr__(name: str) -> object:
+        """Import the names above on first use: a client, like `wraft get`, needs no algorithm."""
+        if name in __all__:
+            for module in ("admin", "blocking", "node", "observability.status"):
+                if found := getattr(import_module(f"{__name__}.{module}"), name, None):
+                    return found
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+
 
 __all__ = [
     "Admin",

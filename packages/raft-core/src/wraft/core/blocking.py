@@ -1,5 +1,7 @@
 """Calls of a node from other threads, which wait for the answer."""
 
+from __future__ import annotations
+
 import asyncio
 import os
 from collections.abc import Callable, Coroutine
@@ -7,12 +9,14 @@ from copy import deepcopy
 from functools import partial
 from queue import Empty, SimpleQueue
 from threading import get_ident
-from typing import Any, Final, Generic, NoReturn, Protocol, TypeAlias, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, Protocol, TypeAlias, TypeVar
 
 from wraft.core.errors import RaftError, Stopped, StoppedMeanwhile, WrongThread
 from wraft.core.interfaces import State
-from wraft.core.observability.status import Status
 from wraft.core.types import NodeId
+
+if TYPE_CHECKING:  # A client uses `NodeThread`, and shall not load the algorithm.
+    from wraft.core.observability.status import Status
 
 Command = TypeVar("Command")
 Result = TypeVar("Result")
