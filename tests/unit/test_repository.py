@@ -1,8 +1,7 @@
-"""What holds for the repository as a whole: sizes, locks, and what every package must bring."""
+"""What holds for the repository as a whole: locks, and what every package must bring."""
 
 import json
 import re
-import subprocess
 import tomllib
 from functools import cache
 from pathlib import Path
@@ -26,28 +25,8 @@ def read_toml(path: Path) -> dict[str, Any]:
         return tomllib.load(file)
 
 
-@cache
-def sources() -> list[Path]:
-    """Every file that is or would be committed, but what tools write."""
-    listed = subprocess.run(
-        # whoever owns the folder: only names are asked for
-        [
-            "git",
-            "-c",
-            "safe.directory=*",
-            "ls-files",
-            "-z",
-            "--cached",
-            "--others",
-            "--exclude-standard",
-        ],
-        cwd=ROOT,
-        check=True,
-        capture_output=True,
-        text=True,
-    )
-    paths = [ROOT / name for name in listed.stdout.split("\0") if name]
-    return [path for path in paths if path.is_file() and path not in LOCKS]
+def name_of(project: Path) -> str:
+    return str(read_toml(project / "pyproject.toml")["project"]["name"])
 
 
 @cache
@@ -77,7 +56,7 @@ def test_every_locked_python_package_has_a_hash() -> None:
 
 @each_project
 def test_the_lock_has_what_a_package_declares(project: Path) -> None:
-    ours = {path.name for path in PROJECTS}
+    ours = set(map(name_of, PROJECTS))
     table = read_toml(project / "pyproject.toml")["project"]
     requirements = [*table.get("dependencies", [])]
     for extra in table.get("optional-dependencies", {}).values():
@@ -114,7 +93,8 @@ def test_the_builder_installs_the_same_packages_elsewhere(package: str) -> None:
 def test_a_package_is_complete(project: Path) -> None:
     pyproject = read_toml(project / "pyproject.toml")
     table = pyproject["project"]
-    assert table["name"] == project.name
+    assert f"{table['name']}-".startswith("wraft-")
+    assert ("Private :: Do Not Upload" in table["classifiers"]) == (project.parent.name == "apps")
     assert table["license"] == "Apache-2.0"
     assert table["readme"] == "README.md"
     assert table["requires-python"] == ">=3.11"
@@ -122,16 +102,19 @@ def test_a_package_is_complete(project: Path) -> None:
     assert pyproject["build-system"]["build-backend"] == "hatchling.build"
     assert "ruff" not in pyproject.get("tool", {}), "the root's settings hold for all"
     assert len((project / "README.md").read_text().splitlines()) >= 3
-    package = project / "src" / project.name.replace("-", "_")
-    assert (package / "__init__.py").is_file()
-    assert (package / "py.typed").is_file()
+    if table["name"] != "wraft":  # which has only dependencies
+        inside = (
+            table["name"].replace("-", "/") if project.parent.name == "packages" else project.name
+        )
+        assert (project / "src" / inside / "__init__.py").is_file()
+        assert (project / "src" / inside / "py.typed").is_file()
 
 
 def test_the_workspace_knows_every_package() -> None:
     tool = read_toml(ROOT / "pyproject.toml")["tool"]
-    packages = {path.name for path in PROJECTS if path.parent.name == "packages"}
+    packages = {name_of(path) for path in PROJECTS if path.parent.name == "packages"}
     assert packages == set(tool["uv"]["sources"])
-    paths = {f"$MYPY_CONFIG_FILE_DIR/{(path / 'src').relative_to(ROOT)}" for path in PROJECTS}
+    paths = {f"$MYPY_CONFIG_FILE_DIR/{path.relative_to(ROOT)}" for path in ROOT.glob("[pa]*/*/src")}
     assert paths == set(tool["mypy"]["mypy_path"]) - {"$MYPY_CONFIG_FILE_DIR"}
 
 

@@ -9,7 +9,7 @@ WALL_CLOCK = re.compile(
     r"|Date\.now|new Date\b|\bDate\.new\b"
 )
 ALLOWED = {
-    "apps/bench/src/bench/load/runner.py": "the date of a result",
+    "bench/load/runner.py": "the date of a result",
     "introducer/websocket_server.py": "the expiry of TURN credentials",
     "node/doctor/addresses.py": "when a certificate expires",
     "node/process/logging_setup.py": "the time in log lines",
