@@ -18,8 +18,7 @@ from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeUint8Array, StoredDa
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.storage.sqlite import SqliteStorage
 from wraft.testing.conformance.waiting import until
-from wraft.web.storage.storage_choice import SessionStore
-from wraft.web.storage.stored_sessions import stored_sessions
+from wraft.web.storage.cluster_store import ClusterStore, stored_clusters
 
 KEY = "0123456789abcdef" * 2
 MEMBER = "a2508bf7e9b423df"
@@ -56,9 +55,9 @@ def in_a_window(name: str) -> Open:
 
     async def opened() -> tuple[str, Storage]:
         browser = fake_browser(databases)
-        (session,) = await stored_sessions(area, browser, "todo")
-        assert session.bookmark is not None
-        store = SessionStore(area, browser, "todo", session.bookmark.key)
+        (stored,) = await stored_clusters(area, browser, "todo")
+        assert stored.bookmark is not None
+        store = ClusterStore(area, browser, "todo", stored.bookmark.key)
         member = await store.find_member()
         assert member is not None
         return member, store.open(member)

@@ -13,7 +13,7 @@ ALLOWED = {
     "introducer/websocket_server.py": "the expiry of TURN credentials",
     "node/doctor/addresses.py": "when a certificate expires",
     "node/process/logging_setup.py": "the time in log lines",
-    "web/shell/session_bookmark.py": "the time of a bookmark",
+    "web/shell/member_runner.py": "the time of a bookmark",
     "web/shell/shell.py": "the age of a bookmark",
     "web/static/check.mjs": "the date of a report",
     "web/static/last_view.js": "the time of the last view, as text",

@@ -69,19 +69,19 @@ def replace_the_lost_member(cluster: Cluster) -> None:
 def recover_from_the_first_window(cluster: Cluster) -> None:
     """Two windows may have lost records, and the third has none."""
     survivor, _, cleared = cluster.windows
-    survivor.by_id("recovery-options").click()
+    survivor.by_id("new-cluster-options").click()
     logs = survivor.by_id("logs").locator("li")
     expect(logs.filter(has_text="may have lost more")).to_have_count(2)
     expect(logs.filter(has_text="no copy yet")).to_have_count(1)
     expect(logs.filter(has_text="not here").first).to_be_visible()
     expect(logs.filter(has_text="this device")).to_contain_text("newest data")
     assert violations(survivor.page, *WIDE) + violations(survivor.page, *NARROW) == []
-    survivor.by_id("recover").click()
+    survivor.by_id("force-new-cluster").click()
     expect(survivor.by_id("question-text")).to_contain_text("Removed for good")
     assert violations(survivor.page, *NARROW) == []
     survivor.by_id("cancel").click()
     expect(survivor.by_id("role")).to_have_text("follower")
-    survivor.by_id("recover").click()
+    survivor.by_id("force-new-cluster").click()
     survivor.by_id("confirm").click()
 
     survivor.expect_titles("first", "second", "third")

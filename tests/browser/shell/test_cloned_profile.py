@@ -74,8 +74,8 @@ def test_one_clone_stops_and_the_user_can_recover_the_cluster_from_the_other(
     # The other clone may have added members meanwhile, so this one must not lead by itself.
     expect(running.get_by_test_id("role")).to_have_text("follower")
     expect(running.get_by_test_id("fault-tolerance")).to_contain_text("a person must choose")
-    running.get_by_test_id("recovery-options").click()
-    running.get_by_test_id("recover").click()
+    running.get_by_test_id("new-cluster-options").click()
+    running.get_by_test_id("force-new-cluster").click()
     running.get_by_test_id("confirm").click()
     expect(running.get_by_test_id("role")).to_have_text("leader")
     expect(running.get_by_test_id("problem")).to_be_hidden()

@@ -13,8 +13,8 @@ from playwright.sync_api import expect
 
 from tests.browser.browsers import TIMEOUT, browser_options
 from wraft.transport.common.cluster_key import Durability, new_key
-from wraft.web.notices.connection_codes import NO_CAMERA
-from wraft.web.page.url_fragment import format_code
+from wraft.web.page.urls import format_code
+from wraft.web.shell.code_dialog import NO_CAMERA
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

@@ -35,10 +35,9 @@ import json, re, sys
 ahead = set(sys.modules)
 import wraft.web.shell.shell
 
-ours = ("raft_", "transport_", "storage_")
 sources = {
     name: sys.modules[name].__loader__.get_source(name)
-    for name in sys.modules if name.startswith(ours) and name not in ahead
+    for name in sys.modules if name.startswith("wraft.") and name not in ahead
 }
 found = {"js", "pyodide"}
 while found:  # modules that import JavaScript, and those that import them

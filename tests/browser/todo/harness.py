@@ -20,7 +20,7 @@ from todo.state import Command, Result, TodoState
 from todo.writes import refusal
 from wraft.core.errors import CommandFailed, RaftError, SessionExpired
 from wraft.web.app import Person
-from wraft.web.page.url_fragment import parse_fragment
+from wraft.web.page.urls import parse_fragment
 
 KEY = "0123456789abcdef" * 2
 

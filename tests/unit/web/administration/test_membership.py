@@ -1,19 +1,19 @@
 """Replacing and removing members that are not connected."""
 
-import anyio
-import anyio.lowlevel
+from unittest.mock import AsyncMock, Mock
+
 import pytest
 
 from tests.unit.statuses import make_status
+from wraft.core import Admin
 from wraft.core.errors import ConfigurationRefused, NoLeader, OutcomeUnknown, RaftError
 from wraft.web.administration.membership import (
     MemberAction,
-    MembershipChange,
-    failure_text,
+    change_member,
     member_actions,
     member_question,
-    success_text,
 )
+from wraft.web.page.messages import Message
 
 REPLACE = MemberAction("replace", "c", "x")
 REMOVE = MemberAction("remove", "c")
@@ -86,70 +86,31 @@ def test_the_question_says_how_many_may_fail_after_a_removal(
     assert "c is removed for good" in text
 
 
-class Cluster:
-    """Carries out a change, or refuses it, once `released`."""
-
-    def __init__(self, error: RaftError | None = None) -> None:
-        self.changes: list[tuple[tuple[str, ...], dict[str, str] | None]] = []
-        self.released = anyio.Event()
-        self._error = error
-
-    async def change_members(
-        self, *, remove: tuple[str, ...] = (), replace: dict[str, str] | None = None
-    ) -> int:
-        self.changes.append((remove, replace))
-        await self.released.wait()
-        if self._error is not None:
-            raise self._error
-        return 9
-
-
 @pytest.mark.parametrize(
-    "action, expected", [(REPLACE, ((), {"c": "x"})), (REMOVE, (("c",), None))], ids=str
+    "action, arguments, text",
+    [
+        (REPLACE, {"replace": {"c": "x"}}, "x has replaced c."),
+        (REMOVE, {"remove": ("c",)}, "c was removed."),
+    ],
 )
-async def test_one_change_runs_at_a_time_and_its_success_is_reported(
-    action: MemberAction, expected: tuple[tuple[str, ...], dict[str, str] | None]
+async def test_a_change_is_made_and_reported(
+    action: MemberAction, arguments: dict[str, object], text: str
 ) -> None:
-    cluster, reports, states = Cluster(), list[tuple[str, bool]](), list[MemberAction | None]()
-    change = MembershipChange(
-        cluster.change_members,
-        lambda text, succeeded: reports.append((text, succeeded)),
-        lambda: states.append(change.under_way),
-    )
-    async with anyio.create_task_group() as tasks:
-        tasks.start_soon(change.run, action)
-        while not cluster.changes:
-            await anyio.lowlevel.checkpoint()
-        await change.run(MemberAction("remove", "b"))
-        assert states == [action]
-        cluster.released.set()
-    assert cluster.changes == [expected]
-    assert (reports, states) == ([(success_text(action), True)], [action, None])
-
-
-async def test_a_failure_is_reported_and_the_change_can_be_repeated() -> None:
-    cluster, reports = Cluster(ConfigurationRefused("x is too slow")), list[tuple[str, bool]]()
-    cluster.released.set()
-    change = MembershipChange(
-        cluster.change_members, lambda text, good: reports.append((text, good)), lambda: None
-    )
-    await change.run(REPLACE)
-    await change.run(REPLACE)
-    assert reports == [("Nothing was changed: x is too slow.", False)] * 2
+    admin = Mock(spec=Admin, change_members=AsyncMock())
+    assert await change_member(admin, action) == Message(text, "note")
+    admin.change_members.assert_awaited_once_with(**arguments)
 
 
 @pytest.mark.parametrize(
     "error, text",
     [
+        (ConfigurationRefused("x is too slow"), "Nothing was changed: x is too slow."),
         (NoLeader("none"), "too few devices are here"),
         (OutcomeUnknown("late"), "may be done or not"),
     ],
 )
-def test_a_failure_has_a_sentence(error: RaftError, text: str) -> None:
-    assert text in failure_text(error)
-
-
-def test_buttons_say_what_they_do() -> None:
-    assert (REPLACE.label, REPLACE.busy_label) == ("Replace with x", "Replacing with x…")
-    assert (REMOVE.label, REMOVE.busy_label) == ("Remove", "Removing…")
-    assert (REPLACE.description, REMOVE.description) == ("Replace c with x", "Remove c")
+async def test_a_failure_has_a_sentence(error: RaftError, text: str) -> None:
+    admin = Mock(spec=Admin, change_members=AsyncMock(side_effect=error))
+    message = await change_member(admin, REPLACE)
+    assert text in message.text
+    assert message.kind == "error"

@@ -11,7 +11,7 @@ import anyio.lowlevel
 import pytest
 
 from tests.unit.statuses import make_status
-from tests.unit.web.fake_page import FakePage
+from tests.unit.web.shell.browser import Browser
 from wraft.core import Status
 from wraft.core.driver.peer_headers import OtherCluster
 from wraft.web.administration.lost_majority import ASK_ALONE_AFTER, OFFER_AFTER
@@ -20,13 +20,8 @@ from wraft.web.administration.panel import (
     STORAGE_INTERVAL,
     AdministrationPanel,
     AfterStop,
-    PageFunctions,
 )
-from wraft.web.administration.panel_view import PanelView
-from wraft.web.administration.split_session import CHOSEN
-from wraft.web.page.dialog import ConfirmDialog
-from wraft.web.page.message_bar import MessageBar
-from wraft.web.storage.storage_manager import StorageManager
+from wraft.web.administration.split_cluster import CHOSEN
 
 X_LEARNS = {"connected": ("b", "x"), "learners": ("x",)}
 
@@ -64,32 +59,29 @@ class Window:
 
     def __init__(self, status: Status, *, local_space: int | None = None) -> None:
         self.node = Node(status)
-        self.page = FakePage()
+        browser = Browser()
+        self.page = browser.page
         self.now = 100.0
         self.tasks: list[Coroutine[Any, Any, None]] = []
         self.timers: list[tuple[float, Callable[[], None]]] = []
         self.restarts: list[AfterStop] = []
         self.persistence_requests = 0
         self.names: dict[str, str] = {}
-        self.messages = MessageBar(self.page.shell)
-        self.dialog = ConfirmDialog(self.page.shell)
-        self.storage_manager = StorageManager(None, None)
+        self.messages = browser.services.messages
+        self.dialog = browser.services.dialog
+        self.storage_manager = browser.services.storage_manager
+        services: Any = browser.services
+        services.spawn = self.tasks.append
+        services.call_later = lambda seconds, callback: self.timers.append((seconds, callback))
+        services.request_persistence = self._request_persistence
         self.panel = AdministrationPanel(
             cast("Any", self.node),
-            PanelView(self.page.shell),
-            messages=self.messages,
-            dialog=self.dialog,
-            storage_manager=self.storage_manager,
-            page=PageFunctions(
-                clock=lambda: self.now,
-                spawn=self.tasks.append,
-                call_later=lambda seconds, callback: self.timers.append((seconds, callback)),
-                redraw=lambda: None,
-                restart=self.restarts.append,
-                request_persistence=self._request_persistence,
-                local_space=lambda: local_space,
-                with_names=lambda text: self.names.get(text, text),
-            ),
+            services,
+            redraw=lambda: None,
+            restart=self.restarts.append,
+            local_space=lambda: local_space,
+            with_names=lambda text: self.names.get(text, text),
+            clock=lambda: self.now,
         )
 
     def _request_persistence(self) -> None:
@@ -137,34 +129,34 @@ def alone() -> Window:
     return window
 
 
-def test_a_recovery_is_offered_and_needs_a_confirmation(alone: Window) -> None:
-    assert (alone.is_shown("recovery"), alone.is_shown("lost")) == (True, False)
+def test_a_new_cluster_is_offered_and_needs_a_confirmation(alone: Window) -> None:
+    assert (alone.is_shown("new-cluster"), alone.is_shown("lost")) == (True, False)
     alone.wait(ASK_ALONE_AFTER)
     alone.drop_tasks()
     assert alone.is_shown("lost")
     assert alone.page.find("field", "logs").textContent.startswith("This devicechanges")
-    alone.click("recovery")
+    alone.click("new-cluster")
     assert alone.is_shown("panel")
-    alone.click("recover")
+    alone.click("force-new-cluster")
     alone.dialog.answer(confirmed=False)
     assert alone.restarts == []
-    alone.click("recover")
+    alone.click("force-new-cluster")
     alone.dialog.answer(confirmed=True)
-    assert alone.restarts == [AfterStop.RECOVER]
+    assert alone.restarts == [AfterStop.FORCE_NEW_CLUSTER]
 
 
 @pytest.mark.parametrize(
     "changes, text",
     [
         ({}, "Enough devices are back: nothing was changed."),
-        # The cluster was recovered from another window, which removed this member.
+        # Another window has forced a new cluster, which removed this member.
         ({"leader": None, "removed": True, "problem": "removed"}, "This device has stopped"),
     ],
 )
-def test_a_recovery_that_is_no_longer_possible_changes_nothing(
+def test_a_new_cluster_that_is_no_longer_possible_changes_nothing(
     alone: Window, changes: dict[str, object], text: str
 ) -> None:
-    alone.click("recover")
+    alone.click("force-new-cluster")
     alone.node.current = make_status(**changes)
     alone.dialog.answer(confirmed=True)
     assert alone.restarts == []
@@ -173,10 +165,10 @@ def test_a_recovery_that_is_no_longer_possible_changes_nothing(
     callback()
     assert (seconds, alone.texts) == (BRIEF, [])
     alone.wait(0.5)
-    assert not alone.is_shown("recovery")
+    assert not alone.is_shown("new-cluster")
 
 
-async def test_the_user_chooses_one_part_of_a_split_session() -> None:
+async def test_the_user_chooses_one_part_of_a_split_cluster() -> None:
     window = Window(make_status())
     window.panel.draw(window.node.current)
     assert not window.is_shown("split")
@@ -236,13 +228,14 @@ async def test_a_missing_member_is_replaced_after_a_confirmation() -> None:
 
 
 @pytest.mark.parametrize("action", ["replace", "remove"])
-def test_a_member_that_is_back_is_not_changed(action: str) -> None:
+async def test_a_member_that_is_back_is_not_changed(action: str) -> None:
     window = Window(make_status(**X_LEARNS))
     window.panel.draw(window.node.current)
     window.click(action)
     window.node.current = make_status(connected=("b", "c", "x"), learners=("x",))
     window.dialog.answer(confirmed=True)
-    assert window.tasks == []
+    await window.run_tasks()
+    assert window.node.changes == []
     assert window.texts == ["c is back: nothing was changed."]
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from wraft.transport.common.events import OlderIncarnationSeen, SupersededBy
 from wraft.transport.webrtc.events import PeerJoined, TransportEvent
-from wraft.web.notices.cloned_profile import clone_notice
+from wraft.web.notices.connection import event_notice
 
 
 @pytest.mark.parametrize(
@@ -19,6 +19,6 @@ from wraft.web.notices.cloned_profile import clone_notice
     ],
 )
 def test_the_user_learns_which_copy_has_stopped(event: TransportEvent, pattern: str) -> None:
-    notice = clone_notice(event)
+    notice = event_notice(event)
     assert re.search(pattern, notice)
     assert bool(notice) is bool(pattern)

@@ -4,7 +4,7 @@ import pytest
 
 from wraft.transport.common.events import ConnectionFailed, LossReason, PeerConnected
 from wraft.transport.webrtc.events import NotAuthenticated, PeerLeft
-from wraft.web.notices.connection import UNREACHABLE, ConnectionProblems, authentication_notice
+from wraft.web.notices.connection import UNREACHABLE, ConnectionProblems, event_notice
 
 
 @pytest.mark.parametrize(
@@ -44,7 +44,7 @@ def test_a_device_without_a_direct_path_is_reported_until_it_is_reached_or_leave
 
 
 def test_an_unauthenticated_message_is_reported_with_what_to_do() -> None:
-    notice = authentication_notice(NotAuthenticated("b"))
+    notice = event_notice(NotAuthenticated("b"))
     assert "Nothing is lost" in notice
     assert "reload it" in notice
-    assert authentication_notice(PeerConnected("b")) == ""
+    assert event_notice(PeerConnected("b")) == ""

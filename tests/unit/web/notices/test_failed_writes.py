@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.core import errors
-from wraft.web.notices.failed_writes import failed_write
+from wraft.web.notices.errors import failed_write
 
 
 @pytest.mark.parametrize(

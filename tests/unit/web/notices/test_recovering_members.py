@@ -2,13 +2,13 @@
 
 from tests.unit.statuses import make_status
 from wraft.core import Role
-from wraft.web.notices.recovering_members import RECOVERED_ALONE, Notices, RecoveryNotices
+from wraft.web.notices.recovering_members import RECOVERED_ALONE, CatchUpNotices, Notices
 
 RECOVERED = "This device is up to date again."
 
 
 def test_a_leader_reports_a_peer_once_and_when_it_has_recovered() -> None:
-    notices = RecoveryNotices()
+    notices = CatchUpNotices()
     assert notices.update(make_status()) == Notices()
     (notice,) = notices.update(make_status(recovering_members=("b",))).new
     assert notice.startswith("Another device may have missed the newest changes,")
@@ -19,7 +19,7 @@ def test_a_leader_reports_a_peer_once_and_when_it_has_recovered() -> None:
 
 
 def test_a_follower_reports_only_itself() -> None:
-    notices, follower = RecoveryNotices(), {"node_id": "b", "role": Role.FOLLOWER}
+    notices, follower = CatchUpNotices(), {"node_id": "b", "role": Role.FOLLOWER}
     shown = notices.update(make_status(recovering_members=("b", "c"), **follower)).new
     assert len(shown) == 1
     assert shown[0].startswith("This device may have missed")
@@ -27,20 +27,20 @@ def test_a_follower_reports_only_itself() -> None:
 
 
 def test_a_former_leader_withdraws_its_notices_about_peers() -> None:
-    notices = RecoveryNotices()
+    notices = CatchUpNotices()
     shown = notices.update(make_status(recovering_members=("b",))).new
     follower = make_status(role=Role.FOLLOWER, leader="c")
     assert notices.update(follower) == Notices(over=shown)
 
 
 def test_a_stopped_member_withdraws_its_notices() -> None:
-    notices = RecoveryNotices()
+    notices = CatchUpNotices()
     shown = notices.update(make_status(recovering_members=("b",))).new
     assert notices.update(make_status(problem="it was removed")) == Notices(over=shown)
 
 
 def test_without_a_leader_only_the_status_line_tells_it() -> None:
-    notices = RecoveryNotices()
+    notices = CatchUpNotices()
     follower = {"role": Role.FOLLOWER, "recovering": True, "recovering_members": ("a", "b")}
     assert notices.update(make_status(leader=None, **follower)) == Notices()
     notices.update(make_status(leader="c", **follower))
@@ -49,6 +49,6 @@ def test_without_a_leader_only_the_status_line_tells_it() -> None:
 
 
 def test_a_member_without_peers_reports_once_that_data_may_be_lost() -> None:
-    notices, status = RecoveryNotices(), make_status(voters=("a",), recovered_alone=True)
+    notices, status = CatchUpNotices(), make_status(voters=("a",), recovered_alone=True)
     assert notices.update(status) == Notices(brief=(RECOVERED_ALONE,))
     assert notices.update(status) == Notices()

@@ -3,8 +3,8 @@
 import pytest
 
 from wraft.core import errors
-from wraft.web.notices.start_errors import error_screen
-from wraft.web.storage.storage_choice import StorageMismatch
+from wraft.web.notices.errors import error_screen
+from wraft.web.storage.cluster_store import StorageMismatch
 
 
 @pytest.mark.parametrize(

@@ -2,19 +2,19 @@
 
 from tests.unit.statuses import make_status
 from wraft.transport.common.events import ConnectionFailed, LossReason, PeerConnected
-from wraft.web.notices.versions import (
+from wraft.web.notices.connection import (
     INCOMPATIBLE,
     VersionNotices,
-    link_version_notice,
-    outdated_notice,
+    event_notice,
 )
+from wraft.web.notices.saving import outdated_notice
 
 
 def test_an_incompatible_link_is_reported_with_what_to_do() -> None:
-    notice = link_version_notice(ConnectionFailed("b", LossReason.INCOMPATIBLE, "it speaks 2"))
+    notice = event_notice(ConnectionFailed("b", LossReason.INCOMPATIBLE, "it speaks 2"))
     assert notice == INCOMPATIBLE
-    assert link_version_notice(ConnectionFailed("b", LossReason.TIMEOUT, "no answer")) == ""
-    assert link_version_notice(PeerConnected("b")) == ""
+    assert event_notice(ConnectionFailed("b", LossReason.TIMEOUT, "no answer")) == ""
+    assert event_notice(PeerConnected("b")) == ""
 
 
 def test_an_incompatible_peer_is_reported_once_until_it_understands_us() -> None:

@@ -1,7 +1,7 @@
 """The question before something that cannot be undone."""
 
 from tests.unit.web.fake_page import FakePage
-from wraft.web.page.dialog import ConfirmDialog, Question
+from wraft.web.page.messages import ConfirmDialog, Question
 
 QUESTION = Question("Clear?", ("The data is lost.", "All of it."), "Clear", "Keep")
 

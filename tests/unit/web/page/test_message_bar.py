@@ -3,7 +3,7 @@
 import pytest
 
 from tests.unit.web.fake_page import FakePage
-from wraft.web.page.message_bar import MAX_MESSAGES, MessageBar
+from wraft.web.page.messages import MAX_MESSAGES, MessageBar
 
 
 @pytest.fixture

@@ -2,7 +2,7 @@
 
 import pytest
 
-from wraft.web.page.text import error_text, size_text
+from wraft.web.page.messages import error_text, size_text
 
 
 def test_an_error_always_has_a_text_without_a_full_stop() -> None:

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.web.page.url_fragment import Fragment, format_fragment, parse_fragment
+from wraft.web.page.urls import Fragment, format_fragment, parse_fragment
 
 KEY = "0123456789abcdef0123456789abcdef"
 keys = st.binary(min_size=16, max_size=16).map(bytes.hex)

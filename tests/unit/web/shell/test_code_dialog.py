@@ -4,19 +4,18 @@ from __future__ import annotations
 
 import asyncio
 from types import SimpleNamespace
-from typing import Any
+from typing import Any, cast
 
 import pytest
 
-from tests.unit.web.shell.session import Browser
+from tests.unit.web.shell.browser import Browser
 from wraft.transport.common.events import PeerState, PeerStats
 from wraft.transport.webrtc.connection_codes.code_text import find_code
 from wraft.transport.webrtc.connection_codes.exchange import TakenCode
 from wraft.transport.webrtc.errors import CodeFault, CodeRefused
-from wraft.web.notices.connection_codes import NO_CAMERA, NO_CODE, NOT_FOUND, code_problem
-from wraft.web.page.url_fragment import format_code
+from wraft.web.page.urls import format_code
 from wraft.web.shell import code_dialog
-from wraft.web.shell.code_dialog import CodeDialog
+from wraft.web.shell.code_dialog import FAULTS, NO_CAMERA, NO_CODE, NOT_FOUND, CodeDialog
 
 OFFER, ANSWER = "A" * 64, "B" * 64
 OTHER_KEY = "9" * 32
@@ -50,9 +49,9 @@ class Device:
         self.followed: list[str] = []
         self.sees: str | None = None
         transport = SimpleNamespace(codes=lambda: self.codes, stats=lambda: self.peers)
-        session: Any = SimpleNamespace(key=self.key, transport=transport)
+        runner: Any = SimpleNamespace(key=self.key, transport=transport)
         self.dialog = CodeDialog(
-            browser.services, lambda: session, follow=self.followed.append, scanner=self
+            browser.services, lambda: runner, follow=self.followed.append, scanner=cast("Any", self)
         )
 
     async def scan(self, _video: Any) -> str:
@@ -133,7 +132,7 @@ async def test_problems_say_what_to_do(device: Device) -> None:
     assert device.page.text("codes-problem") == NO_CAMERA
     device.codes.fault = CodeFault.OUTDATED
     await device.paste(format_code(device.key, ANSWER))
-    assert device.page.text("codes-problem") == code_problem(CodeFault.OUTDATED)
+    assert device.page.text("codes-problem") == FAULTS[CodeFault.OUTDATED]
     device.codes.fault = None
     await device.paste(format_code(device.key, ANSWER))
     assert device.page.text("codes-problem") == ""

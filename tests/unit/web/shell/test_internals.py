@@ -12,7 +12,7 @@ from wraft.transport.common.events import PeerState, PeerStats
 from wraft.transport.webrtc.mesh.network_paths import NetworkPath
 from wraft.web.app import Link
 from wraft.web.runtime.freezable_transport import FreezableTransport
-from wraft.web.shell.internals import WindowInternals
+from wraft.web.shell.window_member import WindowInternals
 
 
 class Transport:

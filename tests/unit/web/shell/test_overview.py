@@ -1,4 +1,4 @@
-"""The overview: starting, joining, continuing and clearing sessions."""
+"""The overview: starting, joining, continuing and clearing clusters."""
 
 from __future__ import annotations
 
@@ -8,20 +8,19 @@ from typing import Any
 
 import pytest
 
-from tests.unit.web.shell.session import Browser
+from tests.unit.web.shell.browser import Browser
 from wraft.core import StorageInUse
 from wraft.storage.indexeddb.fake import fake_browser
 from wraft.transport.common.cluster_key import Durability, durability_of, new_key
 from wraft.web.shell import overview
 from wraft.web.shell.overview import Overview
-from wraft.web.storage.storage_choice import SessionStore
-from wraft.web.storage.stored_sessions import Bookmark, save_bookmark
+from wraft.web.storage.cluster_store import ClusterStore
 
 KEY = "0123456789abcdef" * 2
 
 
 class Opened:
-    """The overview in a browser that stores a session."""
+    """The overview in a browser that stores a cluster."""
 
     def __init__(self) -> None:
         self.browser = Browser()
@@ -38,7 +37,7 @@ class Opened:
 
     async def store(self, durability: Durability, *, used: float | None = None) -> str:
         key = new_key(durability)
-        store = SessionStore(
+        store = ClusterStore(
             self.browser.area, fake_browser(self.browser.databases), "counter", key
         )
         storage = store.open("00000000000000aa")
@@ -46,7 +45,7 @@ class Opened:
         storage.append(b"record", lambda _: None, sync=True)
         await storage.close()
         if used is not None:
-            save_bookmark(store, Bookmark(key, used))
+            store.save_bookmark(used)
         return key
 
     async def show(self) -> list[str]:
@@ -79,7 +78,7 @@ async def opened(monkeypatch: pytest.MonkeyPatch) -> Opened:
     return opened
 
 
-async def test_a_new_session_has_the_selected_durability(opened: Opened) -> None:
+async def test_a_new_cluster_has_the_selected_durability(opened: Opened) -> None:
     await opened.click("start")
     for durability in Durability:
         opened.page.find("testid", f"durability-{durability}").checked = durability == "browser"
@@ -90,7 +89,7 @@ async def test_a_new_session_has_the_selected_durability(opened: Opened) -> None
     ]
 
 
-async def test_a_session_is_joined_by_its_link_or_id(opened: Opened) -> None:
+async def test_a_cluster_is_joined_by_its_link_or_id(opened: Opened) -> None:
     field = opened.page.find("testid", "join-input")
     for text in ("hello", "", KEY, f"http://a.localhost/counter/#{KEY}/active"):
         field.value = text
@@ -100,7 +99,7 @@ async def test_a_session_is_joined_by_its_link_or_id(opened: Opened) -> None:
     assert opened.entered == [(KEY, False)] * 2
 
 
-async def test_stored_sessions_can_be_continued(opened: Opened) -> None:
+async def test_stored_clusters_can_be_continued(opened: Opened) -> None:
     assert await opened.show() == []
     assert not opened.page.shell.is_shown("stored")
     await opened.store(Durability.DISK)
@@ -113,7 +112,7 @@ async def test_stored_sessions_can_be_continued(opened: Opened) -> None:
     assert opened.entered == [(key, False)]
 
 
-async def test_stored_sessions_are_cleared_after_a_confirmation(opened: Opened) -> None:
+async def test_stored_clusters_are_cleared_after_a_confirmation(opened: Opened) -> None:
     await opened.store(Durability.DISK, used=1.0)
     await opened.store(Durability.BROWSER, used=2.0)
     await opened.show()
@@ -128,7 +127,7 @@ async def test_stored_sessions_are_cleared_after_a_confirmation(opened: Opened) 
     assert not opened.page.shell.is_shown("stored")
 
 
-async def test_one_stored_session_can_be_deleted(opened: Opened) -> None:
+async def test_one_stored_cluster_can_be_deleted(opened: Opened) -> None:
     await opened.store(Durability.DISK, used=1.0)
     await opened.store(Durability.BROWSER, used=2.0)
     await opened.show()
@@ -140,7 +139,7 @@ async def test_one_stored_session_can_be_deleted(opened: Opened) -> None:
     assert left.startswith("counterLast opened at 1")
 
 
-async def test_a_session_entered_during_the_clearing_stays_on_the_page(opened: Opened) -> None:
+async def test_a_cluster_entered_during_the_clearing_stays_on_the_page(opened: Opened) -> None:
     await opened.store(Durability.DISK, used=1.0)
     await opened.show()
     await opened.click("clear")
@@ -151,7 +150,7 @@ async def test_a_session_entered_during_the_clearing_stays_on_the_page(opened: O
     assert opened.page.shell.screen == "running"
 
 
-async def test_a_session_in_another_tab_is_not_cleared(opened: Opened) -> None:
+async def test_a_cluster_in_another_tab_is_not_cleared(opened: Opened) -> None:
     await opened.store(Durability.DISK, used=1.0)
     await opened.show()
     await opened.click("clear")

@@ -134,7 +134,7 @@ async def test_a_refused_change_is_forgotten_if_the_app_does_not_show_it(
     assert not member.changes
 
 
-async def test_links_keep_the_session(member: WindowMember) -> None:
+async def test_links_keep_the_cluster_key(member: WindowMember) -> None:
     assert member.link("/active") == f"#{KEY}/active"
     assert (member.route, member.internals) == ("/", INTERNALS)
 

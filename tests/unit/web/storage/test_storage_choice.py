@@ -1,4 +1,4 @@
-"""Finding and opening the journal of a session, on fakes of both storages."""
+"""Finding and opening the journal of a cluster, on fakes of both storages."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from wraft.storage.localstorage.fake import FakeArea
 from wraft.testing.conformance.waiting import turns
 from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.web.storage.browser_storage import BrowserStorage, Loaded
-from wraft.web.storage.storage_choice import MemberStorage, SessionStore, StorageMismatch
+from wraft.web.storage.cluster_store import ClusterStore, MemberStorage, StorageMismatch
 
 APP = "todo"
 MEMBER = "00000000000000aa"
@@ -20,7 +20,7 @@ OTHER = "00000000000000bb"
 
 
 class Browser:
-    """The storages of a browser, and a session."""
+    """The storages of a browser, and a cluster."""
 
     def __init__(self, durability: str = "browser") -> None:
         self.area = FakeArea()
@@ -28,9 +28,9 @@ class Browser:
         self.key = new_key(Durability(durability))
         self.losses: list[Exception] = []
 
-    def store(self) -> SessionStore:
+    def store(self) -> ClusterStore:
         """The store of a page that was just opened."""
-        return SessionStore(self.area, FakePage(self.databases).browser, APP, self.key)
+        return ClusterStore(self.area, FakePage(self.databases).browser, APP, self.key)
 
     async def write(self, member: str = MEMBER) -> MemberStorage:
         """Store a synced record and another one."""
@@ -43,7 +43,7 @@ class Browser:
 
     @property
     def names(self) -> tuple[str, str]:
-        return APP, self.store().session
+        return APP, self.store().name
 
 
 def _succeeds(error: Exception | None) -> None:
@@ -59,7 +59,7 @@ async def test_a_member_is_found_with_its_journal(durability: str) -> None:
     journal = await browser.store().open(MEMBER).load()
     assert journal.records == [b"identity", b"record"]
     browser.key = new_key(Durability.DISK)
-    assert await browser.store().find_member() is None, "another session"
+    assert await browser.store().find_member() is None, "another cluster"
 
 
 async def test_the_mode_decides_where_the_journal_is() -> None:
@@ -129,7 +129,7 @@ async def test_a_journal_of_the_other_mode_is_refused() -> None:
 
 
 @pytest.mark.parametrize("durability", ["disk", "browser"])
-async def test_two_members_of_one_session_are_refused(durability: str) -> None:
+async def test_two_members_of_one_cluster_are_refused(durability: str) -> None:
     browser = Browser(durability)
     for member in (MEMBER, OTHER):
         await browser.write(member)
@@ -140,4 +140,4 @@ async def test_two_members_of_one_session_are_refused(durability: str) -> None:
 
 def test_a_wrong_key_is_refused() -> None:
     with pytest.raises(ValueError, match="32 hexadecimal digits"):
-        SessionStore(FakeArea(), FakePage(FakeIndexedDb()).browser, APP, "0123")
+        ClusterStore(FakeArea(), FakePage(FakeIndexedDb()).browser, APP, "0123")

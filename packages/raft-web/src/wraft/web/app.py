@@ -6,7 +6,7 @@ An app is a wheel with a class that satisfies `Page`. Its `pyproject.toml` names
     entry = "todo.page:TodoPage"
     title = "todos"
     noun = "list"  # what the shell's sentences call the data; "document" if it is missing
-    durability = "disk"  # or "browser": the preselected mode of a new session
+    durability = "disk"  # or "browser": the preselected mode of a new cluster
     styles = ["node_modules/todomvc-app-css/index.css", "src/todo/static/todo.css"]
     scripts = []  # classic scripts; they may load after the app is mounted
 
@@ -34,7 +34,7 @@ class Link(NamedTuple):
 
 
 class Person(NamedTuple):
-    """Somebody who has the session open now."""
+    """Somebody who has the cluster's page open now."""
 
     member: str  # the window's member
     name: str  # chosen by the person: one line of at most 24 characters, which need not be unique
@@ -154,7 +154,7 @@ class Member(Protocol):
         """Remove a refused change from `changes`."""
 
     def link(self, route: str) -> str:
-        """The `href` of `route` in this session: "#<key>/active"."""
+        """The `href` of `route` in this cluster: "#<key>/active"."""
 
     def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
         """Title the data: in the browser's tab, in invitations and among this browser's data.

@@ -1,4 +1,4 @@
-"""The user's decisions about the cluster: replace or remove a member, recover a lost majority.
+"""The user's decisions about the cluster: replace or remove a member, force a new cluster.
 
-None of them is ever made by the program. Imports `notices`, `page` and `storage`.
+None of them is ever made by the program. Imports `services` and what stands below it.
 """

@@ -1,15 +1,25 @@
-"""Detects that too few voters are connected to elect a leader, and for how long."""
+"""Detects that too few voters are here to elect a leader, and offers to force a new cluster.
+
+The user first reads what may be lost. `shell.member_runner` then forces the new cluster from this
+member's journal.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Collection
+from typing import TYPE_CHECKING, Final, NamedTuple
+
+from wraft.web.notices.status_panel import term_text
+from wraft.web.page.messages import Question
 
 if TYPE_CHECKING:
     from wraft.core import Status
 
+
+# --- detecting it ---------------------------------------------------------------------------------
+
 OFFER_AFTER: Final = 5.0
-"""Seconds without a majority before the user is offered a recovery. A reload takes less."""
+"""Seconds without a majority before the user may force a new cluster. A reload takes less."""
 
 ASK_ALONE_AFTER: Final = 600.0
 """Seconds until a device that is alone asks whether the others are gone. Mostly they have only
@@ -22,8 +32,8 @@ SURVEY_INTERVAL: Final = 2.0
 class MajorityWatch:
     """Watches whether the majority is lost.
 
-    :param survey_logs: `Admin.survey_logs`. Only its replies show that all voters recover
-        from lost data, in which case none of them starts an election
+    :param survey_logs: `Admin.survey_logs`. Only its replies show that all voters catch
+        up after amnesia, in which case none of them starts an election
     """
 
     def __init__(self, survey_logs: Callable[[], None]) -> None:
@@ -31,10 +41,10 @@ class MajorityWatch:
         self._surveyed: float | None = None
         self._lost_since: float | None = None
         self.asks = False
-        """Whether to ask the user about the recovery, and not only to have it in the panel."""
+        """Whether to ask the user about a new cluster, and not only to offer it in the panel."""
 
     def update(self, status: Status, now: float) -> bool:
-        """Return whether to offer a recovery. Call it a few times in each `SURVEY_INTERVAL`.
+        """Return whether to offer a new cluster. Call it a few times in each `SURVEY_INTERVAL`.
 
         :param now: seconds on a monotonic clock
         """
@@ -58,7 +68,7 @@ class MajorityWatch:
 def is_majority_lost(status: Status) -> bool:
     """Whether there is no leader, and too few connected voters can elect one.
 
-    A voter that recovers from lost data cannot. Always false if this member does not run or does
+    A voter that catches up after amnesia cannot. Always false if this member does not run or does
     not belong to the cluster: it cannot be the survivor.
     """
     if not _lacks_leader(status):
@@ -77,3 +87,174 @@ def _lacks_leader(status: Status) -> bool:
     """This member runs, belongs to the cluster, and knows no leader."""
     runs = status.problem is None and not status.removed
     return runs and status.leader is None and is_member(status, status.node_id)
+
+
+# --- the offer ------------------------------------------------------------------------------------
+
+_CLEARED: Final = (
+    " A browser that deleted its copy does not count: it comes back as a new device without one."
+)
+
+
+class MemberLog(NamedTuple):
+    """A member and the data it has."""
+
+    node_id: str
+    title: str  # "this device" or ""
+    facts: str
+    newest: bool  # no connected member has newer data
+
+
+class NewClusterOffer(NamedTuple):
+    """The offer to force a new cluster from this member."""
+
+    why: str
+    wait: str  # how to avoid it, which loses no data
+    logs: tuple[MemberLog, ...]
+    advice: str
+
+    def with_names(self, replace: Callable[[str], str]) -> NewClusterOffer:
+        """Return the offer with people's names.
+
+        :param replace: replaces the ids of members in a text
+        """
+        logs = tuple(log._replace(node_id=replace(log.node_id)) for log in self.logs)
+        texts = (replace(self.why), replace(self.wait), logs, replace(self.advice))
+        return NewClusterOffer(*texts)
+
+
+def new_cluster_offer(status: Status) -> NewClusterOffer:
+    """The offer while `is_majority_lost`."""
+    logs = member_logs(status)
+    newest = {log.node_id for log in logs if log.newest}
+    if status.node_id in newest:
+        advice = "No device that is here has a newer copy than this one."
+    else:
+        advice = f"Device {_names(newest)} has a newer copy: go on there instead."
+    return NewClusterOffer(_why(status), _wait(status), tuple(logs), advice)
+
+
+def member_logs(status: Status) -> list[MemberLog]:
+    """The data of each connected node, and the members that are not connected."""
+    known = (*status.voters, *status.outgoing, *status.learners)
+    everyone = dict.fromkeys((status.node_id, *status.connected, *known))
+    newest = max(_up_to_date(status, node_id) for node_id in everyone)
+    return [
+        MemberLog(
+            node_id,
+            "this device" if node_id == status.node_id else "",
+            _facts(status, node_id),
+            _up_to_date(status, node_id) == newest,
+        )
+        for node_id in everyone
+    ]
+
+
+def new_cluster_question(status: Status) -> Question:
+    """The dialog that tells in numbers what forcing a new cluster means."""
+    others = {*status.voters, *status.outgoing, *status.learners} - {status.node_id}
+    lines = ["This device goes on alone with its copy. Others can then join it by the same link."]
+    if others:
+        lines.append(
+            f"Removed for good: {_names(others)}. If they come back, they say so. They keep their "
+            "copies to read, and can join again as new devices."
+        )
+    lines += _losses(status)
+    lines.append(
+        "Do this on one device only, and only if the others are gone for good. If enough of them "
+        "come back, everything continues by itself, and nothing is lost."
+    )
+    return Question(
+        "Go on with this device's copy?",
+        tuple(lines),
+        confirm="Go on with this copy",
+        cancel="Wait for the others",
+    )
+
+
+def _why(status: Status) -> str:
+    if recovering := {*status.voters} & {*status.recovering_members}:
+        return (
+            f"{_names(recovering)} may lack the newest changes, because a browser ended without "
+            "notice or an older copy was used. Too few others are here to make up for it."
+        )
+    voters = len(status.voters)
+    present = len({*status.voters} & {status.node_id, *status.connected})
+    here = "1 is" if present == 1 else f"{present} are"
+    return (
+        f"{voters} devices decide about changes, and {here} here. Changes wait until there are "
+        f"{voters // 2 + 1}."
+    )
+
+
+def _wait(status: Status) -> str:
+    missing = _missing_voters(status)
+    if not missing:
+        return "None is missing, so waiting does not help: choose a device that goes on."
+    return (
+        f"Missing: {_names(missing)}. Open the link there again, in the same browsers. Then "
+        "everything continues by itself, and nothing is lost."
+        + (_CLEARED if any(not is_member(status, peer) for peer in status.connected) else "")
+        + " If they are gone for good, choose a device that goes on."
+    )
+
+
+def _losses(status: Status) -> list[str]:
+    """The changes that may get lost, and those that may count although they never did before."""
+    own = (status.last_log_term, status.last_log_index)
+    lines = [
+        f"Device {peer} has a newer copy. What only it has is lost."
+        for peer, log in sorted(status.log_summaries.items())
+        if (log.last_log_term, log.last_log_index) > own and is_member(status, peer)
+    ]
+    if missing := _missing_voters(status):
+        lines.append(f"Changes that only {_names(missing)} have are lost. Nobody here knows them.")
+    if status.recovering:
+        lines.append(
+            "This device may itself lack the newest changes. Those that nobody else has are lost."
+        )
+    if status.last_log_index > status.commit_index:
+        lines.append(
+            "The last changes on this device were perhaps never saved, and will count as saved: "
+            f"numbers {status.commit_index + 1} to {status.last_log_index}."
+        )
+    return lines
+
+
+def _facts(status: Status, node_id: str) -> str:
+    if node_id == status.node_id:
+        last, term = status.last_log_index, status.last_log_term
+        commit, recovering = status.commit_index, status.recovering
+    elif node_id not in status.connected:
+        return "not here"
+    elif (log := status.log_summaries.get(node_id)) is not None:
+        last, term, commit = log.last_log_index, log.last_log_term, log.commit_index
+        recovering = log.recovering
+    else:
+        return "has not answered yet"
+    if not last:
+        return "no copy yet: a new device"
+    saved = "all surely saved" if commit == last else f"surely saved up to {commit}"
+    more = "; may have lost more" if recovering else ""
+    return f"changes up to number {last} (term {term_text(term)}), {saved}{more}"
+
+
+def _up_to_date(status: Status, node_id: str) -> tuple[int, int, bool]:
+    """The order of logs: the most up-to-date is the highest (paper, section 5.4.1).
+
+    Of two equal logs, one that surely lost nothing is better.
+    """
+    if node_id == status.node_id:
+        return status.last_log_term, status.last_log_index, not status.recovering
+    log = status.log_summaries.get(node_id)
+    if log is None or not is_member(status, node_id):
+        return 0, 0, False
+    return log.last_log_term, log.last_log_index, not log.recovering
+
+
+def _missing_voters(status: Status) -> set[str]:
+    return {*status.voters, *status.outgoing} - {status.node_id, *status.connected}
+
+
+def _names(members: Collection[str]) -> str:
+    return ", ".join(sorted(members))

@@ -5,16 +5,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
 from itertools import cycle
-from typing import TYPE_CHECKING, Literal, NamedTuple, Protocol
+from typing import TYPE_CHECKING, Literal, NamedTuple
 
 from wraft.core import errors
-from wraft.web.page.dialog import Question
-from wraft.web.page.text import error_text
+from wraft.web.page.messages import Message, Question, error_text
 
 if TYPE_CHECKING:
-    from wraft.core import Status
+    from wraft.core import Admin, Status
 
 
 class MemberAction(NamedTuple):
@@ -40,14 +38,6 @@ class MemberAction(NamedTuple):
         if self.kind == "replace":
             return f"Replace {self.member} with {self.by}"
         return f"Remove {self.member}"
-
-
-class ChangeMembers(Protocol):
-    """`wraft.core.Admin.change_members`."""
-
-    def __call__(
-        self, *, remove: tuple[str, ...] = (), replace: dict[str, str] | None = None
-    ) -> Awaitable[int]: ...
 
 
 def member_actions(status: Status) -> dict[str, tuple[MemberAction, ...]]:
@@ -123,58 +113,20 @@ def _fault_tolerance_after(action: MemberAction, status: Status) -> str:
     return f"{left} devices are left that decide about changes. {leaves}."
 
 
-class MembershipChange:
-    """Carries out one action at a time.
-
-    :param report: gets the outcome as a sentence, and whether the change succeeded
-    :param changed: called when `under_way` has changed
-    """
-
-    def __init__(
-        self,
-        change_members: ChangeMembers,
-        report: Callable[[str, bool], None],
-        changed: Callable[[], None],
-    ) -> None:
-        self._change_members = change_members
-        self._report = report
-        self._changed = changed
-        self.under_way: MemberAction | None = None
-
-    async def run(self, action: MemberAction) -> None:
-        """Carry out `action`. Does nothing while another one is under way."""
-        if self.under_way is not None:
-            return
-        self.under_way = action
-        self._changed()
-        try:
-            if action.kind == "replace":
-                await self._change_members(replace={action.member: action.by})
-            else:
-                await self._change_members(remove=(action.member,))
-        except errors.RaftError as error:
-            self._report(failure_text(error), False)
-        else:
-            self._report(success_text(action), True)
-        finally:
-            self.under_way = None
-            self._changed()
-
-
-def success_text(action: MemberAction) -> str:
-    """The sentence after the change."""
-    if action.kind == "replace":
-        return f"{action.by} has replaced {action.member}."
-    return f"{action.member} was removed."
-
-
-def failure_text(error: errors.RaftError) -> str:
-    """The sentence after a change that failed."""
-    if isinstance(error, errors.OutcomeUnknown):
-        return (
+async def change_member(admin: Admin, action: MemberAction) -> Message:
+    """Carry out `action`, and return what to tell the user."""
+    try:
+        if action.kind == "replace":
+            await admin.change_members(replace={action.member: action.by})
+            return Message(f"{action.by} has replaced {action.member}.", "note")
+        await admin.change_members(remove=(action.member,))
+        return Message(f"{action.member} was removed.", "note")
+    except errors.OutcomeUnknown:
+        return Message(
             "No answer came in time, so this may be done or not. Look at the members before you "
             "try again."
         )
-    if isinstance(error, errors.NoLeader):
-        return "Nothing was changed: too few devices are here. Try again in a moment."
-    return f"Nothing was changed: {error_text(error)}."
+    except errors.NoLeader:
+        return Message("Nothing was changed: too few devices are here. Try again in a moment.")
+    except errors.RaftError as error:
+        return Message(f"Nothing was changed: {error_text(error)}.")

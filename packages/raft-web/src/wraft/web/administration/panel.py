@@ -1,35 +1,38 @@
-"""Shows the members and what the user can decide about them, and carries the decisions out.
-
-It needs no browser: the view and the page's functions are arguments.
-"""
+"""Shows the members and what the user can decide about them, and carries the decisions out."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine
+import time
+from collections.abc import Callable, Mapping, Sequence
 from enum import Enum, auto
-from functools import partial
-from typing import TYPE_CHECKING, Any, Final, NamedTuple
+from typing import TYPE_CHECKING, Any, Final
 
-from wraft.web.administration.lost_majority import MajorityWatch, is_majority_lost
+from wraft.web.administration.lost_majority import (
+    MajorityWatch,
+    is_majority_lost,
+    new_cluster_offer,
+    new_cluster_question,
+)
 from wraft.web.administration.membership import (
     MemberAction,
-    MembershipChange,
+    change_member,
     member_actions,
     member_question,
 )
-from wraft.web.administration.panel_view import Button, PanelView
-from wraft.web.administration.recovery_offer import recovery_offer, recovery_question
-from wraft.web.administration.split_session import choice_question, choose_part, parts
-from wraft.web.notices.recovering_members import RecoveryNotices
-from wraft.web.notices.status_panel import member_rows
-from wraft.web.notices.storage_space import storage_rows, storage_warning
+from wraft.web.administration.split_cluster import choice_question, choose_part, parts
+from wraft.web.notices.recovering_members import CatchUpNotices
+from wraft.web.notices.status_panel import member_rows, storage_rows, storage_warning
+from wraft.web.page.messages import Message
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
-    from wraft.web.notices.status_panel import Row
-    from wraft.web.page.dialog import ConfirmDialog, Question
-    from wraft.web.page.message_bar import MessageBar
-    from wraft.web.storage.storage_manager import StorageManager
+    from wraft.web.administration.lost_majority import MemberLog
+    from wraft.web.administration.split_cluster import Part
+    from wraft.web.dom import JsElement
+    from wraft.web.notices.status_panel import MemberRow, Row
+    from wraft.web.page.document import ShellDocument
+    from wraft.web.page.messages import Question
+    from wraft.web.services import Services
 
 STORAGE_INTERVAL: Final = 30.0
 """Seconds between two updates of the storage's free space."""
@@ -40,50 +43,48 @@ BRIEF: Final = 8.0
 class AfterStop(Enum):
     """What to do after the member has stopped, before it starts again."""
 
-    RECOVER = auto()  # make it the only member of a recovered cluster
+    FORCE_NEW_CLUSTER = auto()  # make it the only member, with the data that it has
     REJOIN = auto()  # clear its data, and join as a new member
     START = auto()  # clear its data, and start a cluster as a new member
 
 
-class PageFunctions(NamedTuple):
-    """What the panel needs of the page around it."""
-
-    clock: Callable[[], float]  # seconds, monotonic
-    spawn: Callable[[Coroutine[Any, Any, None]], None]  # runs a task; the page shows its errors
-    call_later: Callable[[float, Callable[[], None]], Any]
-    redraw: Callable[[], None]
-    restart: Callable[[AfterStop], None]  # stops the member, does this, and starts it again
-    request_persistence: Callable[[], None]  # asks the browser to keep the data
-    local_space: Callable[[], int | None]  # see `storage_warning`
-    with_names: Callable[[str], str] = str  # replaces members' ids in a text by people's names
-
-
 class AdministrationPanel:
-    """The panel of one running member."""
+    """The panel of one running member.
+
+    :param restart: stops the member, does this, and starts it again
+    :param local_space: see `storage_warning`
+    :param with_names: replaces members' ids in a text by people's names
+    :param clock: returns seconds, and never goes back
+    """
 
     def __init__(
         self,
         node: Node[Any, Any],
-        view: PanelView,
+        services: Services,
         *,
-        messages: MessageBar,
-        dialog: ConfirmDialog,
-        storage_manager: StorageManager,
-        page: PageFunctions,
+        redraw: Callable[[], None],
+        restart: Callable[[AfterStop], None],
+        local_space: Callable[[], int | None],
+        with_names: Callable[[str], str],
+        clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._node = node
-        self._view = view
-        self._messages = messages
-        self._dialog = dialog
-        self._storage_manager = storage_manager
-        self._page = page
+        self._services = services
+        self._document = services.document
+        self._messages = services.messages
+        self._storage_manager = services.storage_manager
+        self._redraw = redraw
+        self._restart = restart
+        self._measure_local_space = local_space
+        self._with_names = with_names
+        self._clock = clock
+        self._members = _MemberList(services.document)
         self._majority = MajorityWatch(node.admin.survey_logs)
-        self._recovery_notices = RecoveryNotices()
-        self._change = MembershipChange(node.admin.change_members, self._report, page.redraw)
+        self._catch_up_notices = CatchUpNotices()
+        self._under_way: MemberAction | None = None
         self._storage_checked: float | None = None
         self._local_space: int | None = None
-        self.offers_recovery = False
-        """Whether the user can recover the cluster from this member now."""
+        self._offers_new_cluster = False
 
     def rows(self) -> list[Row]:
         """More rows for the status panel."""
@@ -93,50 +94,72 @@ class AdministrationPanel:
 
     def poll(self, status: Status) -> None:
         """Check what no event reports. Call it once a second while the page is visible."""
-        now = self._page.clock()
+        now = self._clock()
         offers = self._majority.update(status, now)
-        if offers or offers is not self.offers_recovery:
-            self.offers_recovery = offers
-            self._page.redraw()
+        if offers or offers is not self._offers_new_cluster:
+            self._offers_new_cluster = offers
+            self._redraw()
         if self._storage_checked is None or now - self._storage_checked >= STORAGE_INTERVAL:
             self._storage_checked = now
-            self._page.spawn(self._check_storage())
+            self._services.spawn(self._check_storage())
 
     async def _check_storage(self) -> None:
         await self._storage_manager.refresh()
-        self._local_space = self._page.local_space()
-        self._page.redraw()
+        self._local_space = self._measure_local_space()
+        self._redraw()
 
     def on_status(self, status: Status) -> None:
-        """Report members that recover from lost data, and those that have recovered."""
-        notices = self._recovery_notices.update(status)
+        """Report members that catch up after amnesia, and those that have caught up."""
+        notices = self._catch_up_notices.update(status)
         for text in notices.over:
             self._messages.dismiss(text)
         for text in notices.new:
             self._messages.show(text, "note")
         for text in notices.brief:
-            self._report(text, succeeded=True)
+            self._note(text)
+
+    # --- drawing --------------------------------------------------------------------------------
 
     def draw(self, status: Status) -> None:
-        """Update the view."""
-        actions, with_names = member_actions(status), self._page.with_names
-        under_way = self._change.under_way
-        self._view.show_members(
-            [
-                (
-                    row.with_name(with_names(row.node_id)),
-                    [Button(one, one == under_way) for one in actions.get(row.node_id, ())],
-                )
-                for row in member_rows(status)
-            ]
-        )
-        offer = recovery_offer(status).with_names(with_names) if self.offers_recovery else None
-        self._view.show_recovery(offer, asks=self._majority.asks)
-        self._view.show_parts(parts(status))
-        self._view.show_removed(shown=status.removed)
-        estimate = self._storage_manager.estimate
-        self._view.show_storage_warning(storage_warning(estimate, local_space=self._local_space))
-        self._view.show_persistence_button(shown=estimate.persisted is False)
+        """Update the panel's elements, and its banners."""
+        document, estimate = self._document, self._storage_manager.estimate
+        rows = [row.with_name(self._with_names(row.node_id)) for row in member_rows(status)]
+        self._members.show(rows, member_actions(status), self._under_way)
+        self._draw_offer(status)
+        self._draw_parts(parts(status))
+        document.show_part("removed", shown=status.removed)
+        warning = storage_warning(estimate, local_space=self._local_space)
+        document.show_text("storage-warning", warning)
+        document.show_part("ask-to-keep", shown=estimate.persisted is False)
+
+    def _draw_offer(self, status: Status) -> None:
+        """Show the offer to force a new cluster from this member, or hide it."""
+        document = self._document
+        document.show_part("lost", shown=self._offers_new_cluster and self._majority.asks)
+        document.show_part("new-cluster", shown=self._offers_new_cluster)
+        if not self._offers_new_cluster:
+            return
+        offer = new_cluster_offer(status).with_names(self._with_names)
+        document.set_text("new-cluster-why", offer.why)
+        document.set_text("new-cluster-wait", offer.wait)
+        document.set_text("new-cluster-advice", offer.advice)
+        document.fill("logs", offer.logs, lambda: [self._log(log) for log in offer.logs])
+
+    def _log(self, log: MemberLog) -> JsElement:
+        newest = [self._document.make("b", "best", "newest data")] if log.newest else []
+        return self._item(log.title.capitalize() or log.node_id, log.facts, *newest)
+
+    def _draw_parts(self, found: Sequence[Part]) -> None:
+        """Show the parts of a split cluster, or hide them if there are none."""
+        document = self._document
+        document.show_part("split", shown=bool(found))
+        document.show_part("parts", shown=bool(found))
+        document.fill("parts", found, lambda: [self._item(one.title, one.facts) for one in found])
+
+    def _item(self, title: str, facts: str, *more: JsElement) -> JsElement:
+        make = self._document.make
+        item: JsElement = make("li", "", make("span", "", title, make("small", "", facts)), *more)
+        return item
 
     # --- decisions ------------------------------------------------------------------------------
 
@@ -146,60 +169,142 @@ class AdministrationPanel:
         :param data: returns a `data-` attribute of the clicked element
         """
         match action:
-            case "recovery":
-                self._view.open_recovery()
-            case "recover":
-                self._ask(recovery_question(self._node.status()), self._recover)
-            case "parts":
-                self._view.open_parts()
+            case "new-cluster" | "parts":
+                self._document.expand("panel", expanded=True)
+                self._document.find("field", f"{action}-title").focus()
+            case "force-new-cluster":
+                self._ask(new_cluster_question(self._node.status()), self._force_new_cluster)
             case "choose-part":
                 self._ask_to_choose_part()
             case "replace" | "remove":
                 self._ask_to_change(MemberAction(action, data("member"), data("by")))
             case "start-here":
-                self._page.restart(AfterStop.START)
+                self._restart(AfterStop.START)
             case "rejoin":
-                self._page.restart(AfterStop.REJOIN)
+                self._restart(AfterStop.REJOIN)
             case "keep":
-                self._page.request_persistence()
+                self._services.request_persistence()
 
     def _ask(self, question: Question, on_confirm: Callable[[], None]) -> None:
-        lines = [self._page.with_names(line) for line in question.lines]
-        title = self._page.with_names(question.title)
-        self._dialog.ask(question._replace(title=title, lines=lines), on_confirm)
+        lines = [self._with_names(line) for line in question.lines]
+        title = self._with_names(question.title)
+        self._services.dialog.ask(question._replace(title=title, lines=lines), on_confirm)
 
-    def _recover(self) -> None:
+    def _force_new_cluster(self) -> None:
         status = self._node.status()
         if is_majority_lost(status):
-            self._page.restart(AfterStop.RECOVER)
+            self._restart(AfterStop.FORCE_NEW_CLUSTER)
         elif status.problem is not None or status.removed:  # the status line says why
-            self._report("This device has stopped: nothing was changed.", succeeded=True)
+            self._note("This device has stopped: nothing was changed.")
         else:
-            self._report("Enough devices are back: nothing was changed.", succeeded=True)
+            self._note("Enough devices are back: nothing was changed.")
 
     def _ask_to_choose_part(self) -> None:
         status = self._node.status()
         # The question is about these, also if their windows are closed before the answer.
         clusters = sorted({other.cluster for other in status.other_clusters.values()})
-        choice = partial(choose_part, self._node.admin.replace_cluster, clusters, self._report)
-        self._ask(choice_question(status), lambda: self._page.spawn(choice()))
+
+        async def choose() -> None:
+            self._report(await choose_part(self._node.admin, clusters))
+
+        self._ask(choice_question(status), lambda: self._services.spawn(choose()))
 
     def _ask_to_change(self, action: MemberAction) -> None:
-        if self._change.under_way is not None:
-            self._report("Another change is under way. Try again in a moment.", succeeded=True)
+        if self._under_way is not None:
+            self._note("Another change is under way. Try again in a moment.")
             return
         question = member_question(action, self._node.status())
-        self._ask(question, lambda: self._change_member(action))
+        self._ask(question, lambda: self._services.spawn(self._change_member(action)))
 
-    def _change_member(self, action: MemberAction) -> None:
+    async def _change_member(self, action: MemberAction) -> None:
         if action.member in self._node.status().connected:
-            text = f"{action.member} is back: nothing was changed."
-            self._report(text, succeeded=True)
-        else:
-            self._page.spawn(self._change.run(action))
+            self._note(f"{action.member} is back: nothing was changed.")
+        elif self._under_way is None:
+            self._under_way = action
+            self._redraw()
+            try:
+                self._report(await change_member(self._node.admin, action))
+            finally:
+                self._under_way = None
+                self._redraw()
 
-    def _report(self, text: str, succeeded: bool) -> None:  # noqa: FBT001  (see MembershipChange)
-        text = self._page.with_names(text)
-        self._messages.show(text, "note" if succeeded else "error")
-        if succeeded:
-            self._page.call_later(BRIEF, lambda: self._messages.dismiss(text))
+    def _note(self, text: str) -> None:
+        self._report(Message(text, "note"))
+
+    def _report(self, message: Message) -> None:
+        """Show an error until the user dismisses it, and a note for a moment."""
+        text = self._with_names(message.text)
+        self._messages.show(text, message.kind)
+        if message.kind == "note":
+            self._services.call_later(BRIEF, lambda: self._messages.dismiss(text))
+
+
+class _MemberList:
+    """The members, with the buttons of each.
+
+    A button remains the same element as long as its action is possible, so that a redraw does not
+    swallow a click.
+    """
+
+    def __init__(self, document: ShellDocument) -> None:
+        self._document = document
+        self._names: dict[str, JsElement] = {}
+        self._facts: dict[str, JsElement] = {}
+        self._buttons: dict[MemberAction, JsElement] = {}
+        self._shape: object = None
+        self._texts: object = None
+
+    def show(
+        self,
+        rows: Sequence[MemberRow],
+        actions: Mapping[str, Sequence[MemberAction]],
+        under_way: MemberAction | None,
+    ) -> None:
+        shape = [(row.node_id, actions.get(row.node_id, ())) for row in rows]
+        texts = (rows, under_way)
+        if (shape, texts) == (self._shape, self._texts):
+            return
+        if shape != self._shape:
+            self._names, self._facts, self._buttons = {}, {}, {}
+            items = [self._member(*one) for one in shape]
+            self._document.find("field", "members").replaceChildren(*items)
+        self._shape, self._texts = shape, texts
+        for row in rows:
+            self._names[row.node_id].textContent = _name(row.node_id, row.title)
+            self._facts[row.node_id].textContent = _facts(row)
+        for action, button in self._buttons.items():
+            busy = action == under_way
+            button.textContent = action.busy_label if busy else action.label
+            # Not disabled: it would lose the keyboard's focus.
+            button.setAttribute("aria-disabled", str(busy).lower())
+
+    def _member(self, node_id: str, actions: Sequence[MemberAction]) -> JsElement:
+        make = self._document.make
+        name = self._names[node_id] = make("span", "")
+        facts = self._facts[node_id] = make("small", "")
+        made = [self._button(action) for action in actions]
+        group = [make("span", "actions", *made)] if made else []
+        item: JsElement = make("li", "", make("span", "", name, facts), *group, data_member=node_id)
+        return item
+
+    def _button(self, action: MemberAction) -> JsElement:
+        button: JsElement = self._document.make(
+            "button",
+            "plain",
+            type="button",
+            data_action=action.kind,
+            data_testid=action.kind,
+            data_member=action.member,
+            data_by=action.by,
+            title=action.description,
+        )
+        self._buttons[action] = button
+        return button
+
+
+def _name(node_id: str, title: str) -> str:
+    return f"{title[0].upper()}{title[1:]} ({node_id})" if title else node_id
+
+
+def _facts(row: MemberRow) -> str:
+    return ", ".join(filter(None, (row.role, row.connection, row.recovering, row.progress)))

@@ -1,4 +1,4 @@
-"""Tells the user which part of the way to the other devices fails.
+"""Tells the user which part of the way to the other devices fails, and what the transport has seen.
 
 A device finds the others through the introducer, which the texts call "the meeting server", and
 connects to them directly, or through a relay.
@@ -6,10 +6,20 @@ connects to them directly, or through a relay.
 
 from __future__ import annotations
 
-from typing import Final
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Final
 
-from wraft.transport.common.events import ConnectionFailed, LossReason, PeerConnected
+from wraft.transport.common.events import (
+    ConnectionFailed,
+    LossReason,
+    OlderIncarnationSeen,
+    PeerConnected,
+    SupersededBy,
+)
 from wraft.transport.webrtc.events import NotAuthenticated, PeerLeft, TransportEvent
+
+if TYPE_CHECKING:
+    pass
 
 _NO_PATH: Final = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
 
@@ -20,6 +30,12 @@ UNREACHABLE: Final = (
     "Another device is here, but a network between you blocks the connection. Try another network, "
     "such as a phone's hotspot. The owner of this site can set up a relay (a TURN server)."
 )
+
+INCOMPATIBLE: Final = (
+    "Another device shows another version of this page, and the two do not understand each other. "
+    "Reload the older one. Nothing is lost."
+)
+"""Rare: different builds work together as long as they speak the same versions of the protocols."""
 
 
 class ConnectionProblems:
@@ -55,12 +71,46 @@ class ConnectionProblems:
         return UNREACHABLE if self._unreachable else ""
 
 
-def authentication_notice(event: TransportEvent) -> str:
-    """The notice for a message that was not authenticated; "" for other events."""
+def event_notice(event: TransportEvent) -> str:
+    """The notice for an event of the transport; "" if the user need not know of it."""
     if isinstance(event, NotAuthenticated):
         return (
             "A message was ignored, because its sender did not prove that it has this link. "
             "Nothing is lost. If another device shows an older version of this page, reload it "
             "there. Otherwise somebody changes messages on the way."
         )
+    if isinstance(event, ConnectionFailed) and event.reason is LossReason.INCOMPATIBLE:
+        return INCOMPATIBLE
+    # The other notices are about a clone of this member.
+    if isinstance(event, SupersededBy):
+        return (
+            "This device has stopped, because a copy of it was started later in another place. "
+            "Perhaps this browser profile, or this machine, was copied. Nothing is lost. To go on "
+            "here as well, delete the copy in this browser and open the link again."
+        )
+    if isinstance(event, OlderIncarnationSeen) and event.was_running:
+        return (
+            "A copy of this device was running in another place and has stopped there. Changes "
+            "that only it had are lost. Perhaps this browser profile, or this machine, was copied: "
+            "use only one copy."
+        )
+    if isinstance(event, OlderIncarnationSeen):
+        return (
+            "This device was seen twice. If a copy of this browser profile, or of this machine, "
+            "runs in another place, it stops now. Use only one copy."
+        )
     return ""
+
+
+class VersionNotices:
+    """Reports each peer whose Raft messages this version does not understand, once."""
+
+    def __init__(self) -> None:
+        self._shown: dict[str, str] = {}
+
+    def update(self, incompatible: Mapping[str, str]) -> list[str]:
+        """The notices that are new in `Status.incompatible`."""
+        before, self._shown = self._shown, dict(incompatible)
+        return [
+            INCOMPATIBLE for peer, sentence in incompatible.items() if before.get(peer) != sentence
+        ]

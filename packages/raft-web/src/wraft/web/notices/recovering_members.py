@@ -1,4 +1,4 @@
-"""Tells the user which members recover from lost data, and when they are up to date again."""
+"""Tells the user which members catch up after amnesia, and when they are up to date again."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class Notices(NamedTuple):
     over: tuple[str, ...] = ()  # to remove
 
 
-class RecoveryNotices:
+class CatchUpNotices:
     """Compares each status with the one before."""
 
     def __init__(self) -> None:

@@ -65,6 +65,16 @@ def stopped_notice(status: Status) -> str:
     return f"This device has stopped: {why}.{others}{advice}"
 
 
+def outdated_notice(status: Status) -> str:
+    """What to do if this window does not understand newer data; "" if it does."""
+    if status.state_problem is None:
+        return ""
+    return (
+        "This is an older version of this page, which does not understand the newest changes. "
+        "What you see is out of date. Reload the page. Nothing is lost."
+    )
+
+
 def _without_majority(status: Status, majority: int, missing: int) -> Saving:
     """This device is not connected to a majority, but its leader may be."""
     if status.leader in status.connected:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any
 from pyodide.code import run_js
 from pyodide.ffi import JsException
 
-from wraft.web.page.text import error_text
+from wraft.web.page.messages import error_text
 
 if TYPE_CHECKING:
     from wraft.web.dom import JsElement

@@ -32,7 +32,7 @@ class Settings(msgspec.Struct, frozen=True):
     noun: str = "document"  # what the app calls its data, in sentences of the shell
     state: str = ""  # its name for `wraft run --state`; "" if no process can run it
     durability: Durability = Durability.DISK  # the preselected mode of a new cluster
-    introducer: str | tuple[str, ...] = "/v1"  # or several; see `page_urls.introducer_urls`
+    introducer: str | tuple[str, ...] = "/v1"  # or several; see `urls.introducer_urls`
     hosts: tuple[str, ...] = ()
     target_size: int = 3
     token_url: str = ""  # where the page gets tokens for the introducers; "" if they need none
@@ -54,7 +54,7 @@ def check_site(
     for one in introducers:
         if not _PATH.fullmatch(one) and not is_introducer_address(one):
             raise ValueError(
-                f"wraft introducer: {one!r} must be a path, like /v1, or {ADDRESS_DESCRIPTION}"
+                f"introducer: {one!r} must be a path, like /v1, or {ADDRESS_DESCRIPTION}"
             )
     for host in hosts:
         if not _HOST.fullmatch(host):

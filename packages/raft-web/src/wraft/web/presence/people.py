@@ -13,7 +13,7 @@ from __future__ import annotations
 import secrets
 from collections.abc import Callable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, Protocol
+from typing import TYPE_CHECKING, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -47,15 +47,10 @@ class Announcement(msgspec.Struct, frozen=True, array_like=True):
     leaves: bool = False
 
 
-class Send(Protocol):
-    """`wraft.core.Node.send_message`."""
-
-    def __call__(self, data: bytes, to: str | None = None) -> None: ...
-
-
 class People:
     """The people in the windows of one cluster.
 
+    :param send: `wraft.core.Node.send_message`
     :param call_later: the event loop's
     :param clock: returns seconds, also after a reload of the page
     :param changed: called when `others` has changed
@@ -65,7 +60,7 @@ class People:
         self,
         profile: Profile,
         *,
-        send: Send,
+        send: Callable[[bytes, str | None], None],
         call_later: Callable[[float, Callable[[], None]], object],
         clock: Callable[[], float],
         changed: Callable[[], None],

@@ -1,4 +1,4 @@
-"""A person's name and colour. This browser remembers them for all sessions."""
+"""A person's name and colour. This browser remembers them for all clusters."""
 
 from __future__ import annotations
 
@@ -7,8 +7,6 @@ import unicodedata
 from typing import TYPE_CHECKING, Final
 
 import msgspec
-
-from wraft.web.presence.made_up_names import made_up_name
 
 if TYPE_CHECKING:
     from wraft.storage.localstorage import Area
@@ -30,6 +28,16 @@ COLOURS: Final = {
 
 _KEY: Final = "raft-person"
 _JOINER: Final = "\u200d"  # within emojis
+
+# For people who have not chosen a name: 840 friendly ones, like "Quiet Otter".
+_ADJECTIVES: Final = """
+Brave Bright Calm Cheerful Clever Cosy Curious Daring Eager Gentle Happy Honest Jolly Kind Lively
+Lucky Merry Mighty Nimble Patient Proud Quick Quiet Sunny Swift Tidy Wise Witty
+"""
+_ANIMALS: Final = """
+Badger Bear Beaver Crane Deer Dolphin Falcon Finch Fox Hare Hedgehog Heron Kestrel Koala Lark Lynx
+Mole Otter Owl Panda Penguin Puffin Robin Seal Sparrow Squirrel Swan Turtle Whale Wren
+"""
 
 
 class Profile(msgspec.Struct, frozen=True):
@@ -76,7 +84,8 @@ def load_profile(area: Area) -> Profile:
         else:
             if name := clean_name(profile.name):
                 return Profile(name, profile.colour % len(COLOURS), profile.chosen)
-    profile = Profile(made_up_name(), secrets.randbelow(len(COLOURS)))
+    name = f"{secrets.choice(_ADJECTIVES.split())} {secrets.choice(_ANIMALS.split())}"
+    profile = Profile(name, secrets.randbelow(len(COLOURS)))
     save_profile(area, profile)
     return profile
 

@@ -6,66 +6,70 @@ shows its answer, which the first one reads.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
-from typing import TYPE_CHECKING, Any, Final, Protocol
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, Final
 
 from wraft.transport.common.events import PeerState
 from wraft.transport.webrtc.connection_codes.code_format import is_offer
 from wraft.transport.webrtc.connection_codes.code_text import find_code
 from wraft.transport.webrtc.errors import CodeFault, CodeRefused
-from wraft.web.notices.connection_codes import (
-    NO_CAMERA,
-    NO_CODE,
-    NOT_FOUND,
-    code_problem,
-    other_session_problem,
-)
-from wraft.web.page.page_urls import code_link
-from wraft.web.page.text import error_text
-from wraft.web.page.url_fragment import format_code
+from wraft.web.page.messages import error_text
+from wraft.web.page.urls import code_link, format_code
 
 if TYPE_CHECKING:
     from wraft.transport.webrtc.browser.transport import BrowserTransport
-    from wraft.web.dom import JsElement
-    from wraft.web.shell.services import Services
+    from wraft.web.page.qr_scanner import QrScanner
+    from wraft.web.services import Services
+    from wraft.web.shell.member_runner import MemberRunner
 
 _FIRST: Final = ("Connect without internet", "1. Scan this code with the other device")
 _ANSWER: Final = ("One more step", "Scan this code with the first device")
 """The headings while this device shows an offer, and while it shows an answer."""
 
+NO_CODE: Final = (
+    "This is not a whole code. Scan it again, or copy it again on the other device and paste all "
+    "of it."
+)
+NOT_FOUND: Final = (
+    "The devices did not find each other. Connect both to the same Wi-Fi, or one to the hotspot of "
+    "the other. Then begin again with new codes."
+)
+NO_CAMERA: Final = (
+    "This page cannot use a camera here. Copy the code on the other device and paste it instead."
+)
 
-class Scanner(Protocol):
-    """See `wraft.web.page.qr_scanner.QrScanner`."""
-
-    def scan(self, video: JsElement) -> Awaitable[str]: ...
-    def stop(self, video: JsElement) -> None: ...
-
-
-class Session(Protocol):
-    """The running session, a `MemberSession`."""
-
-    key: str
-    transport: BrowserTransport | None
+FAULTS: Final = {
+    CodeFault.INCOMPLETE: NO_CODE,
+    CodeFault.OWN: (
+        "This is the code of this device. Use the one that the other device shows when it has "
+        "scanned this one."
+    ),
+    CodeFault.OUTDATED: (
+        "This code answers an older one. Let the other device scan the code that you see here, "
+        "then use its new one."
+    ),
+}
+"""Why a code cannot be used, and what to do."""
 
 
 class CodeDialog:
     """The elements of the dialog.
 
-    :param session: returns the running session; None if there is none
+    :param runner: returns the runner of this window's member; None if there is none
     :param follow: opens a fragment of this page's address
     """
 
     def __init__(
         self,
         services: Services,
-        session: Callable[[], Session | None],
+        runner: Callable[[], MemberRunner | None],
         *,
         follow: Callable[[str], None],
-        scanner: Scanner,
+        scanner: QrScanner,
     ) -> None:
         self._services = services
         self._document = services.document
-        self._session = session
+        self._runner = runner
         self._follow = follow
         self._scanner = scanner
         self._peer = ""
@@ -92,18 +96,21 @@ class CodeDialog:
 
     def use(self, text: str) -> None:
         """Use the code in what the user pasted or scanned."""
-        session, found = self._session(), find_code(text)
-        if session is None or found is None:
+        runner, found = self._runner(), find_code(text)
+        if runner is None or found is None:
             self._say(NO_CODE)
-        elif found.key == session.key:
+        elif found.key == runner.key:
             self._services.spawn(self.take(found.code))
         elif is_offer(found.code):
             self._follow(format_code(found.key, found.code))
         else:
-            self._say(other_session_problem(self._services.settings.noun))
+            self._say(
+                f"This code belongs to another {self._services.settings.noun}. Let the other "
+                "device scan the code you see here."
+            )
 
     async def take(self, code: str) -> None:
-        """Use a code of this session, and show the answer if it gets one."""
+        """Use a code of this cluster, and show the answer if it gets one."""
         if (transport := self._transport) is None:
             return
         self._open()
@@ -113,7 +120,7 @@ class CodeDialog:
             if error.fault is CodeFault.CONNECTED:
                 self._show_connected()
             else:
-                await self._show_offer(code_problem(error.fault))
+                await self._show_offer(FAULTS[error.fault])
             return
         except OSError as error:
             self._say(f"This browser makes no connection: {error_text(error)}.")
@@ -137,8 +144,8 @@ class CodeDialog:
 
     @property
     def _transport(self) -> BrowserTransport | None:
-        session = self._session()
-        return None if session is None else session.transport
+        runner = self._runner()
+        return None if runner is None else runner.transport
 
     async def _show_offer(self, problem: str = "") -> None:
         """Show a new code for whoever reads it.
@@ -182,10 +189,10 @@ class CodeDialog:
     def _show_code(self, code: str, title: str, step: str) -> None:
         import segno  # noqa: PLC0415  (a page needs it only when a code is shown)
 
-        session = self._session()
-        if session is None:
+        runner = self._runner()
+        if runner is None:
             return
-        link = code_link(self._services.address, session.key, code)
+        link = code_link(self._services.address, runner.key, code)
         address, mark, fragment = link.partition("#")
         # In two parts: what has no lower-case letters takes a third less space.
         parts: Any = [address + mark, fragment]

@@ -1,16 +1,26 @@
-"""The dialog "Invite": the link to copy, to scan or to share, and more windows in this browser."""
+"""The dialog "Invite": the link to copy, to scan or to share, and more windows in this browser.
+
+It also tells how a process keeps the data when all windows are closed, and that one does.
+"""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Sequence
+import shlex
+from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 
+from wraft.core.configuration.automatic_membership import PROCESS
+from wraft.transport.common.cluster_key import cluster_name
+from wraft.web.page.urls import introducer_urls, other_links, own_link
+
 if TYPE_CHECKING:
+    from wraft.core import Status
     from wraft.web.dom import JsElement
     from wraft.web.page.document import ShellDocument
-    from wraft.web.page.page_urls import MemberLink
-
+    from wraft.web.page.settings import Settings
+    from wraft.web.page.urls import MemberLink
+    from wraft.web.services import Services
 
 _CODE_DELAY: Final = 0.05
 """Seconds in which the browser draws the dialog. To load the library and make the code takes
@@ -22,44 +32,31 @@ _MAX_TITLE: Final = 50
 _LOCAL: Final = re.compile(r"(.+\.)?localhost(:|$)|127\.|\[::1\]")
 """Hosts that lead each machine to itself."""
 
+_LOCAL_NAME: Final = re.compile(r"//[^/:]+\.localhost\b")
+"""Browsers find these names on this machine, and other programs do not."""
+
 
 class Invitation:
-    """The elements of the dialog.
+    """The elements of the dialog, for the cluster with this key."""
 
-    :param link: leads to the data of this page
-    :param other_links: the same on the site's other hosts, where this browser can open it again
-    :param command: see `notices.always_there`; "" if no process can run the app's state
-    :param can_share: whether the device has a dialog that sends a link
-    :param call_later: the event loop's
-    """
-
-    def __init__(
-        self,
-        document: ShellDocument,
-        link: MemberLink,
-        other_links: Sequence[MemberLink],
-        *,
-        command: str,
-        can_share: bool,
-        call_later: Callable[[float, Callable[[], None]], object],
-    ) -> None:
-        self._document = document
-        self._link = link
-        self._other_links = other_links
-        self._call_later = call_later
+    def __init__(self, services: Services, key: str) -> None:
+        settings, address = services.settings, services.address
+        self._document = document = services.document
+        self._link = link = own_link(address, key)
+        self._call_later = services.call_later
         self._has_code = False
-        document.show_part("share", shown=can_share)
+        command = keep_command(settings, key, introducer_urls(settings.introducer, address))
+        others = other_links(address, settings.hosts, key)  # where this browser can open it again
+        document.show_part("share", shown=services.can_share)
         document.show_part("always-there", shown=bool(command))
         document.show_part("only-here", shown=_LOCAL.match(link.host) is not None)
         document.show_part("keep-token", shown="--introducer-token-file" in command)
         document.set_text("keep-command", command)
         document.find("testid", "copy-command").dataset.text = command
-        document.show_part("other-links", shown=bool(other_links))
+        document.show_part("other-links", shown=bool(others))
         document.find("testid", "invite-link").value = link.url
         document.find("testid", "copy-link").dataset.text = link.url
-        document.fill(
-            "other-links", other_links, lambda: [_item(document, one) for one in other_links]
-        )
+        document.fill("other-links", others, lambda: [_item(document, one) for one in others])
 
     def open(self) -> None:
         """Open the dialog."""
@@ -72,7 +69,10 @@ class Invitation:
             self._call_later(_CODE_DELAY, self._draw_code)
 
     def _draw_code(self) -> None:
-        self._document.find("field", "code").setAttribute("src", _code(self._link.url))
+        import segno  # noqa: PLC0415  (a page needs it only when the dialog is opened)
+
+        image = segno.make_qr(self._link.url, error="m").svg_data_uri(border=2, omitsize=True)
+        self._document.find("field", "code").setAttribute("src", image)
 
     def close(self) -> None:
         """Close the dialog."""
@@ -84,12 +84,38 @@ class Invitation:
         self._document.show_text("keeper", keeper)
 
 
-def _code(url: str) -> str:
-    """The link as a QR code: the URL of an SVG image."""
-    import segno  # noqa: PLC0415  (a page needs it only when the dialog is opened)
+def keep_command(settings: Settings, key: str, introducers: Iterable[str]) -> str:
+    """The command that runs a member with this data as a process; "" if none can run the app.
 
-    image: str = segno.make_qr(url, error="m").svg_data_uri(border=2, omitsize=True)
-    return image
+    :param introducers: the URLs that this page uses
+    """
+    if not settings.state:
+        return ""
+    urls = [_LOCAL_NAME.sub("//localhost", url) for url in introducers]
+    words = (
+        *("wraft", "run", "--state", settings.state),
+        *(word for url in urls for word in ("--introducer", url)),
+        *(("--introducer-token-file", "token") if settings.token_url else ()),
+        *("--data", f"{settings.name}-{cluster_name(key)[:6]}"),
+    )
+    # Other users of a machine can read the arguments of a process, and not its environment.
+    return f"WRAFT_KEY={key} {shlex.join(words)}"
+
+
+def keeper_text(status: Status, noun: str) -> str:
+    """Say that processes are here, and whether they keep the data; "" if there is none.
+
+    A process that does not vote yet could not continue when the windows are closed.
+    """
+    members = {*status.voters, *status.learners} & {*status.connected}
+    found = [one for one in members if status.voter_priorities.get(one, 0) >= PROCESS]
+    if not found:
+        return ""
+    if not {*found}.intersection(status.voters):
+        return f"A computer that stays on is here. Wait a moment until it keeps this {noun}."
+    if len(found) == 1:
+        return f"A computer that stays on is here and keeps this {noun}."
+    return f"{len(found)} computers that stay on are here and keep this {noun}."
 
 
 def _item(document: ShellDocument, link: MemberLink) -> JsElement:

@@ -5,28 +5,40 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Callable
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Final
 
+from wraft.core.observability.fault_tolerance import Level
+from wraft.transport.common.cluster_key import Durability
 from wraft.web.app import NamePage
-from wraft.web.notices.always_there import keeper_text
-from wraft.web.notices.opening import has_data
-from wraft.web.notices.versions import VersionNotices
-from wraft.web.page.draw_scheduler import MIN_INTERVAL, DrawScheduler
-from wraft.web.page.text import error_text
+from wraft.web.notices.connection import OFFLINE, VersionNotices
+from wraft.web.notices.saving import describe_saving, outdated_notice, stopped_notice
+from wraft.web.notices.status_panel import members_text, status_rows
+from wraft.web.page.messages import error_text
+from wraft.web.shell.invitation import keeper_text
+from wraft.web.shell.opening_screen import OpeningScreen, has_data
 
 if TYPE_CHECKING:
+    from collections.abc import Sequence
+
     from wraft.core import Status
     from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.web.administration.panel import AdministrationPanel
     from wraft.web.app import Page
+    from wraft.web.dom import JsElement
     from wraft.web.notices.connection import ConnectionProblems
+    from wraft.web.notices.status_panel import Row
+    from wraft.web.services import Services
     from wraft.web.shell.invitation import Invitation
-    from wraft.web.shell.opening_screen import OpeningScreen
-    from wraft.web.shell.services import Services
-    from wraft.web.shell.status_bar import StatusBar
     from wraft.web.shell.window_member import WindowMember
 
 _log = logging.getLogger("wraft.web")
+
+_STORAGE: Final = frozenset({"durability", "storage-used", "site-storage", "promise"})
+"""The rows that do not need to know Raft."""
+
+MIN_INTERVAL: Final = 0.05
+"""Seconds between two drawings. Under load every write changes something, and drawing 60 times a
+second would take a fifth of the processor."""
 
 
 class MemberDisplay:
@@ -45,8 +57,6 @@ class MemberDisplay:
         transport: BrowserTransport,
         panel: AdministrationPanel,
         connection: ConnectionProblems,
-        opening_screen: OpeningScreen,
-        status_bar: StatusBar,
         invitation: Invitation,
         is_new: bool,
         on_shown: Callable[[], None],
@@ -61,14 +71,14 @@ class MemberDisplay:
         self._transport = transport
         self._panel = panel
         self._connection = connection
-        self._opening_screen = opening_screen
-        self._status_bar = status_bar
+        self._opening_screen = OpeningScreen(services.document, self._noun)
         self.invitation = invitation
         self._on_shown = on_shown
         self._versions = VersionNotices()
         self._scheduler = DrawScheduler(
             self._draw, services.document.is_hidden, asyncio.get_running_loop()
         )
+        self._level: Level | None = None
         self._closed = False
         self._frame_changed = True
         """The status bar or the opening screen must be drawn."""
@@ -141,9 +151,16 @@ class MemberDisplay:
             self.on_state()
 
     def on_change(self) -> None:
-        """Draw everything soon: the status or the route changed."""
+        """Draw everything soon: the route changed, for example."""
         self._app_changed = True
         self.redraw_frame()
+
+    def on_status(self) -> None:
+        """Draw everything soon, or choose the screen again."""
+        if self.app_shown:
+            self.on_change()
+        else:
+            self.on_state()
 
     def on_panel_opened(self) -> None:
         """Draw at once: the panel still shows what it showed when it was closed."""
@@ -190,13 +207,93 @@ class MemberDisplay:
         )
         # Without the app there is nothing to say about its data, unless this device has stopped.
         self._document.show_part("bar", shown=self.app_shown or status.problem is not None)
-        self._status_bar.draw(
-            status,
-            introducer=introducer,
-            introducers=self._transport.introducers,
-            connection_problem=problem,
-        )
+        self._draw_status_bar(status, introducer, problem)
         self.invitation.draw(problem, keeper_text(status, self._noun))
         if not self.app_shown:
             peers = [str(peer.state) for peer in self._transport.stats().values()]
             self._opening_screen.draw(status, introducer=introducer, peers=peers, problem=problem)
+
+    def _draw_status_bar(self, status: Status, introducer: str, connection_problem: str) -> None:
+        """Draw the bar at the lower edge: one sentence, its banners, and the panel "Details".
+
+        :param introducer: an `IntroducerState`, the best of all introducers
+        :param connection_problem: it matters while changes wait
+        """
+        level, sentence = describe_saving(status)
+        self._document.set_text("saving", sentence)
+        if self._level is not level:
+            self._level = level
+            self._document.find("field", "lamp").className = f"lamp {level}"
+        waits = status.leader is None and status.problem is None and not status.removed
+        self._document.show_text("problem", stopped_notice(status) or outdated_notice(status))
+        self._document.show_text("connection-problem", connection_problem if waits else "")
+        self._document.show_part("why", shown=connection_problem != OFFLINE)
+        self._panel.draw(status)
+        internals = self._member.internals
+        rows = status_rows(
+            status,
+            durability=Durability(internals.durability),
+            storage=(internals.storage_used, internals.storage_quota),
+            introducer=introducer,
+            introducers=self._transport.introducers,
+        )
+        rows += self._panel.rows()
+        self._draw_facts("storage", [row for row in rows if row.name in _STORAGE])
+        self._draw_facts("facts", [row for row in rows if row.name not in _STORAGE])
+        self._document.set_text("members", members_text(status))
+
+    def _draw_facts(self, field: str, rows: Sequence[Row]) -> None:
+        make = self._document.make
+
+        def elements() -> list[JsElement]:
+            pairs = [
+                (make("dt", "", row.label), make("dd", "", data_testid=row.name)) for row in rows
+            ]
+            return [element for pair in pairs for element in pair]
+
+        self._document.fill(field, [row.name for row in rows], elements)
+        for row in rows:
+            self._document.set_text(row.name, row.value)
+
+
+class DrawScheduler:
+    """Calls `draw` in a turn of the event loop of its own.
+
+    It requests no animation frame: the browser would render a frame even if nothing changed.
+
+    :param draw: draws whatever changed
+    :param is_hidden: whether the window is hidden now
+    """
+
+    def __init__(
+        self,
+        draw: Callable[[], None],
+        is_hidden: Callable[[], bool],
+        loop: asyncio.AbstractEventLoop,
+    ) -> None:
+        self._draw = draw
+        self._is_hidden = is_hidden
+        self._loop = loop
+        self._requested = False
+        self._drawn_at = loop.time() - MIN_INTERVAL
+
+    def request(self) -> None:
+        """Draw soon. In a hidden window nothing is drawn before `flush`."""
+        if not self._requested:
+            self._requested = True
+            rest = self._drawn_at + MIN_INTERVAL - self._loop.time()
+            self._loop.call_later(max(0.0, rest), self._on_time)
+
+    def flush(self) -> None:
+        """Draw now if drawing was requested. Call it now and then, also in a hidden window."""
+        if self._requested:
+            self._draw_now()
+
+    def _on_time(self) -> None:
+        if self._requested and not self._is_hidden():
+            self._draw_now()
+
+    def _draw_now(self) -> None:
+        self._requested = False
+        self._drawn_at = self._loop.time()
+        self._draw()

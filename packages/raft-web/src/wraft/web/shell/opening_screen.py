@@ -1,16 +1,17 @@
-"""The screen until this device has the data. It looks like the one while Python is loaded."""
+"""The screen until this device has the data: which step it is at, and what fails.
+
+It looks like the one while Python is loaded.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING, Final
-
-from wraft.web.notices.opening import describe_opening
+import time
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final, NamedTuple
 
 if TYPE_CHECKING:
     from wraft.core import Status
     from wraft.web.page.document import ShellDocument
-
 
 STUCK_AFTER: Final = 4.0
 """Seconds after which the screen says that nobody has the data, and offers to start without."""
@@ -20,13 +21,11 @@ class OpeningScreen:
     """The elements of the screen.
 
     :param noun: what the app calls its data
-    :param clock: returns seconds, and never goes back
     """
 
-    def __init__(self, document: ShellDocument, noun: str, clock: Callable[[], float]) -> None:
+    def __init__(self, document: ShellDocument, noun: str) -> None:
         self._document = document
         self._noun = noun
-        self._clock = clock
         self._waits_since: float | None = None
 
     def draw(self, status: Status, *, introducer: str, peers: Sequence[str], problem: str) -> None:
@@ -49,7 +48,69 @@ class OpeningScreen:
         if not searching:
             self._waits_since = None
             return False
-        now = self._clock()
+        now = time.monotonic()
         if self._waits_since is None:
             self._waits_since = now
         return now - self._waits_since >= STUCK_AFTER
+
+
+class Opening(NamedTuple):
+    """What the screen says."""
+
+    sentence: str
+    may_last: bool = False  # this is no step that ends soon
+    offers_start: bool = False  # nobody has the data, so the user may start with none
+
+
+def has_data(status: Status) -> bool:
+    """Whether this member has the data.
+
+    The entry that makes it a member comes after all that was written before.
+    """
+    is_member = status.node_id in {*status.voters, *status.learners}
+    return is_member and status.applied_index >= status.configuration_index
+
+
+def describe_opening(
+    status: Status,
+    *,
+    noun: str,
+    introducer: str,
+    peers: Sequence[str],
+    problem: str,
+    is_stuck: bool,
+) -> Opening:
+    """Return the text of the screen.
+
+    :param introducer: a `wraft.transport.webrtc.events.IntroducerState`
+    :param peers: the `PeerState` of each other device that opened the link.
+        Devices without the data need no connection to each other
+    :param problem: see `notices.connection`
+    :param is_stuck: this has lasted for a while
+    """
+    if status.voters or status.peers_in_cluster:
+        if is_stuck:
+            return Opening(
+                f"This {noun} is here, but too few of the devices that keep it are open. It "
+                "appears as soon as one more of them opens it.",
+                may_last=True,
+            )
+        return Opening(f"Getting the {noun} from another device…")
+    if problem and not status.connected:
+        return Opening(problem, may_last=True)
+    if introducer != "joined":
+        return Opening("Connecting…")
+    if "connecting" in peers:
+        return Opening("Connecting to another device…")
+    if not is_stuck:
+        return Opening(f"Looking for the {noun}…")
+    waiting = f" {_waiting(len(peers))}" if peers else ""
+    return Opening(
+        f"Nobody who has this {noun} is here. It appears as soon as one of them opens it.{waiting}",
+        may_last=True,
+        offers_start=True,
+    )
+
+
+def _waiting(others: int) -> str:
+    return "One more device waits." if others == 1 else f"{others} more devices wait."

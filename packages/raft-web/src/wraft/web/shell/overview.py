@@ -15,16 +15,16 @@ from wraft.transport.common.cluster_key import (
     new_key,
     parse_invitation,
 )
-from wraft.web.page.dialog import Question
-from wraft.web.page.text import error_text, size_text
-from wraft.web.presence.member_names import clear_names
-from wraft.web.storage.replaced_data import delete_replaced_data
-from wraft.web.storage.stored_sessions import StoredSession, clear_session, stored_sessions
-from wraft.web.storage.waiting_changes import clear_waiting_changes
+from wraft.web.page.messages import Question, error_text, size_text
+from wraft.web.storage.cluster_store import (
+    StoredCluster,
+    delete_cluster,
+    stored_clusters,
+)
 
 if TYPE_CHECKING:
     from wraft.web.dom import JsElement
-    from wraft.web.shell.services import Services
+    from wraft.web.services import Services
 
 _STORED: Final = {Durability.DISK: "", Durability.BROWSER: ", saved in the browser"}
 
@@ -32,7 +32,7 @@ _STORED: Final = {Durability.DISK: "", Durability.BROWSER: ", saved in the brows
 class Overview:
     """The elements of the overview.
 
-    :param enter: enters the session with this key; true if the user starts it
+    :param enter: enters the cluster with this key; true if the user starts it
     :param date_text: formats seconds since 1970 as the user is used to
     """
 
@@ -49,20 +49,20 @@ class Overview:
         self._document = services.document
         self._area = area
         self._browser = browser
-        self._enter_session = enter
+        self._enter_cluster = enter
         self._entered = False
         self._date_text = date_text
         self._select(services.settings.durability)
 
     async def show(self) -> None:
-        """Show the overview, unless the user enters a session while the stored ones are read."""
-        stored = await self._sessions()
+        """Show the overview, unless the user enters a cluster while the stored ones are read."""
+        stored = await self._clusters()
         if self._entered:
             return
         document = self._document
         for part in ("stored", "clear"):
             document.show_part(part, shown=bool(stored))
-        document.fill("stored", stored, lambda: [self._row(session) for session in stored])
+        document.fill("stored", stored, lambda: [self._row(cluster) for cluster in stored])
         document.show_screen("overview")
 
     def act(self, action: str, target: JsElement) -> None:
@@ -77,11 +77,11 @@ class Overview:
             case "clear":
                 self._services.spawn(self._ask_to_clear())
             case "delete":
-                self._services.spawn(self._ask_to_clear(str(target.dataset.session)))
+                self._services.spawn(self._ask_to_clear(str(target.dataset.cluster)))
 
     def _enter(self, key: str, *, bootstrap: bool) -> None:
         self._entered = True
-        self._enter_session(key, bootstrap)
+        self._enter_cluster(key, bootstrap)
 
     def _start(self) -> None:
         selected = (one for one in Durability if self._document.find("testid", _radio(one)).checked)
@@ -101,14 +101,14 @@ class Overview:
         field.removeAttribute("aria-invalid")
         self._enter(key, bootstrap=False)
 
-    async def _ask_to_clear(self, session: str | None = None) -> None:
-        """Clear all stored sessions, or this one, if the user confirms it."""
-        stored = await self._sessions(session)
+    async def _ask_to_clear(self, name: str | None = None) -> None:
+        """Clear all stored clusters, or this one, if the user confirms it."""
+        stored = await self._clusters(name)
         noun = self._services.settings.noun
         number = f"1 {noun}" if len(stored) == 1 else f"{len(stored)} {noun}s"
-        if session is not None and stored:
+        if name is not None and stored:
             number = f"“{self._title(stored[0])}”"
-        size = size_text(sum(session.size for session in stored))
+        size = size_text(sum(cluster.size for cluster in stored))
         question = Question(
             f"Delete {number} from this browser?",
             (
@@ -118,13 +118,13 @@ class Overview:
             confirm="Delete",
             cancel="Keep everything",
         )
-        self._services.dialog.ask(question, lambda: self._services.spawn(self._clear(session)))
+        self._services.dialog.ask(question, lambda: self._services.spawn(self._clear(name)))
 
-    async def _clear(self, session: str | None) -> None:
+    async def _clear(self, name: str | None) -> None:
         app, messages = self._services.settings.name, self._services.messages
-        for stored in await self._sessions(session):
+        for stored in await self._clusters(name):
             try:
-                lock = await lock_member(app, stored.session, stored.session)
+                lock = await lock_member(app, stored.name, stored.name)
             except StorageInUse:
                 messages.show(
                     f"One {self._services.settings.noun} was not deleted, because it is open in "
@@ -132,29 +132,26 @@ class Overview:
                 )
                 continue
             try:
-                await clear_session(self._area, self._browser, app, stored.session)
-                clear_waiting_changes(self._area, app, stored.session)
-                clear_names(self._area, app, stored.session)
-                delete_replaced_data(self._area, app, stored.session)
+                await delete_cluster(self._area, self._browser, app, stored.name)
             except StorageError as error:
                 messages.show(f"{error_text(error)}.")
             lock.release()
         await self.show()
 
-    async def _sessions(self, session: str | None = None) -> list[StoredSession]:
-        """Return all stored sessions, or only this one."""
-        found = await stored_sessions(self._area, self._browser, self._services.settings.name)
-        return [one for one in found if session in (None, one.session)]
+    async def _clusters(self, name: str | None = None) -> list[StoredCluster]:
+        """Return all stored clusters, or only this one."""
+        found = await stored_clusters(self._area, self._browser, self._services.settings.name)
+        return [one for one in found if name in (None, one.name)]
 
-    def _title(self, session: StoredSession) -> str:
-        title = session.bookmark.title if session.bookmark else ""
+    def _title(self, cluster: StoredCluster) -> str:
+        title = cluster.bookmark.title if cluster.bookmark else ""
         return title or self._services.settings.title
 
     def _select(self, durability: Durability) -> None:
         self._document.find("testid", _radio(durability)).checked = True
 
-    def _row(self, session: StoredSession) -> JsElement:
-        make, size, title = self._document.make, size_text(session.size), self._title(session)
+    def _row(self, cluster: StoredCluster) -> JsElement:
+        make, size, title = self._document.make, size_text(cluster.size), self._title(cluster)
         row: JsElement
         delete = make(
             "button",
@@ -163,14 +160,14 @@ class Overview:
             type="button",
             data_action="delete",
             data_testid="delete",
-            data_session=session.session,
+            data_cluster=cluster.name,
             aria_label=f"Delete {title}",
         )
-        if session.bookmark is None:
+        if cluster.bookmark is None:
             note = make("small", "", f"{size}. Its link opens it")
             row = make("li", "", make("span", "", "Never opened here", note), delete)
             return row
-        bookmark = session.bookmark
+        bookmark = cluster.bookmark
         date = self._date_text(bookmark.used)
         button = make(
             "button",

@@ -11,19 +11,19 @@ from functools import partial
 from typing import Any, Final
 
 import msgspec
-from js import Date, Object, document, history, location, navigator, window
+from js import BroadcastChannel, Date, Object, document, history, location, navigator, window
 from pyodide.ffi import JsException, to_js
 
 from wraft.core import StorageInUse
 from wraft.storage.indexeddb import Browser, this_browser
-from wraft.storage.localstorage import Area, local_area
+from wraft.storage.localstorage import Area, MemberLock, local_area, lock_member
 from wraft.transport.common.cluster_key import new_key
 from wraft.transport.webrtc import LinkSettings, MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.web.app import Page
 from wraft.web.dom import JsElement
 from wraft.web.elements import listen, make
-from wraft.web.notices.start_errors import (
+from wraft.web.notices.errors import (
     CODE_PASSED_ON,
     STOPPED,
     ErrorScreen,
@@ -31,20 +31,17 @@ from wraft.web.notices.start_errors import (
     moved_screen,
 )
 from wraft.web.page.document import ShellDocument
-from wraft.web.page.page_urls import PageAddress
+from wraft.web.page.messages import error_text
 from wraft.web.page.qr_scanner import QrScanner
 from wraft.web.page.settings import Settings
-from wraft.web.page.text import error_text
-from wraft.web.page.url_fragment import format_fragment, parse_fragment
+from wraft.web.page.urls import PageAddress, format_fragment, parse_fragment
 from wraft.web.runtime.pyodide_event_loop import FastWebLoop, install
+from wraft.web.services import Services
 from wraft.web.shell.code_dialog import CodeDialog
-from wraft.web.shell.member_session import MemberSession
-from wraft.web.shell.other_tabs import OtherTabs, lock_first
+from wraft.web.shell.member_runner import MemberRunner
 from wraft.web.shell.overview import Overview
-from wraft.web.shell.services import Services
-from wraft.web.storage.storage_choice import SessionStore
+from wraft.web.storage.cluster_store import ClusterStore, last_bookmark
 from wraft.web.storage.storage_manager import StorageManager
-from wraft.web.storage.stored_sessions import last_bookmark
 
 POLL_INTERVAL: Final = 1.0  # seconds
 HIDDEN_POLL_INTERVAL: Final = 5.0
@@ -94,18 +91,18 @@ class Shell:
             StorageManager(
                 getattr(navigator, "storage", None), getattr(navigator, "permissions", None)
             ),
-            to_js({"name": "persistent-storage"}, dict_converter=Object.fromEntries),
+            _object(name="persistent-storage"),
             can_share=hasattr(navigator, "share"),
         )
         self._messages = self._services.messages
         self._codes = CodeDialog(
-            self._services, lambda: self._session, follow=_follow, scanner=QrScanner()
+            self._services, lambda: self._runner, follow=_follow, scanner=QrScanner()
         )
         self._area: Area
         self._browser: Browser
         self._overview: Overview | None = None
         self._entering = False
-        self._session: MemberSession | None = None
+        self._runner: MemberRunner | None = None
         self._other_tabs: OtherTabs | None = None
         self._left_to_other_tab = False
         self._next_poll: asyncio.TimerHandle
@@ -131,16 +128,14 @@ class Shell:
                 fragment.key, fragment.route, bootstrap=False, entered=self._use_code_in_address
             )
             return
-        if fragment.overview:
-            await self._show_overview()
-            return
         if fragment.invalid:
             self._messages.show(
                 "This link is not complete, so it leads nowhere. Copy the whole link and try again."
             )
+        if fragment.overview or fragment.invalid:
             await self._show_overview()
-            return
-        await self._open_last()
+        else:
+            await self._open_last()
 
     async def _open_last(self) -> None:
         """Open what was used last, or something new in a new browser."""
@@ -169,7 +164,7 @@ class Shell:
         self._entering = False
         await self._overview.show()
 
-    # --- sessions -------------------------------------------------------------------------------
+    # --- clusters -------------------------------------------------------------------------------
 
     async def _enter(
         self, key: str, *, bootstrap: bool, done: Callable[[], None] = lambda: None
@@ -198,11 +193,11 @@ class Shell:
     async def _run(
         self, key: str, route: str, *, bootstrap: bool, entered: Callable[[], None] = lambda: None
     ) -> None:
-        """Run a member of the session until the page is closed or the user stops the member."""
+        """Run a member of the cluster until the page is closed or the user stops the member."""
         app = self._settings.name
-        store = SessionStore(self._area, self._browser, app, key)
-        self._other_tabs = OtherTabs(app, store.session, self._leave_to_other_tab, self._codes.use)
-        # Lock the session before looking for a journal: two tabs that open at once would both find
+        store = ClusterStore(self._area, self._browser, app, key)
+        self._other_tabs = OtherTabs(app, store.name, self._leave_to_other_tab, self._codes.use)
+        # Lock the cluster before looking for a journal: two tabs that open at once would both find
         # none, and both create one.
         try:
             lock = await self._other_tabs.lock()
@@ -222,12 +217,12 @@ class Shell:
                 settings=TRANSPORT_SETTINGS,
                 access_token=partial(_fetch_token, url) if url else None,
             )
-            self._session = MemberSession(
-                self._services, page, key, store, route, window=window, connect=connect
+            self._runner = MemberRunner(
+                self._services, page, store, route, window=window, connect=connect
             )
-            restart = await self._session.run(bootstrap=bootstrap, entered=entered)
+            restart = await self._runner.run(bootstrap=bootstrap, entered=entered)
         finally:
-            self._session = None
+            self._runner = None
             lock.release()
         if restart:
             location.reload()
@@ -242,9 +237,9 @@ class Shell:
             self._document.show_error(*STOPPED, title="This device has stopped", button="Continue")
 
     def _leave_to_other_tab(self) -> None:
-        if self._session is not None:
+        if self._runner is not None:
             self._left_to_other_tab = True
-            self._session.stop()
+            self._runner.stop()
 
     def _offer_to_take_over(self, screen: ErrorScreen) -> None:
         self._document.show_error(*screen, title="Open in another tab", button="Use it here")
@@ -267,8 +262,8 @@ class Shell:
     # --- events ---------------------------------------------------------------------------------
 
     def _poll(self) -> None:
-        if self._session is not None:
-            self._session.poll()
+        if self._runner is not None:
+            self._runner.poll()
             self._codes.poll()
         interval = HIDDEN_POLL_INTERVAL if self._document.is_hidden() else POLL_INTERVAL
         self._next_poll = self._loop.call_later(interval, self._poll)
@@ -281,29 +276,29 @@ class Shell:
     def _on_hash_change(self, _event: Any) -> None:
         text = str(location.hash)
         fragment = parse_fragment(text)
-        session = self._session
-        if session is None or fragment.key not in {None, session.key}:
+        runner = self._runner
+        if runner is None or fragment.key not in {None, runner.key}:
             location.reload()
         elif fragment.code:
             self._use_code_in_address()
         elif fragment.key is not None:
-            session.set_route(fragment.route)
+            runner.set_route(fragment.route)
         elif fragment.overview:
-            session.stop()  # then `_run` shows the overview, without another start of Python
+            runner.stop()  # then `_run` shows the overview, without another start of Python
         elif fragment.invalid:
-            history.replaceState(None, "", format_fragment(session.key, session.route))
+            history.replaceState(None, "", format_fragment(runner.key, runner.route))
             self._messages.show("This app has no page with the address that you typed.", "note")
         elif text or str(location.href).endswith("#"):
             # The user or an app's link gave a route without the key. Replace this entry of the
-            # history, so that neither "back" nor a reload leaves the session.
-            history.replaceState(None, "", format_fragment(session.key, fragment.route))
-            session.set_route(fragment.route)
+            # history, so that neither "back" nor a reload leaves the cluster.
+            history.replaceState(None, "", format_fragment(runner.key, fragment.route))
+            runner.set_route(fragment.route)
         else:
             location.reload()
 
     def _on_page_hide(self, _event: Any) -> None:
-        if self._session is not None:
-            self._session.on_page_close()
+        if self._runner is not None:
+            self._runner.on_page_close()
 
     def _on_page_show(self, event: Any) -> None:
         if event.persisted:  # from the browser's cache: its member had left the cluster
@@ -320,8 +315,8 @@ class Shell:
                 spawn(self._share(str(self._document.find("testid", "invite-link").value)))
             case "panel":
                 self._document.expand("panel", expanded=not self._document.is_shown("panel"))
-                if self._session is not None:
-                    self._session.on_panel_opened()
+                if self._runner is not None:
+                    self._runner.on_panel_opened()
             case "close-tab":
                 window.close()
             case "take-over":
@@ -330,19 +325,15 @@ class Shell:
                 self._messages.dismiss(str(data.text))
             case _ if self._codes.act(action):
                 pass
-            case _ if self._session is not None:
-                self._session.act(action, target)
+            case _ if self._runner is not None:
+                self._runner.act(action, target)
             case _ if self._overview is not None:
                 self._overview.act(action, target)
 
     async def _share(self, url: str) -> None:
         """Open the device's dialog that sends a link. Closing it is no error."""
         with suppress(JsException):
-            await navigator.share(
-                to_js(
-                    {"title": self._document.title, "url": url}, dict_converter=Object.fromEntries
-                )
-            )
+            await navigator.share(_object(title=self._document.title, url=url))
 
     async def _copy(self, text: str, button: JsElement) -> None:
         label = button.textContent
@@ -359,6 +350,11 @@ class Shell:
         button.disabled = False
 
 
+def _object(**fields: str) -> Any:
+    """Make a JavaScript object."""
+    return to_js(fields, dict_converter=Object.fromEntries)
+
+
 def _follow(fragment: str) -> None:
     location.hash = fragment
 
@@ -366,8 +362,8 @@ def _follow(fragment: str) -> None:
 def _date_text(seconds: float) -> str:
     date = Date.new(seconds * 1000)
     today = date.toDateString() == Date.new().toDateString()
-    style = {"timeStyle": "short"} if today else {"dateStyle": "medium"}
-    return str(date.toLocaleString([], to_js(style, dict_converter=Object.fromEntries)))
+    style = _object(timeStyle="short") if today else _object(dateStyle="medium")
+    return str(date.toLocaleString([], style))
 
 
 def _load(entry: str, name: str) -> Page:
@@ -381,6 +377,78 @@ def _load(entry: str, name: str) -> Page:
 
 async def _fetch_token(url: str) -> str:
     """Get a token for the introducers; "" if the site's server gives this visitor none."""
-    options = {"cache": "no-store", "credentials": "include"}
-    response = await window.fetch(url, to_js(options, dict_converter=Object.fromEntries))
+    response = await window.fetch(url, _object(cache="no-store", credentials="include"))
     return str(await response.text()).strip() if response.ok else ""
+
+
+# --- other tabs -----------------------------------------------------------------------------------
+
+_FIRST: Final = "0" * 16
+"""The lock has the form of a member's, and no cluster has this name."""
+_RELEASE: Final = "release"
+_ATTEMPTS: Final = 50
+_INTERVAL: Final = 0.1
+"""Seconds between two attempts. The other tab needs a moment to store everything."""
+
+
+class OtherTabs:
+    """Lets another tab of this browser go on with a cluster: only one may run its member.
+
+    :param name: the cluster name
+    :param release: called when another tab wants to go on: stop the member and release its lock
+    :param use_code: called with the connection code that another tab was opened with
+    """
+
+    def __init__(
+        self,
+        app: str,
+        name: str,
+        release: Callable[[], None],
+        use_code: Callable[[str], None],
+    ) -> None:
+        self._names = (app, name, name)
+        self._channel = BroadcastChannel.new(f"raft-web/{app}/{name}")
+
+        def take(event: Any) -> None:
+            text = str(event.data)
+            release() if text == _RELEASE else use_code(text)
+
+        listen(self._channel, "message", take)
+
+    async def lock(self) -> MemberLock:
+        """Lock the cluster for this tab.
+
+        :raises StorageInUse: another tab has it
+        """
+        # The lock has the name of a member with the cluster name.
+        return await lock_member(*self._names)
+
+    async def take_over(self) -> bool:
+        """Ask the other tab to stop; return whether it did."""
+        self._channel.postMessage(_RELEASE)
+        return await _lock_soon(self._names) is not None
+
+    def pass_on(self, code: str) -> None:
+        """Give a connection code to the tab that runs the member."""
+        self._channel.postMessage(code)
+
+    def close(self) -> None:
+        """Do not listen to the other tabs any more."""
+        self._channel.close()
+
+
+async def lock_first(app: str) -> MemberLock | None:
+    """Lock what a tab does that opens `app` without a link; wait while another tab does it.
+
+    :returns: None if the other tab takes too long
+    """
+    return await _lock_soon((app, _FIRST, _FIRST))
+
+
+async def _lock_soon(names: tuple[str, str, str]) -> MemberLock | None:
+    for _ in range(_ATTEMPTS):
+        try:
+            return await lock_member(*names)
+        except StorageInUse:
+            await asyncio.sleep(_INTERVAL)
+    return None

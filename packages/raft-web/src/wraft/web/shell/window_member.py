@@ -1,23 +1,27 @@
-"""The member that an app gets from the shell."""
+"""The member that an app gets from the shell, and the parts below it."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
 from wraft.core import Config, Node, RaftError, Status
-from wraft.web.page.url_fragment import format_fragment
+from wraft.web.app import Link
+from wraft.web.page.urls import format_fragment
 from wraft.web.presence.people import MARK
 
 if TYPE_CHECKING:
     from wraft.core.driver.durable_queue import QueuedCommand
-    from wraft.core.observability.events import Event
+    from wraft.transport.common.cluster_key import Durability
+    from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.web.app import Internals, Person
     from wraft.web.presence.people import People
+    from wraft.web.runtime.freezable_transport import FreezableTransport
+    from wraft.web.storage.cluster_store import MemberStorage
 
 
 class WindowMember:
@@ -54,6 +58,8 @@ class WindowMember:
         self.internals = internals
         self.send_message = node.send_message
         self.submit = node.submit  # no method in between: it is called very often
+        self.submit_read = node.submit_read
+        self.observe_events = node.observe_events
 
     @property
     def state(self) -> Any:
@@ -131,10 +137,6 @@ class WindowMember:
                     self._node.discard(change)
             self._on_failure(outcome)
 
-    def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
-        """Read linearizably."""
-        self._node.submit_read(done, timeout=timeout)
-
     @property
     def me(self) -> Person:
         """The person in this window."""
@@ -162,10 +164,86 @@ class WindowMember:
 
         return self._node.observe_messages(take)
 
-    def observe_events(self, callback: Callable[[Event], None]) -> Callable[[], None]:
-        """Call `callback` with each event; returns a function that ends the subscription."""
-        return self._node.observe_events(callback)
-
     def link(self, route: str) -> str:
-        """The `href` of `route` in this session."""
+        """The `href` of `route` in this cluster."""
         return format_fragment(self._key, route)
+
+
+class WindowInternals:
+    """A `wraft.web.app.Internals`, which documents the methods.
+
+    :param stop: stops the member
+    """
+
+    def __init__(
+        self,
+        node: Node[Any, Any],
+        *,
+        freezable: FreezableTransport,
+        transport: BrowserTransport,
+        storage: MemberStorage,
+        durability: Durability,
+        stop: Callable[[], None],
+    ) -> None:
+        self.durability = str(durability)
+        self._node = node
+        self._stop = stop
+        self._freezable = freezable
+        self._transport = transport
+        self._storage = storage
+        self._thaw: asyncio.TimerHandle | None = None
+
+    @property
+    def storage_used(self) -> int:
+        """The size of the journal."""
+        return self._storage.used
+
+    @property
+    def storage_quota(self) -> int | None:
+        """What this site may store."""
+        return self._storage.quota
+
+    @property
+    def links(self) -> dict[str, Link]:
+        """The links by member."""
+        return {
+            peer: Link(str(stats.state), stats.round_trip, stats.buffered)
+            for peer, stats in self._transport.stats().items()
+        }
+
+    async def paths(self) -> Mapping[str, str]:
+        """How each connected member is reached."""
+        return {peer: str(path) for peer, path in (await self._transport.paths()).items()}
+
+    async def step_down(self) -> str:
+        """Transfer the leadership."""
+        return await self._node.admin.transfer_leadership()
+
+    def drop_link(self, peer: str) -> bool:
+        """Break a link."""
+        return self._transport.drop(peer)
+
+    def stop(self) -> None:
+        """Stop the member cleanly."""
+        self._resume()  # while its clock stands still, it would wait forever for its successor
+        self._stop()
+
+    def freeze(self, seconds: float) -> None:
+        """Freeze the member for this time."""
+        self._freezable.freeze()
+        if self._thaw is not None:
+            self._thaw.cancel()
+        self._thaw = asyncio.get_running_loop().call_later(seconds, self._resume)
+
+    @property
+    def frozen_for(self) -> float:
+        """Seconds until the member continues."""
+        if self._thaw is None:
+            return 0.0
+        return max(0.0, self._thaw.when() - asyncio.get_running_loop().time())
+
+    def _resume(self) -> None:
+        if self._thaw is not None:
+            self._thaw.cancel()
+            self._thaw = None
+        self._freezable.resume()

@@ -22,7 +22,7 @@ function within(promise, otherwise) {
   return Promise.race([promise, late]);
 }
 
-// Like `introducer_urls` in wraft/web/page/page_urls.py.
+// Like `introducer_urls` in wraft/web/page/urls.py.
 function introducerUrls({ introducer }) {
   const scheme = location.protocol === "https:" ? "wss" : "ws";
   const urls = [introducer].flat().map((one) => {

@@ -16,7 +16,7 @@
   const part = (name) => document.querySelector(`[data-part="${name}"]`);
   const { name } = JSON.parse(document.getElementById("raft-config").textContent);
 
-  // Finds the bookmark (storage/stored_sessions.py) of what this address opens.
+  // Finds the bookmark (storage/cluster_store.py) of what this address opens.
   function bookmark() {
     const [, key, rest] = /^#?([0-9a-f]{32}(?=\/|$))?(.*)/i.exec(location.hash);
     if (!key && rest && !rest.startsWith("/")) return undefined;

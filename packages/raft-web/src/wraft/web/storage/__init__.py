@@ -1,4 +1,4 @@
-"""What a window stores: a member's journal, the list of sessions, and the space that is left.
+"""What a window stores: a member's journal, the list of clusters, and the space that is left.
 
 Imports the storage packages.
 """

@@ -3,7 +3,7 @@
 from types import SimpleNamespace
 
 from wraft.core.types import name_of
-from wraft.web.page.window_name import identify_member
+from wraft.web.shell.member_runner import identify_member
 
 
 def open_window(name: str = "") -> SimpleNamespace:

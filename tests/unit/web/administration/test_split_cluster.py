@@ -1,13 +1,15 @@
-"""The parts of a split session, and the choice between them."""
+"""The parts of a split cluster, and the choice between them."""
 
 from __future__ import annotations
+
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from tests.unit.statuses import make_status
-from wraft.core import errors
+from wraft.core import Admin, errors
 from wraft.core.driver.peer_headers import OtherCluster
-from wraft.web.administration.split_session import choice_question, choose_part, parts
+from wraft.web.administration.split_cluster import choice_question, choose_part, parts
 
 SPLIT = make_status(
     cluster="c1",
@@ -40,16 +42,8 @@ def test_the_question_names_the_windows_that_lose_their_data() -> None:
     ],
 )
 async def test_a_choice_that_fails_is_reported(error: errors.RaftError, sentence: str) -> None:
-    reports = []
-
-    async def replace_cluster(cluster: str) -> int:
-        assert cluster == "c2"
-        raise error
-
-    def report(text: str, succeeded: bool) -> None:
-        reports.append((text, succeeded))
-
-    await choose_part(replace_cluster, ["c2"], report)
-    ((text, succeeded),) = reports
-    assert sentence in text
-    assert not succeeded
+    admin = Mock(spec=Admin, replace_cluster=AsyncMock(side_effect=error))
+    message = await choose_part(admin, ["c2"])
+    admin.replace_cluster.assert_awaited_once_with("c2")
+    assert sentence in message.text
+    assert message.kind == "error"

@@ -7,18 +7,18 @@ from msgspec.structs import replace
 
 from tests.unit.statuses import make_status
 from wraft.node.cli import run
-from wraft.web.notices.always_there import keep_command, keeper_text
 from wraft.web.page.settings import Settings
+from wraft.web.shell.invitation import keep_command, keeper_text
 
 KEY = "0123456789abcdef" * 2
 SETTINGS = Settings(name="todo", entry="todo.page:Todo", title="Todo", state="todo")
 
 
-def test_the_command_is_one_of_raft_node() -> None:
+def test_the_command_is_one_that_wraft_takes() -> None:
     urls = ("ws://wraft0.localhost:8001/v1", "wss://a.example.org/v1")
     text = keep_command(SETTINGS, KEY, urls)
-    session, *words = shlex.split(text)
-    assert session == f"WRAFT_KEY={KEY}"
+    variable, *words = shlex.split(text)
+    assert variable == f"WRAFT_KEY={KEY}"
     parser = argparse.ArgumentParser()
     run.add_arguments(parser)
     options = parser.parse_args(words[2:])

@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from wraft.web.page.device import voter_priority
+from wraft.web.shell.member_runner import voter_priority
 
 PHONE = "Mozilla/5.0 (Linux; Android 15) Chrome/140.0.0.0 Mobile Safari/537.36"
 COMPUTER = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"

@@ -21,7 +21,7 @@ def continue_alone(window: Window, fragment: str, title: str) -> None:
     """Open a window while all others are gone, continue with its data, and add an item."""
     window.open(fragment)
     window.by_id("panel-toggle").click()
-    window.by_id("recover").click()
+    window.by_id("force-new-cluster").click()
     window.by_id("confirm").click()
     expect(window.by_id("fault-tolerance")).to_contain_text("waiting for two more")
     window.add(title)

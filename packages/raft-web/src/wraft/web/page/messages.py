@@ -1,8 +1,9 @@
-"""Short messages above the status line."""
+"""Talks to the user: short messages above the status line, and questions to confirm."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Final, Literal, NamedTuple
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
 if TYPE_CHECKING:
     from wraft.web.dom import JsElement
@@ -18,7 +19,7 @@ class Message(NamedTuple):
     """One message. `times` counts how often the same text was shown."""
 
     text: str
-    kind: Kind
+    kind: Kind = "error"
     times: int = 1
 
     @property
@@ -73,3 +74,62 @@ class MessageBar:
         )
         line: JsElement = make("p", message.kind, make("span", "", message.line), button)
         return line
+
+
+class Question(NamedTuple):
+    """The text of a dialog. `confirm` and `cancel` are the labels of its buttons."""
+
+    title: str
+    lines: Sequence[str]
+    confirm: str
+    cancel: str
+
+
+class ConfirmDialog:
+    """Shows one question at a time."""
+
+    def __init__(self, document: ShellDocument) -> None:
+        self._document = document
+        self._on_confirm: Callable[[], None] | None = None
+
+    def ask(self, question: Question, on_confirm: Callable[[], None]) -> None:
+        """Show `question`. Call `on_confirm` once if the user confirms it."""
+        self._on_confirm = on_confirm
+        document = self._document
+        document.set_text("question-title", question.title, kind="field")
+        lines = [document.make("p", "", line) for line in question.lines]
+        document.find("testid", "question-text").replaceChildren(*lines)
+        document.set_text("confirm", question.confirm)
+        document.set_text("cancel", question.cancel)
+        self._element().showModal()
+
+    def answer(self, *, confirmed: bool) -> None:
+        """Close the dialog after a click on one of its buttons. Escape only closes it."""
+        on_confirm, self._on_confirm = self._on_confirm, None
+        self._element().close()
+        if confirmed and on_confirm is not None:
+            on_confirm()
+
+    def _element(self) -> Any:
+        return self._document.find("part", "question")
+
+
+def error_text(error: BaseException) -> str:
+    """The error's message without a full stop at the end, or its class if it has no message."""
+    text = str(error).strip().rstrip(".")
+    return text or type(error).__name__
+
+
+def size_text(units: int) -> str:
+    """An amount of storage: "812 B", "3.4 KB", "1.2 MB".
+
+    :param units: bytes, or code units of local storage, which takes one for each character we write
+    """
+    if units < 1024:
+        return f"{units} B"
+    amount = units / 1024
+    for unit in ("KB", "MB", "GB"):
+        if amount < 1024:
+            return f"{amount:.1f} {unit}"
+        amount /= 1024
+    return f"{amount:.1f} TB"

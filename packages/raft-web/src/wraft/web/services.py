@@ -1,21 +1,20 @@
-"""What the shell's screens share: the document, messages, the dialog and background tasks."""
+"""What the parts of a page share: the document, messages, the dialog, tasks and timers."""
 
 from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Coroutine
+from collections.abc import Callable, Coroutine
 from typing import TYPE_CHECKING, Any
 
 from wraft.core import StorageInUse
-from wraft.web.notices.start_errors import error_screen
-from wraft.web.page.dialog import ConfirmDialog
-from wraft.web.page.message_bar import MessageBar
+from wraft.web.notices.errors import error_screen
+from wraft.web.page.messages import ConfirmDialog, MessageBar
 
 if TYPE_CHECKING:
     from wraft.web.page.document import ShellDocument
-    from wraft.web.page.page_urls import PageAddress
     from wraft.web.page.settings import Settings
+    from wraft.web.page.urls import PageAddress
     from wraft.web.storage.storage_manager import StorageManager
 
 _log = logging.getLogger("wraft.web")
@@ -61,6 +60,10 @@ class Services:
             if not isinstance(error, StorageInUse):
                 _log.exception("The page cannot continue")
             self.document.show_error(*error_screen(error, self.settings.noun))
+
+    def call_later(self, delay: float, callback: Callable[[], None]) -> None:
+        """Call `callback` after `delay` seconds."""
+        asyncio.get_running_loop().call_later(delay, callback)
 
     def request_persistence(self) -> None:
         """Ask the browser to keep the stored data. Call it on a click: the browser may ask back."""

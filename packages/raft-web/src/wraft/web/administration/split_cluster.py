@@ -1,26 +1,25 @@
-"""What the user reads and decides if a session has split: two clusters have its key.
+"""What the user reads and decides if a cluster has split: two clusters have the same key.
 
-Two windows may have continued alone after a lost majority, or somebody bootstrapped twice.
+Two windows may each have forced a new cluster, or somebody bootstrapped twice.
 `wraft.core.Admin.replace_cluster` lets one part go on.
 """
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Collection
+from collections.abc import Collection
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from wraft.core import errors
-from wraft.web.page.dialog import Question
-from wraft.web.page.text import error_text
+from wraft.web.page.messages import Message, Question, error_text
 
 if TYPE_CHECKING:
-    from wraft.core import Status
+    from wraft.core import Admin, Status
 
 CHOSEN: Final = "This version stays. The other devices join it now."
 
 
 class Part(NamedTuple):
-    """One part of the session, and the data it has."""
+    """One part of the cluster, and the data it has."""
 
     cluster: str
     title: str
@@ -28,7 +27,7 @@ class Part(NamedTuple):
 
 
 def parts(status: Status) -> list[Part]:
-    """Return the parts of the session, this window's first. Empty if it has not split."""
+    """Return the parts of the cluster, this window's first. Empty if it has not split."""
     others = status.other_clusters
     if not others:
         return []
@@ -70,30 +69,21 @@ def choice_question(status: Status) -> Question:
     )
 
 
-async def choose_part(
-    replace_cluster: Callable[[str], Awaitable[int]],
-    clusters: Collection[str],
-    report: Callable[[str, bool], None],
-) -> None:
-    """Let this window's part continue in place of the others.
-
-    :param replace_cluster: `wraft.core.Admin.replace_cluster`
-    :param report: gets the outcome as a sentence, and whether the choice was made
-    """
+async def choose_part(admin: Admin, clusters: Collection[str]) -> Message:
+    """Let this window's part continue in place of these, and return what to tell the user."""
     try:
         for cluster in clusters:
-            await replace_cluster(cluster)
+            await admin.replace_cluster(cluster)
     except errors.OutcomeUnknown:
-        report(
-            "No answer came in time. Look whether the other devices change, or try again.", False
+        return Message(
+            "No answer came in time. Look whether the other devices change, or try again."
         )
     except errors.NoLeader:
-        report("Nothing was changed: too few devices with this version are here.", False)
+        return Message("Nothing was changed: too few devices with this version are here.")
     except errors.ConfigurationRefused:
-        report(
-            "Nothing was changed: open a device with the other version, then choose again.", False
+        return Message(
+            "Nothing was changed: open a device with the other version, then choose again."
         )
     except errors.RaftError as error:
-        report(f"Nothing was changed: {error_text(error)}.", False)
-    else:
-        report(CHOSEN, True)
+        return Message(f"Nothing was changed: {error_text(error)}.")
+    return Message(CHOSEN, "note")

@@ -1,57 +1,61 @@
-"""Runs the member of a session in this window, from its journal to the app."""
+"""Runs the member of a cluster in this window, from its journal to the app."""
 
 from __future__ import annotations
 
 import asyncio
+import re
+import secrets
 import time
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import Config, Node, RaftError, Status, StorageFailed
 from wraft.core.journal.recovery import recover_from_survivor
 from wraft.core.journal.startup import prepare_bootstrap
+from wraft.core.types import name_of
 from wraft.storage.localstorage import free_space, lock_member
-from wraft.web.administration.panel import AdministrationPanel, AfterStop, PageFunctions
-from wraft.web.administration.panel_view import PanelView
+from wraft.transport.common.member_id import new_member_id
+from wraft.web.administration.panel import AdministrationPanel, AfterStop
 from wraft.web.app import RefusalPage
-from wraft.web.notices.always_there import keep_command
-from wraft.web.notices.cloned_profile import clone_notice
-from wraft.web.notices.connection import ConnectionProblems, authentication_notice
-from wraft.web.notices.failed_writes import failed_write
-from wraft.web.notices.versions import link_version_notice
-from wraft.web.page.device import voter_priority
-from wraft.web.page.page_urls import introducer_urls, other_links, own_link
-from wraft.web.page.text import error_text
-from wraft.web.page.window_name import identify_member
-from wraft.web.presence.member_names import MemberNames
-from wraft.web.presence.presence import Presence
+from wraft.web.notices.connection import (
+    ConnectionProblems,
+    event_notice,
+)
+from wraft.web.notices.errors import failed_write
+from wraft.web.page.messages import error_text
+from wraft.web.page.urls import introducer_urls
+from wraft.web.presence.people import People
+from wraft.web.presence.people_bar import PeopleBar
+from wraft.web.presence.profile import Profile, load_profile, save_profile
 from wraft.web.runtime.freezable_transport import FreezableTransport
-from wraft.web.shell.internals import WindowInternals
 from wraft.web.shell.invitation import Invitation
 from wraft.web.shell.member_display import MemberDisplay
-from wraft.web.shell.opening_screen import OpeningScreen
-from wraft.web.shell.replaced_data_banner import ReplacedDataBanner
-from wraft.web.shell.session_bookmark import SessionBookmark
-from wraft.web.shell.status_bar import StatusBar
-from wraft.web.shell.window_member import WindowMember
+from wraft.web.shell.replaced_data import ReplacedDataBanner
+from wraft.web.shell.window_member import WindowInternals, WindowMember
 from wraft.web.storage.browser_storage import BrowserStorage
-from wraft.web.storage.stored_sessions import clear_session
-from wraft.web.storage.waiting_changes import WaitingChanges
+from wraft.web.storage.cluster_store import (
+    MAX_TITLE,
+    MemberNames,
+    WaitingChanges,
+    clear_cluster,
+)
 
 if TYPE_CHECKING:
     from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.transport.webrtc.events import TransportEvent
     from wraft.web.app import Page
     from wraft.web.dom import JsElement, JsWindow
-    from wraft.web.shell.services import Services
-    from wraft.web.storage.storage_choice import MemberStorage, SessionStore
+    from wraft.web.services import Services
+    from wraft.web.storage.cluster_store import ClusterStore, MemberStorage
+
+_WINDOW_NAME: Final = re.compile(r"raft-member (\S+) ([a-z0-9-]+)")
 
 
-class MemberSession:
+class MemberRunner:
     """One member and its app.
 
     :param page: the app
-    :param store: the session's data in this browser
+    :param store: the cluster's data in this browser
     :param route: the route in the URL's fragment
     :param connect: makes the `BrowserTransport`
     """
@@ -60,14 +64,13 @@ class MemberSession:
         self,
         services: Services,
         page: Page,
-        key: str,
-        store: SessionStore,
+        store: ClusterStore,
         route: str,
         *,
         window: JsWindow,
         connect: Callable[..., BrowserTransport],
     ) -> None:
-        self.key = key
+        self.key = store.key
         self.route = route
         self._services = services
         self._page = page
@@ -77,11 +80,12 @@ class MemberSession:
         self._node: Node[Any, Any]
         self._member: WindowMember
         self._panel: AdministrationPanel
+        self._people_bar: PeopleBar
         self._display: MemberDisplay | None = None  # while the member runs
         self._connection = ConnectionProblems()
-        self._names = MemberNames(store.area, store.app, store.session)
+        self._names = MemberNames(store)
         self._asked_to_keep = False
-        self._bookmark = SessionBookmark(services, store, key)
+        self._saved_title = ""
         self._replaced_data = ReplacedDataBanner(services.document, store)
         self.transport: BrowserTransport | None = None
         self._storage: MemberStorage | None = None
@@ -99,7 +103,7 @@ class MemberSession:
         """
         store = self._store
         member = identify_member(self._window, await store.find_member())
-        lock = await lock_member(store.app, store.session, member)
+        lock = await lock_member(store.app, store.name, member)
         try:
             await self._run_member(member, bootstrap=bootstrap, entered=entered)
             if self._after_stop is not None:
@@ -133,7 +137,7 @@ class MemberSession:
     def _make_member(
         self, member: str, transport: BrowserTransport, priority: int, *, bootstrap: bool
     ) -> None:
-        store, settings = self._store, self._services.settings
+        store, services = self._store, self._services
         storage = self._storage = store.open(member, on_lost=self._on_storage_lost)
         freezable = FreezableTransport(transport, time.monotonic)
         page = self._page
@@ -145,7 +149,7 @@ class MemberSession:
             # All windows may share one busy machine, and a message costs them half a millisecond.
             # So messages that can wait do, for less time than between two drawings.
             config=Config(
-                target_size=settings.target_size,
+                target_size=services.settings.target_size,
                 voter_priority=priority,
                 thrifty=True,
                 thrifty_delay=0.025,
@@ -154,7 +158,7 @@ class MemberSession:
                 commit_save_delay=0.1,
             ),
             bootstrap=bootstrap,
-            queue=WaitingChanges(store.area, store.app, store.session, self._on_change_not_stored),
+            queue=WaitingChanges(store, self._on_change_not_stored),
             refusal=page.refusal if isinstance(page, RefusalPage) else lambda _command, _result: "",
             clock=freezable.clock,
         )
@@ -169,72 +173,49 @@ class MemberSession:
         self._member = WindowMember(
             *(node, self.key, self.route, self._on_failed_write, internals),
             on_propose=self._on_propose,
-            on_title=self._services.document.set_data_title,
+            on_title=services.document.set_data_title,
             keeps_refused=isinstance(page, RefusalPage),
         )
-        self._member.presence = Presence(
-            node,
-            self._services.document,
-            store.area,
-            call_later=asyncio.get_running_loop().call_later,
+        people = self._member.presence = People(
+            load_profile(store.area),
+            send=node.send_message,
+            call_later=services.call_later,
             clock=time.time,
             changed=self._on_people,
-        ).people
+        )
+        self._people_bar = PeopleBar(services.document, people, self._on_profile)
+        node.observe_messages(people.on_message)
+        node.observe_status(people.on_status)
 
     def _make_display(self, transport: BrowserTransport, *, is_new: bool) -> MemberDisplay:
-        services, durability = self._services, self._store.durability
-        settings, address, document = services.settings, services.address, services.document
-        self._panel = panel = AdministrationPanel(
+        self._panel = AdministrationPanel(
             self._node,
-            PanelView(document),
-            messages=services.messages,
-            dialog=services.dialog,
-            storage_manager=services.storage_manager,
-            page=PageFunctions(
-                clock=time.monotonic,
-                spawn=services.spawn,
-                call_later=asyncio.get_running_loop().call_later,
-                redraw=self._redraw,
-                restart=self._restart,
-                request_persistence=services.request_persistence,
-                local_space=self._local_space,
-                with_names=self._names.put_into,
-            ),
+            self._services,
+            redraw=self._redraw,
+            restart=self._restart,
+            local_space=self._local_space,
+            with_names=self._names.put_into,
         )
         return MemberDisplay(
-            services,
+            self._services,
             self._page,
             self._member,
             transport=transport,
-            panel=panel,
+            panel=self._panel,
             connection=self._connection,
-            opening_screen=OpeningScreen(document, settings.noun, time.monotonic),
-            status_bar=StatusBar(document, panel, self._member.internals, durability),
-            invitation=Invitation(
-                document,
-                own_link(address, self.key),
-                other_links(address, settings.hosts, self.key),
-                command=self._keep_command(),
-                can_share=services.can_share,
-                call_later=asyncio.get_running_loop().call_later,
-            ),
+            invitation=Invitation(self._services, self.key),
             is_new=is_new,
-            on_shown=self._bookmark.save,
+            on_shown=self._on_shown,
         )
-
-    def _keep_command(self) -> str:
-        settings = self._services.settings
-        urls = introducer_urls(settings.introducer, self._services.address)
-        return keep_command(settings, self.key, urls)
 
     async def _finish(self, after_stop: AfterStop) -> None:
         """Carry out what the user decided, now that the member has stopped."""
         store = self._store
-        if after_stop is AfterStop.RECOVER:
+        if after_stop is AfterStop.FORCE_NEW_CLUSTER:
             member = self._node.node_id
             await recover_from_survivor(store.open(member), member, others_are_gone_for_ever=True)
         else:
-            await clear_session(store.area, store.browser, store.app, store.session)
+            await clear_cluster(store.area, store.browser, store.app, store.name)
         if after_stop is AfterStop.START:
             member = identify_member(self._window, None)
             await prepare_bootstrap(store.open(member), member)
@@ -287,38 +268,56 @@ class MemberSession:
             self._display.poll()
             self._keep_title()
 
+    # --- the bookmark ---------------------------------------------------------------------------
+
+    def _on_shown(self) -> None:
+        """Save that the cluster is used now. It keeps the title that it had before."""
+        known = self._store.find_bookmark()
+        self._save_bookmark(self._services.settings.title if known is None else known.title)
+
     def _keep_title(self) -> None:
+        """Save the title of the page, if the app has changed it."""
         if self._display is not None and self._display.app_shown:
-            self._bookmark.update_title()
+            title = self._services.document.title[:MAX_TITLE]
+            if title != self._saved_title:
+                self._save_bookmark(title)
+
+    def _save_bookmark(self, title: str) -> None:
+        self._saved_title = title
+        try:
+            self._store.save_bookmark(time.time(), title)
+        except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
+            self._services.messages.show(
+                f"This browser cannot remember this {self._services.settings.noun}. Keep the link: "
+                f"only it leads back here ({error_text(error)}).",
+                "note",
+            )
 
     # --- called by the member and its parts -----------------------------------------------------
 
     def _on_status(self, status: Status) -> None:
-        if status.replaced_by and self._after_stop is None:
-            self._join_other_part()
-        self._panel.on_status(status)
-        if self._display is None:
-            return
-        if self._display.app_shown:
-            self._display.on_change()
-        else:
-            # Not now: this may mount the app, and the node is in the middle of its work.
-            asyncio.get_running_loop().call_soon(self._display.choose_screen)
-
-    def _join_other_part(self) -> None:
-        """Another part of the split session was chosen."""
-        if self._replaced_data.save(self._node.state, self._page.make_state()):
+        # Another part of the split cluster was chosen. If this one's data cannot be stored, the
+        # user decides when it is cleared, and can save a file before.
+        is_replaced = status.replaced_by and self._after_stop is None
+        if is_replaced and self._replaced_data.save(self._node.state, self._page.make_state()):
             self._restart(AfterStop.REJOIN)
-        # Otherwise the user decides when it is cleared, and can save a file before.
+        self._panel.on_status(status)
+        if self._display is not None:
+            self._display.on_status()
 
     def _on_event(self, event: TransportEvent) -> None:
         self._connection.on_event(event)
-        warning = authentication_notice(event) or clone_notice(event) or link_version_notice(event)
-        if warning:
+        if warning := event_notice(event):
             self._services.messages.show(warning)
         self._redraw()
 
+    def _on_profile(self, profile: Profile) -> None:
+        save_profile(self._store.area, profile)
+        self._member.presence.set_profile(profile)
+        self._on_people()
+
     def _on_people(self) -> None:
+        self._people_bar.draw()
         if self._display is not None:
             self._names.learn(self._member.people)
             self._display.on_state()
@@ -365,4 +364,40 @@ class MemberSession:
         store = self._store
         if not isinstance(self._storage, BrowserStorage):
             return None
-        return free_space(store.area, store.app, store.session, self._storage.used)
+        return free_space(store.area, store.app, store.name, self._storage.used)
+
+
+def identify_member(window: JsWindow, stored: str | None) -> str:
+    """Return the id of this window's member: the stored one, or a new one with the window's name.
+
+    The browser keeps `window.name` until the window is closed, whatever it deletes. So a member
+    that joins again has the name of the lost one, and takes its place (`wraft.core.types.name_of`).
+
+    The window can also go to another origin, where it has another storage. The member of the first
+    one is not lost then, so its name does not count there. If another page has named the window,
+    the id has no name.
+    """
+    known = _WINDOW_NAME.fullmatch(str(window.name))
+    if window.name and known is None:
+        return stored or new_member_id()
+    origin = str(window.origin)
+    name = known[2] if known and known[1] == origin else secrets.token_hex(4)
+    member = stored or new_member_id(name)
+    if name := name_of(member):
+        window.name = f"raft-member {origin} {name}"
+    return member
+
+
+async def voter_priority(window: JsWindow) -> int:
+    """Return `wraft.core.Config.voter_priority`: 1, or 0 for a phone on battery.
+
+    A phone's browser stops the page as soon as another app is open. A browser that does not say
+    whether the phone is being charged counts as on battery.
+    """
+    navigator = window.navigator
+    if "Mobi" not in str(navigator.userAgent):  # as MDN recommends, in "Browser detection"
+        return 1
+    try:
+        return 1 if (await navigator.getBattery()).charging else 0
+    except Exception:  # noqa: BLE001  JsException exists only inside Pyodide
+        return 0

@@ -1,4 +1,4 @@
-"""A member session without a browser: a fake page, fake storages and a network in memory."""
+"""A window's member without a browser: a fake page, fake storages and a network in memory."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.transport.common.events import PeerStats
-from wraft.web.page.page_urls import PageAddress
 from wraft.web.page.settings import Settings
-from wraft.web.shell.member_session import MemberSession
-from wraft.web.shell.services import Services
-from wraft.web.storage.storage_choice import SessionStore
+from wraft.web.page.urls import PageAddress
+from wraft.web.services import Services
+from wraft.web.shell.member_runner import MemberRunner
+from wraft.web.storage.cluster_store import ClusterStore
 from wraft.web.storage.storage_manager import StorageManager
 
 HOSTS = ("a.localhost", "b.localhost", "c.localhost")
@@ -113,9 +113,12 @@ class Browser:
             StorageManager(None, None),
             SimpleNamespace(),
         )
-        store = SessionStore(self.area, fake_browser(self.databases), "counter", self.key)
-        self.session = MemberSession(
-            *(self.services, self.app, self.key, store, "/"),
+        store = ClusterStore(self.area, fake_browser(self.databases), "counter", self.key)
+        self.runner = MemberRunner(
+            self.services,
+            self.app,
+            store,
+            "/",
             window=self.window,
             connect=self._connect,
         )
@@ -126,8 +129,8 @@ class Browser:
         return self.transport
 
     async def run(self, *, bootstrap: bool = True) -> asyncio.Task[bool]:
-        """Run the session until it shows its screen."""
-        task = asyncio.create_task(self.session.run(bootstrap=bootstrap, entered=lambda: None))
+        """Run the member until it shows its screen."""
+        task = asyncio.create_task(self.runner.run(bootstrap=bootstrap, entered=lambda: None))
         await self.until(lambda: task.done() or self.page.shell.screen != "loading")
         return task
 
@@ -136,7 +139,7 @@ class Browser:
         with anyio.fail_after(30):
             while not condition():
                 await anyio.sleep(0.005)
-                self.session.poll()
+                self.runner.poll()
 
     async def shows(self, testid: str, text: str) -> None:
         """Wait until an element has this text."""

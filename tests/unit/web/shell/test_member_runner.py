@@ -1,4 +1,4 @@
-"""A member session from its start to its end, without a browser."""
+"""A window's member from its start to its end, without a browser."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ from typing import Any
 
 import pytest
 
-from tests.unit.web.shell.session import Add, Browser
+from tests.unit.web.shell.browser import Add, Browser
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc.events import NotAuthenticated
 from wraft.web.presence.profile import Profile
-from wraft.web.shell import member_session
-from wraft.web.storage.stored_sessions import last_bookmark
+from wraft.web.shell import member_runner
+from wraft.web.storage.cluster_store import last_bookmark
 
 
 @pytest.fixture(autouse=True)
@@ -24,11 +24,11 @@ def locks(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
     held: list[str] = []
     released: list[str] = []
 
-    async def hold(app: str, session: str, member: str) -> Any:
+    async def hold(app: str, cluster_name: str, member: str) -> Any:
         held.append(member)
         return SimpleNamespace(release=lambda: released.append(member))
 
-    monkeypatch.setattr(member_session, "lock_member", hold)
+    monkeypatch.setattr(member_runner, "lock_member", hold)
     yield held
     assert sorted(held) == sorted(released), "another tab can go on"
 
@@ -39,14 +39,14 @@ async def window() -> AsyncIterator[Browser]:
     browser = Browser()
     task = await browser.run()
     yield browser
-    browser.session._stop.set()
+    browser.runner._stop.set()
     await asyncio.gather(task, return_exceptions=True)
 
 
 async def test_the_app_shows_commands_and_the_route(window: Browser) -> None:
     await window.app.member.propose(Add(1))
     await window.until(lambda: window.app_text == "/ 1")
-    window.session.set_route("/other")
+    window.runner.set_route("/other")
     await window.until(lambda: window.app_text == "/other 1")
 
 
@@ -61,7 +61,7 @@ async def test_the_app_shows_a_change_that_waits(window: Browser) -> None:
 
 async def test_the_app_is_told_a_new_name_of_its_person_once(window: Browser) -> None:
     await window.until(lambda: len(window.app.names) == 1)
-    window.session._member.presence.profile = Profile("Ada", 1)
+    window.runner._member.presence.profile = Profile("Ada", 1)
     await window.app.member.propose(Add(1))
     await window.app.member.propose(Add(1))
     await window.until(lambda: window.app_text == "/ 2")
@@ -94,20 +94,20 @@ async def test_a_change_that_the_browser_has_no_space_for_is_made_with_a_warning
 
 
 async def test_an_app_that_cannot_draw_does_not_stop_the_member(window: Browser) -> None:
-    window.session.set_route("/broken")
+    window.runner.set_route("/broken")
     await window.until(
         lambda: "an error, and may show too little: no such route." in "".join(window.messages)
     )
     assert await window.app.member.propose(Add(1)) == 1
-    window.session.set_route("/")
+    window.runner.set_route("/")
     await window.until(lambda: window.app_text == "/ 1")
 
 
 @pytest.mark.parametrize("during_a_write", [False, True])
 async def test_deleted_storage_stops_the_member(window: Browser, during_a_write: bool) -> None:
-    store = window.session._store
+    store = window.runner._store
     member = window.app.member.status.node_id
-    name = journal_name("counter", store.session, member)
+    name = journal_name("counter", store.name, member)
     transactions = window.databases.stored[name].transactions
     await window.until(lambda: not transactions)
     if during_a_write:
@@ -126,16 +126,16 @@ async def test_a_reloaded_page_continues_as_the_same_member(
     browser = Browser(durability=durability)
     task = await browser.run()
     await browser.app.member.propose(Add(3))
-    browser.session.on_page_close()
+    browser.runner.on_page_close()
     assert browser.transport.left
-    browser.session._stop.set()
+    browser.runner._stop.set()
     assert await task is False
     browser.open()
     task = await browser.run(bootstrap=False)
     await browser.until(lambda: browser.app_text == "/ 3")
     assert len(locks) == 2
     assert len({*locks}) == 1
-    browser.session._stop.set()
+    browser.runner._stop.set()
     await task
 
 
@@ -152,7 +152,7 @@ async def test_new_data_can_be_changed_at_once_which_asks_the_browser_to_keep_it
         assert await browser.app.member.propose(Add(1)) == total
     assert asked == ["asked"]
     await browser.shows("saving", "Only on this device.")
-    browser.session._stop.set()
+    browser.runner._stop.set()
     assert await task is False
 
 
@@ -166,7 +166,7 @@ async def test_another_device_shows_the_data_as_soon_as_it_has_it(window: Browse
     await other.until(lambda: other.page.shell.screen == "running")
     await other.until(lambda: other.app_text == "/ 7")
     assert last_bookmark(other.area, "counter") is not None
-    other.session._stop.set()
+    other.runner._stop.set()
     await task
 
 
@@ -185,12 +185,12 @@ async def test_if_nobody_has_the_data_the_user_can_start_without() -> None:
     await browser.shows("opening", "cannot be reached")
     assert not browser.page.shell.is_shown("start-empty")
     (button,) = browser.page.buttons("start-here")
-    browser.session.act("start-here", button)
+    browser.runner.act("start-here", button)
     assert await task is True, "the page must be loaded again"
     browser.open()
     task = await browser.run(bootstrap=False)
     await browser.shows("members", "1 voter")
-    browser.session._stop.set()
+    browser.runner._stop.set()
     await task
 
 
@@ -201,7 +201,7 @@ async def open_other_part(window: Browser) -> tuple[Browser, asyncio.Task[bool]]
     other.open()
     task = await other.run()
     await other.app.member.propose(Add(2))
-    other.session._stop.set()
+    other.runner._stop.set()
     await task
     other.network = window.network
     other.open()
@@ -220,7 +220,7 @@ def replaced_data(browser: Browser) -> bytes:
 async def test_a_window_joins_the_chosen_part_and_offers_its_old_data(window: Browser) -> None:
     await window.app.member.propose(Add(1))
     other, task = await open_other_part(window)
-    await window.session._node.admin.replace_cluster(other.app.member.status.cluster)
+    await window.runner._node.admin.replace_cluster(other.app.member.status.cluster)
     assert await task is True
 
     other.open()
@@ -229,9 +229,9 @@ async def test_a_window_joins_the_chosen_part_and_offers_its_old_data(window: Br
     await other.until(lambda: other.app_text == "/ 1")
     assert replaced_data(other) == b'{"total":2}'
     (button,) = other.page.buttons("delete-replaced-data")
-    other.session.act("delete-replaced-data", button)
+    other.runner.act("delete-replaced-data", button)
     assert not other.page.shell.is_shown("replaced-data")
-    other.session._stop.set()
+    other.runner._stop.set()
     await task
 
 
@@ -239,20 +239,20 @@ async def test_old_data_that_does_not_fit_is_offered_before_it_is_cleared(window
     await window.app.member.propose(Add(1))
     other, task = await open_other_part(window)
     other.area.quota = other.area.used
-    await window.session._node.admin.replace_cluster(other.app.member.status.cluster)
+    await window.runner._node.admin.replace_cluster(other.app.member.status.cluster)
     await other.until(lambda: other.page.shell.is_shown("removed"))
     assert replaced_data(other) == b'{"total":2}'
     (button,) = other.page.buttons("rejoin")
-    other.session.act("rejoin", button)
+    other.runner.act("rejoin", button)
     assert await task is True
 
 
 async def test_a_removed_member_clears_its_data_and_joins_again(window: Browser) -> None:
-    change = f"raft-web-queue/counter/{window.session._store.session}/1"
+    change = f"raft-web-queue/counter/{window.runner._store.name}/1"
     window.area.setItem(change, "waits")
     (button,) = window.page.buttons("rejoin")
-    window.session.act("rejoin", button)
-    await window.until(lambda: window.session._display is None)
+    window.runner.act("rejoin", button)
+    await window.until(lambda: window.runner._display is None)
     await window.until(lambda: window.databases.stored == {})
-    # The person's name is for all sessions. The new member sends the changes that wait.
+    # The person's name is for all clusters. The new member sends the changes that wait.
     await window.until(lambda: window.area.items.keys() == {"raft-person", change})

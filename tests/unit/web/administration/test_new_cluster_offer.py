@@ -4,7 +4,11 @@ import pytest
 
 from tests.unit.statuses import make_status
 from wraft.core import PeerLogSummary, Status
-from wraft.web.administration.recovery_offer import member_logs, recovery_offer, recovery_question
+from wraft.web.administration.lost_majority import (
+    member_logs,
+    new_cluster_offer,
+    new_cluster_question,
+)
 
 
 @pytest.fixture
@@ -14,21 +18,21 @@ def alone() -> Status:
 
 
 def question(status: Status) -> str:
-    return " ".join(recovery_question(status).lines)
+    return " ".join(new_cluster_question(status).lines)
 
 
 def test_the_offer_asks_for_the_missing_windows_first(alone: Status) -> None:
-    offer = recovery_offer(alone)
+    offer = new_cluster_offer(alone)
     assert "3 devices decide about changes, and 1 is here." in offer.why
     assert "Missing: b, c. Open the link there again" in offer.wait
     assert "deleted its copy" not in offer.wait
-    offer = recovery_offer(make_status(leader=None, connected=("new",)))
+    offer = new_cluster_offer(make_status(leader=None, connected=("new",)))
     assert "deleted its copy does not count" in offer.wait
 
 
 def test_the_offer_names_members_that_recover() -> None:
     status = make_status(leader=None, recovering_members=("a", "b"), recovering=True)
-    offer = recovery_offer(status)
+    offer = new_cluster_offer(status)
     assert offer.why.startswith("a, b may lack the newest changes")
     assert "None is missing" in offer.wait
 
@@ -70,7 +74,7 @@ def test_the_member_with_the_newest_log_is_recommended(
 ) -> None:
     status = make_status(leader=None, connected=("b",), log_summaries={"b": log})
     assert {log.node_id for log in member_logs(status) if log.newest} == newest
-    advice = recovery_offer(status).advice
+    advice = new_cluster_offer(status).advice
     assert advice.startswith("No device" if "a" in newest else "Device b has a newer copy")
 
 

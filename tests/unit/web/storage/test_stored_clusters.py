@@ -1,4 +1,4 @@
-"""Listing and clearing stored sessions, on fakes of both storages."""
+"""Listing and clearing stored clusters, on fakes of both storages."""
 
 import pytest
 
@@ -6,13 +6,12 @@ from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
 from wraft.storage.localstorage.fake import FakeArea, FakeJsError
 from wraft.testing.conformance.waiting import turns
 from wraft.transport.common.cluster_key import Durability, cluster_name, new_key
-from wraft.web.storage.storage_choice import SessionStore
-from wraft.web.storage.stored_sessions import (
+from wraft.web.storage.cluster_store import (
     Bookmark,
-    StoredSession,
-    clear_session,
-    save_bookmark,
-    stored_sessions,
+    ClusterStore,
+    StoredCluster,
+    clear_cluster,
+    stored_clusters,
 )
 
 KEY = new_key(Durability.BROWSER)
@@ -21,17 +20,17 @@ MEMBER = "00000000000000aa"
 
 
 class Browser:
-    """The storages of a storages."""
+    """The storages of a browser."""
 
     def __init__(self) -> None:
         self.area = FakeArea()
         self.databases = FakeIndexedDb()
 
-    def store(self, app: str, key: str) -> SessionStore:
-        return SessionStore(self.area, FakePage(self.databases).browser, app, key)
+    def store(self, app: str, key: str) -> ClusterStore:
+        return ClusterStore(self.area, FakePage(self.databases).browser, app, key)
 
     async def write(self, app: str, key: str, *, used: float | None = None) -> str:
-        """Store two records, and a bookmark if `used` is given; the session's name."""
+        """Store two records, and a bookmark if `used` is given; the cluster name."""
         store = self.store(app, key)
         storage = store.open(MEMBER)
         await storage.load()
@@ -40,18 +39,18 @@ class Browser:
             await turns()
         await storage.close()
         if used is not None:
-            save_bookmark(store, Bookmark(key, used))
-        return store.session
+            store.save_bookmark(used)
+        return store.name
 
-    async def sessions(self, app: str = "todo") -> list[StoredSession]:
+    async def clusters(self, app: str = "todo") -> list[StoredCluster]:
         page = FakePage(self.databases)
-        found = await stored_sessions(self.area, page.browser, app)
+        found = await stored_clusters(self.area, page.browser, app)
         assert page.proxies == set()
         return found
 
-    async def clear(self, session: str) -> None:
+    async def clear(self, cluster: str) -> None:
         page = FakePage(self.databases)
-        await clear_session(self.area, page.browser, "todo", session)
+        await clear_cluster(self.area, page.browser, "todo", cluster)
         assert page.proxies == set()
 
 
@@ -65,46 +64,46 @@ async def storages() -> Browser:
 
 @pytest.mark.parametrize("key", [KEY, OTHER], ids=["browser", "disk"])
 async def test_only_the_bookmark_has_the_cluster_key(storages: Browser, key: str) -> None:
-    assert await storages.sessions() == []
-    session = await storages.write("todo", key, used=1000.0)
-    (found,) = await storages.sessions()
-    assert (found.session, found.bookmark) == (session, Bookmark(key, 1000.0))
+    assert await storages.clusters() == []
+    cluster = await storages.write("todo", key, used=1000.0)
+    (found,) = await storages.clusters()
+    assert (found.name, found.bookmark) == (cluster, Bookmark(key, 1000.0))
     assert found.size > 100
     assert not any(key in name for name in [*storages.area.items, *storages.databases.stored])
 
 
-async def test_sessions_are_sorted_by_last_use_and_those_without_a_bookmark_are_last(
+async def test_clusters_are_sorted_by_last_use_and_those_without_a_bookmark_are_last(
     storages: Browser,
 ) -> None:
     unmarked = await storages.write("todo", new_key(Durability.DISK))
     first = await storages.write("todo", KEY, used=1000.0)
     last = await storages.write("todo", OTHER, used=2000.0)
-    assert [one.session for one in await storages.sessions()] == [last, first, unmarked]
+    assert [one.name for one in await storages.clusters()] == [last, first, unmarked]
 
 
 async def test_votes_without_a_journal_are_listed_and_can_be_cleared(storages: Browser) -> None:
-    session = await storages.write("todo", KEY)
+    cluster = await storages.write("todo", KEY)
     storages.area.clear()
-    assert [one.session for one in await storages.sessions()] == [session]
-    await storages.clear(session)
-    assert await storages.sessions() == []
+    assert [one.name for one in await storages.clusters()] == [cluster]
+    await storages.clear(cluster)
+    assert await storages.clusters() == []
 
 
-async def test_clearing_a_session_removes_nothing_else(storages: Browser) -> None:
+async def test_clearing_a_cluster_removes_nothing_else(storages: Browser) -> None:
     first, last = [await storages.write("todo", key, used=1.0) for key in (KEY, OTHER)]
     await storages.write("bench", KEY, used=1.0)
     storages.area.setItem(f"raft-web/todo/{first}/view", "{}")  # as last_view.js does
     await storages.clear(first)
     assert not any(f"todo/{first}" in name for name in storages.area.items)
-    assert [one.session for one in await storages.sessions()] == [last]
+    assert [one.name for one in await storages.clusters()] == [last]
     await storages.clear(last)
-    assert await storages.sessions() == []
-    assert [one.session for one in await storages.sessions("bench")] == [cluster_name(KEY)]
+    assert await storages.clusters() == []
+    assert [one.name for one in await storages.clusters("bench")] == [cluster_name(KEY)]
     assert storages.area.getItem("other") == "data"
 
 
 async def test_an_interrupted_clearing_can_be_completed(storages: Browser) -> None:
-    session = await storages.write("todo", KEY, used=1.0)
+    cluster = await storages.write("todo", KEY, used=1.0)
     votes = len(storages.databases.stored)
 
     def before_change(_kind: str, _key: str) -> None:
@@ -112,11 +111,11 @@ async def test_an_interrupted_clearing_can_be_completed(storages: Browser) -> No
 
     storages.area.before_change = before_change
     with pytest.raises(AssertionError, match="before its votes"):
-        await storages.clear(session)  # the bookmark goes last, when the votes are gone
+        await storages.clear(cluster)  # the bookmark goes last, when the votes are gone
     storages.area.before_change = None
-    assert len(await storages.sessions()) == 1
-    await storages.clear(session)
-    assert await storages.sessions() == []
+    assert len(await storages.clusters()) == 1
+    await storages.clear(cluster)
+    assert await storages.clusters() == []
 
 
 @pytest.mark.parametrize(
@@ -131,9 +130,9 @@ async def test_an_interrupted_clearing_can_be_completed(storages: Browser) -> No
     ],
 )
 async def test_a_damaged_bookmark_is_ignored(storages: Browser, text: str) -> None:
-    session = await storages.write("todo", KEY)
-    storages.area.setItem(f"raft-web/todo/{session}", text)
-    (found,) = await storages.sessions()
+    cluster = await storages.write("todo", KEY)
+    storages.area.setItem(f"raft-web/todo/{cluster}", text)
+    (found,) = await storages.clusters()
     assert found.bookmark is None
 
 
@@ -141,4 +140,4 @@ def test_a_refused_bookmark_raises_the_browsers_error() -> None:
     storages = Browser()
     storages.area.quota = 10
     with pytest.raises(FakeJsError):
-        save_bookmark(storages.store("todo", KEY), Bookmark(KEY, 1.0))
+        storages.store("todo", KEY).save_bookmark(1.0)

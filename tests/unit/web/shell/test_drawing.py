@@ -2,10 +2,11 @@
 
 from collections.abc import Callable
 from itertools import pairwise
+from typing import Any, cast
 
 import pytest
 
-from wraft.web.page.draw_scheduler import MIN_INTERVAL, DrawScheduler
+from wraft.web.shell.member_display import MIN_INTERVAL, DrawScheduler
 
 
 class Window:
@@ -16,7 +17,7 @@ class Window:
         self.hidden = False
         self.drawn: list[float] = []
         self._timers: list[tuple[float, Callable[[], None]]] = []
-        self.scheduler = DrawScheduler(self._draw, lambda: self.hidden, self)
+        self.scheduler = DrawScheduler(self._draw, lambda: self.hidden, cast("Any", self))
 
     def _draw(self) -> None:
         self.drawn.append(self.now)

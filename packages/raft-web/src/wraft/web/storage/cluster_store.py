@@ -1,0 +1,273 @@
+"""What this browser stores about a cluster: the journal of its member, and what the page remembers.
+
+| mode | journal | beside it |
+|---|---|---|
+| disk | IndexedDB, `.../journal` | |
+| browser | local storage | IndexedDB, `.../vital` |
+
+The cluster key says which mode the cluster has. `docs/explanation/durability.md` explains them.
+
+All is stored under the cluster name, a hash of the key. To open a cluster again, the page needs the
+key itself, so it stores a bookmark. Whoever can read the bookmark can read the journal as well.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
+
+import msgspec
+
+from wraft.core import StorageError
+from wraft.storage import indexeddb, localstorage
+from wraft.storage.indexeddb import Browser, IndexedDbStorage, SyncedRecordStore
+from wraft.storage.indexeddb.names import SYNCED
+from wraft.storage.localstorage import Area, LocalStorage, cluster_prefix, journal_prefix, usage
+from wraft.storage.localstorage.area import keys_under
+from wraft.transport.common.cluster_key import Durability, cluster_name, durability_of
+from wraft.web.storage.browser_storage import BrowserStorage
+
+if TYPE_CHECKING:
+    from wraft.web.app import Person
+
+MemberStorage: TypeAlias = BrowserStorage | IndexedDbStorage
+"""A `wraft.core.Storage` that knows its size and quota."""
+
+MAX_TITLE: Final = 100
+"""The length of a bookmark's title in characters."""
+
+_BOOKMARK: Final = "raft-web/{app}/{name}"
+"""A `Bookmark` as JSON. `static/last_view.js` finds it before Python runs."""
+_LAST_VIEW: Final = "raft-web/{app}/{name}/view"
+"""What the app showed last. `static/last_view.js` writes it."""
+_QUEUE: Final = "raft-web-queue/{app}/{name}/"
+"""With a number behind it: one of the `WaitingChanges`."""
+_NAMES: Final = "raft-web-names/{app}/{name}"
+"""`MemberNames` as JSON."""
+REPLACED_DATA: Final = "raft-web-replaced/{app}/{name}"
+"""The state as JSON, after another part of a split cluster was chosen."""
+
+MAX_NAMES: Final = 50
+"""The names that are remembered: of those who were seen last."""
+
+
+class StorageMismatch(Exception):
+    """The parts that are stored for a cluster do not belong together. They were not changed."""
+
+
+class Bookmark(msgspec.Struct, frozen=True):
+    """The key of a stored cluster."""
+
+    key: str
+    used: float  # seconds since 1970: when the cluster was last opened
+    title: str = ""  # of the page, which the app may set
+
+
+class ClusterStore:
+    """The stored data of one cluster.
+
+    :param app: the app's name
+    :param key: the cluster key
+    :raises ValueError: `key` is no cluster key
+    """
+
+    def __init__(self, area: Area, browser: Browser, app: str, key: str) -> None:
+        self.key = key
+        self.durability = durability_of(key)
+        self.name = cluster_name(key)
+        self.app = app
+        self.area = area
+        self.browser = browser
+
+    async def find_member(self) -> str | None:
+        """Return the id of the member that has its journal here, or None if there is none.
+
+        :raises StorageMismatch: parts of the data are missing, or are of another member or mode
+        :raises StorageError: there are several members, or the browser refuses
+        """
+        local = localstorage.find_member(self.area, self.app, self.name)
+        if self.durability is Durability.DISK:
+            if local is not None:
+                raise _mismatch("the cluster stores its data on disk, but local storage has some")
+            return await indexeddb.find_member(self.browser, self.app, self.name)
+        synced = await indexeddb.find_member(self.browser, self.app, self.name, SYNCED)
+        # The synced record is written first, so it may be there alone: then a crash has lost the
+        # whole journal, and `BrowserStorage.load` reports that.
+        if local is not None and synced is None:
+            raise _mismatch("the votes are missing, which are stored beside the journal")
+        if local not in {None, synced}:
+            raise _mismatch(f"the journal is of member {local}, but the votes are of {synced}")
+        return synced
+
+    def open(
+        self, member: str, *, on_lost: Callable[[StorageError], None] | None = None
+    ) -> MemberStorage:
+        """Return a new storage for this member. Use only one at a time.
+
+        :param on_lost: called if the browser deletes the data. Then nothing more is written, and
+            the member must stop
+        """
+        browser, names = self.browser, (self.app, self.name, member)
+        if self.durability is Durability.DISK:
+            return IndexedDbStorage(browser, indexeddb.journal_name(*names), on_lost=on_lost)
+        localstorage.remove_remains(self.area, self.app, self.name)
+        return BrowserStorage(
+            LocalStorage(self.area, journal_prefix(*names)),
+            lambda lost: SyncedRecordStore(browser, indexeddb.synced_name(*names), on_lost=lost),
+            on_lost=on_lost,
+        )
+
+    def item_key(self, item: str) -> str:
+        """Return this cluster's key in local storage for one of the patterns above."""
+        return item.format(app=self.app, name=self.name)
+
+    def find_bookmark(self) -> Bookmark | None:
+        """Return the bookmark of this cluster, or None."""
+        return _bookmarks(self.area, self.app).get(self.name)
+
+    def save_bookmark(self, used: float, title: str = "") -> None:
+        """Store the bookmark. Raises the browser's error if it refuses."""
+        text = msgspec.json.encode(Bookmark(self.key, used, title)).decode()
+        self.area.setItem(self.item_key(_BOOKMARK), text)
+
+
+def _mismatch(what: str) -> StorageMismatch:
+    return StorageMismatch(
+        f"The data that this browser stored for this cluster does not belong together: {what}."
+    )
+
+
+class WaitingChanges:
+    """The changes that wait for a majority, in local storage: a `wraft.core.QueueStorage`.
+
+    They belong to the cluster and not to its member: if the member is removed and the window joins
+    as a new one, that one sends them.
+
+    :param on_refused: called with the browser's error if it refuses to store a change. The change
+        then waits in memory, until the page is closed
+    """
+
+    def __init__(self, store: ClusterStore, on_refused: Callable[[Exception], None]) -> None:
+        self._area = store.area
+        self._prefix = store.item_key(_QUEUE)
+        self._on_refused = on_refused
+
+    def items(self) -> Iterable[tuple[int, bytes]]:
+        """Return all changes by number."""
+        for key in keys_under(self._area, self._prefix):
+            yield int(key.removeprefix(self._prefix)), self._area.getItem(key).encode("latin-1")
+
+    def __setitem__(self, number: int, record: bytes) -> None:
+        try:
+            self._area.setItem(f"{self._prefix}{number}", record.decode("latin-1"))
+        except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
+            self._on_refused(error)
+
+    def __delitem__(self, number: int) -> None:
+        self._area.removeItem(f"{self._prefix}{number}")
+
+
+class MemberNames:
+    """Remembers whose device each member is, also while it is away."""
+
+    def __init__(self, store: ClusterStore) -> None:
+        self._area = store.area
+        self._key = store.item_key(_NAMES)
+        self._names = self._load()
+
+    def _load(self) -> dict[str, str]:
+        try:
+            return msgspec.json.decode(str(self._area.getItem(self._key)), type=dict[str, str])
+        except msgspec.MsgspecError:
+            return {}  # none are stored
+
+    def learn(self, people: Iterable[Person]) -> None:
+        """Remember these people."""
+        names = {person.member: person.name for person in people}
+        if names.items() <= self._names.items():
+            return
+        known = {**{key: name for key, name in self._names.items() if key not in names}, **names}
+        self._names = dict(list(known.items())[-MAX_NAMES:])
+        try:
+            self._area.setItem(self._key, msgspec.json.encode(self._names).decode())
+        except Exception:  # noqa: BLE001  JsException exists only inside Pyodide
+            return  # there is no space: they are known until the page is closed
+
+    def put_into(self, text: str) -> str:
+        """Replace the ids of members in a text by names."""
+        for member, name in self._names.items():
+            if member in text:
+                text = text.replace(f"Device {member}", f"{name}'s device").replace(member, name)
+        return text
+
+
+# --- all clusters of an app -----------------------------------------------------------------------
+
+
+class StoredCluster(NamedTuple):
+    """A cluster of which this browser stores something."""
+
+    name: str
+    bookmark: Bookmark | None
+    size: int  # bytes on disk plus code units of local storage
+
+
+async def stored_clusters(area: Area, browser: Browser, app: str) -> list[StoredCluster]:
+    """Return all stored clusters of `app`, the last used one first. Reads all of their data.
+
+    :raises StorageError: the browser refuses to list its databases
+    """
+    bookmarks = _bookmarks(area, app)
+    on_disk = await indexeddb.usage(browser, app)
+    found = [
+        StoredCluster(
+            name,
+            bookmarks.get(name),
+            on_disk.get(name, 0)
+            + usage(area, cluster_prefix(app, name))
+            + usage(area, _BOOKMARK.format(app=app, name=name)),
+        )
+        for name in {**localstorage.clusters(area, app), **on_disk, **bookmarks}
+    ]
+    return sorted(found, key=lambda one: (-(one.bookmark.used if one.bookmark else 0), one.name))
+
+
+def last_bookmark(area: Area, app: str) -> Bookmark | None:
+    """Return the bookmark of the cluster that was opened last, or None."""
+    return max(_bookmarks(area, app).values(), key=lambda one: one.used, default=None)
+
+
+async def clear_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
+    """Remove the journals, votes, last view and bookmark of a cluster.
+
+    What a new member in this browser needs stays. If this is interrupted, the rest can be cleared
+    again.
+
+    :raises StorageError: the browser refuses, or another tab uses the data
+    """
+    # A journal without its votes does not start, so the votes go last.
+    localstorage.clear(area, app, name)
+    await indexeddb.clear(browser, app, name)
+    for item in (_LAST_VIEW, _BOOKMARK):
+        area.removeItem(item.format(app=app, name=name))
+
+
+async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
+    """Remove all that this browser stores about a cluster. Raises as `clear_cluster`."""
+    await clear_cluster(area, browser, app, name)
+    for key in keys_under(area, _QUEUE.format(app=app, name=name)):
+        area.removeItem(key)
+    for item in (_NAMES, REPLACED_DATA):
+        area.removeItem(item.format(app=app, name=name))
+
+
+def _bookmarks(area: Area, app: str) -> dict[str, Bookmark]:
+    """Return the bookmarks by cluster name. A text that is none of its cluster is left out."""
+    prefix, found = _BOOKMARK.format(app=app, name=""), {}
+    for key in keys_under(area, prefix):
+        with suppress(msgspec.MsgspecError, ValueError):
+            bookmark = msgspec.json.decode(area.getItem(key), type=Bookmark)
+            if key == prefix + (name := cluster_name(bookmark.key)):
+                found[name] = bookmark
+    return found
