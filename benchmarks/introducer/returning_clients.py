@@ -13,7 +13,7 @@ from random import Random
 from typing import Final
 
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.webrtc.events import IntroducerState
+from wraft.transport.webrtc import IntroducerState
 from wraft.transport.webrtc.signalling.client import (
     Action,
     CloseSocket,

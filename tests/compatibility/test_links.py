@@ -8,13 +8,13 @@ import msgspec
 
 from tests.compatibility.kept import kept
 from wraft.introducer import frames
+from wraft.transport.common import framing
+from wraft.transport.common import framing as chunks
 from wraft.transport.common.cluster_key import room_id
-from wraft.transport.common.link import chunks, framing
-from wraft.transport.common.link.handshake import Handshake
-from wraft.transport.webrtc.introductions import frames as introductions
-from wraft.transport.webrtc.signalling.authentication import Authenticator
+from wraft.transport.common.link import Handshake
+from wraft.transport.webrtc.mesh import introductions
 from wraft.transport.webrtc.signalling.client import Action, IntroducerClient, SendText
-from wraft.transport.webrtc.signalling.signal_bodies import read_body, write_body
+from wraft.transport.webrtc.signalling.signals import Authenticator, read_body, write_body
 
 KEY = "0123456789abcdef" * 2
 MEMBER, PEER = "00000000000000aa", "00000000000000bb"

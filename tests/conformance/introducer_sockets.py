@@ -17,7 +17,7 @@ from typing import Any
 
 import msgspec
 
-from wraft.transport.webrtc.signalling.introducer_socket import Socket, SocketOwner
+from wraft.transport.webrtc.signalling.frames import Socket, SocketOwner
 
 KEY, OTHER_KEY = "0" * 32, "1" * 32
 ONE, TWO, THREE = "1" * 16, "2" * 16, "3" * 16

@@ -13,10 +13,11 @@ from typing import Any
 
 import msgspec
 
-from wraft.transport.common.link.link import LEAVING, Link, LinkSettings
-from wraft.transport.webrtc.introductions.introductions import Introductions, MemberRoute
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
-from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
+from wraft.transport.common import LinkSettings
+from wraft.transport.common.link import LEAVING, Link
+from wraft.transport.webrtc import IceServer
+from wraft.transport.webrtc.mesh.introductions import Introductions, MemberRoute
+from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 GREETING = {"kind": "greeting"}
 
@@ -30,11 +31,12 @@ class LinkedMember:
 
     def __init__(self, member: str) -> None:
         self.member = member
-        self.introducers = self
+        self.introducers: Any = self
         self.present: set[str] = set()
         self._loop = asyncio.get_running_loop()
         self._timer: asyncio.TimerHandle | None = None
-        self.introductions = Introductions(self, self, clock=self._loop.time, rng=Random(0))
+        negotiator: Any = self
+        self.introductions = Introductions(self, negotiator, clock=self._loop.time, rng=Random(0))
 
     def report(self, kind: str, **fields: object) -> None:
         """Tell the user what an introducer would say."""

@@ -19,7 +19,7 @@ from wraft import introducer
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
 from wraft.transport.webrtc.native.mqtt import NativePlatform
 from wraft.transport.webrtc.native.websocket import NativeSocket
-from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
+from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 
 class InProcess(SocketConformance):

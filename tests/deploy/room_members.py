@@ -8,18 +8,12 @@ from collections.abc import Sequence
 from random import Random
 
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
-from wraft.transport.webrtc.mesh.backend import Connection, Peering
+from wraft.transport.webrtc import IceServer, IntroducerState, IntroducerStatus
+from wraft.transport.webrtc.mesh.backend import Peering, WebRTCConnection
 from wraft.transport.webrtc.mesh.introducers import Introducers
 from wraft.transport.webrtc.native.websocket import NativeSocket
-from wraft.transport.webrtc.signalling.introducer_frames import (
-    IceServer,
-    Joined,
-    Left,
-    Refusal,
-    ServerFrame,
-)
-from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
+from wraft.transport.webrtc.signalling import Refusal, ServerFrame
+from wraft.transport.webrtc.signalling.frames import Joined, Left, SocketOwner
 
 
 class RoomMember:
@@ -58,7 +52,7 @@ class RoomMember:
     def open_socket(self, address: str, owner: SocketOwner) -> NativeSocket:
         return NativeSocket(address, owner, on_closing=self._closing.add)
 
-    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> Connection:
+    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> WebRTCConnection:
         raise NotImplementedError
 
     def wake_at(self, when: float) -> None:

@@ -9,18 +9,13 @@ from typing import Any
 import js
 from pyodide.ffi import JsException, create_proxy
 
-from wraft.transport.webrtc import (
-    LinkSettings,
-    MeshSettings,
-    NegotiationSettings,
-    PeerLost,
-    TransportEvent,
-)
+from wraft.transport.common import LinkSettings, PeerLost
+from wraft.transport.webrtc import MeshSettings, NegotiationSettings, TransportEvent
 from wraft.transport.webrtc.browser import event_handlers
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.transport.webrtc.mesh.backend import Peering
-from wraft.transport.webrtc.mesh.negotiation_actions import SendBody
-from wraft.transport.webrtc.signalling.signal_bodies import Body
+from wraft.transport.webrtc.mesh.peer_negotiation import SendBody
+from wraft.transport.webrtc.signalling.signals import Body
 
 made_proxies: list[Any] = []
 

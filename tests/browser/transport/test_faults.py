@@ -94,7 +94,7 @@ def test_an_invalid_candidate_is_ignored_and_an_invalid_sdp_is_a_failed_attempt(
     connect(windows[:2], introducer, key)
     one, two = windows[:2]
     one.run(
-        "from wraft.transport.webrtc.signalling.signal_bodies import Candidate, Offer\n"
+        "from wraft.transport.webrtc.signalling.signals import Candidate, Offer\n"
         f"peering = member.peering({two.node_id!r})\n"
         f"member.signal({two.node_id!r}, Candidate(peering.offer, '?'))"
     )

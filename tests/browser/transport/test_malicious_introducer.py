@@ -8,7 +8,7 @@ from tests.browser.malicious_introducer import Body, MaliciousIntroducer
 from tests.browser.transport.conftest import Window
 from tests.browser.transport.impostor import USELESS_SDP, Impostor
 from tools.harness.introducer import IntroducerProcess
-from wraft.transport.common.link.framing import WHOLE_BYTE
+from wraft.transport.common.framing import WHOLE_BYTE
 
 
 @pytest.fixture
@@ -55,7 +55,7 @@ def test_without_authentication_the_impostor_gets_a_connection(
     one, two = windows[:2]
     one.open()
     one.run(
-        "from wraft.transport.webrtc.signalling.authentication import Authenticator\n"
+        "from wraft.transport.webrtc.signalling.signals import Authenticator\n"
         "verify = Authenticator.verify\n"
         "Authenticator.verify = lambda self, sender, body: True"
     )

@@ -15,7 +15,8 @@ from pathlib import Path
 from typing import Any
 
 from tests.headless.transport.members import digest, payload_of
-from wraft.transport.webrtc import PeerLost, TransportEvent
+from wraft.transport.common import PeerLost
+from wraft.transport.webrtc import TransportEvent
 from wraft.transport.webrtc.native.transport import NativeTransport
 
 ROOT = Path(__file__).resolve().parents[3]

@@ -6,12 +6,13 @@ import itertools
 from collections import defaultdict
 from collections.abc import Callable
 
-from wraft.transport.webrtc import MeshSettings, PeerLost, TransportEvent
+from wraft.transport.common import PeerLost
+from wraft.transport.webrtc import MeshSettings, TransportEvent
 from wraft.transport.webrtc.mesh.backend import Peering
-from wraft.transport.webrtc.mesh.negotiation_actions import SendBody
+from wraft.transport.webrtc.mesh.peer_negotiation import SendBody
 from wraft.transport.webrtc.native.connection import NativeConnection
 from wraft.transport.webrtc.native.transport import NativeTransport
-from wraft.transport.webrtc.signalling.signal_bodies import Body
+from wraft.transport.webrtc.signalling.signals import Body
 
 TIMEOUT = 30
 """Seconds until a test that waits in vain fails."""

@@ -14,7 +14,7 @@ from wraft import introducer
 from wraft.core.interfaces import Transport
 from wraft.introducer.websocket_server import Server
 from wraft.testing.conformance import TransportConformance
-from wraft.transport.common.combined import CombinedTransport
+from wraft.transport.common import CombinedTransport
 from wraft.transport.tcp import TcpTransport
 from wraft.transport.webrtc.native.transport import NativeTransport
 

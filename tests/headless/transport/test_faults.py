@@ -11,8 +11,9 @@ from tests.headless.transport.members import Member, check_messages, connected, 
 from tests.unit.transport.common.leftovers import Leftovers
 from wraft import introducer
 from wraft.introducer.websocket_server import Server
-from wraft.transport.webrtc import ConnectionFailed, LinkSettings, MeshSettings
-from wraft.transport.webrtc.signalling.signal_bodies import Offer
+from wraft.transport.common import ConnectionFailed, LinkSettings
+from wraft.transport.webrtc import MeshSettings
+from wraft.transport.webrtc.signalling.signals import Offer
 
 FAST_DETECTION = MeshSettings(link=LinkSettings(ping_interval=0.1, dead_after=0.5))
 NO_DETECTION = MeshSettings(link=LinkSettings(dead_after=3600))

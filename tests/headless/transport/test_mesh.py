@@ -8,7 +8,8 @@ import pytest
 from tests.headless.transport.conftest import MakeMember, connect
 from tests.headless.transport.members import check_messages, connected, digest, payload_of, until
 from tests.unit.transport.common.leftovers import Leftovers
-from wraft.transport.webrtc import LinkSettings, MeshSettings
+from wraft.transport.common import LinkSettings
+from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.native.sctp_state import MAX_IN_FLIGHT
 
 SIZES = [0, 1, 100, 65_534, 65_535, 65_536, 200_000, 262_144, 7, 1_000_000, 0, 3]

@@ -10,8 +10,8 @@ from wraft.core.driver.peer_headers import OtherCluster
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.cli.status_table import report_table
 from wraft.node.control.requests import Report
-from wraft.transport.common.events import PeerState, PeerStats
-from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
+from wraft.transport.common import PeerState, PeerStats
+from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 
 def printed(changes: dict[str, Any] | None = None, **fields: Any) -> str:

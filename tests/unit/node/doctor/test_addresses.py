@@ -12,7 +12,7 @@ from wraft.node.doctor.addresses import (
     check_clocks,
     check_listening,
 )
-from wraft.transport.common.events import AddressReport
+from wraft.transport.common import AddressReport
 
 
 def test_a_member_is_reached_if_one_of_its_addresses_works() -> None:

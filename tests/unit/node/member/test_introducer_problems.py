@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from wraft.node.member.introducer_problems import explain_refusal, for_operator
-from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
+from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 URL = "wss://a.example/v1"
 

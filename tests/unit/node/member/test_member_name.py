@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from wraft.node.member.member_name import default_name
-from wraft.transport.common.member_id import is_member_name
+from wraft.transport.common import is_member_name
 
 
 def test_the_same_directory_on_the_same_host_gives_the_same_name(

@@ -8,10 +8,10 @@ import pytest
 from wraft.core import Role
 from wraft.core.observability import events
 from wraft.node.process.event_log import TransportEvent, log_event, message_of
-from wraft.transport.common import events as common_events
-from wraft.transport.common.events import LossReason
-from wraft.transport.webrtc import events as transport_events
-from wraft.transport.webrtc.events import IntroducerChanged, IntroducerState
+from wraft.transport import common as common_events
+from wraft.transport import webrtc as transport_events
+from wraft.transport.common import LossReason
+from wraft.transport.webrtc import IntroducerChanged, IntroducerState
 
 URL = "wss://a.example/v1"
 EVENTS: list[tuple[Any, str]] = [

@@ -14,8 +14,8 @@ from wraft.node.member.network import Network
 from wraft.node.process import existing_cluster
 from wraft.node.process.existing_cluster import find_cluster
 from wraft.testing.conformance.waiting import until
-from wraft.transport.common.events import PeerState, PeerStats
-from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
+from wraft.transport.common import PeerState, PeerStats
+from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 KEY = "0123456789abcdef0123456789abcdef"
 FOREVER = 1e6

@@ -13,7 +13,7 @@ from tests.unit.statuses import make_status
 from wraft.core.observability import events
 from wraft.node.exit_codes import ExitCode
 from wraft.node.process.shutdown import Restart, Shutdown
-from wraft.transport.common.events import OlderIncarnationSeen, SupersededBy
+from wraft.transport.common import OlderIncarnationSeen, SupersededBy
 
 
 @pytest.mark.parametrize(

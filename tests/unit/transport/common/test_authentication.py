@@ -2,7 +2,7 @@
 
 import msgspec
 
-from wraft.transport.common.authentication import IncarnationAuthenticator
+from wraft.transport.common.incarnations import IncarnationAuthenticator
 
 ONE, TWO = "1" * 16, "2" * 16
 KEY, OTHER_KEY = "00112233445566778899aabbccddeeff", "f" * 32

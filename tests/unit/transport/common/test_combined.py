@@ -5,8 +5,7 @@ from functools import partial
 
 import pytest
 
-from wraft.transport.common.combined import CombinedTransport
-from wraft.transport.common.events import PeerState, PeerStats
+from wraft.transport.common import CombinedTransport, PeerState, PeerStats
 
 CONNECTED, WAITING = PeerStats(PeerState.CONNECTED), PeerStats(PeerState.WAITING)
 

@@ -5,10 +5,8 @@ from typing import Any
 
 import pytest
 
-from wraft.transport.common.link.link import LinkSettings
-from wraft.transport.webrtc import MeshSettings
-from wraft.transport.webrtc.mesh.peer_negotiation import NegotiationSettings
-from wraft.transport.webrtc.signalling.client import SignallingSettings
+from wraft.transport.common import LinkSettings
+from wraft.transport.webrtc import MeshSettings, NegotiationSettings, SignallingSettings
 
 
 @pytest.mark.parametrize(

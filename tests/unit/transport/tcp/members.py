@@ -8,11 +8,10 @@ import secrets
 import sys
 from collections import defaultdict
 from collections.abc import Callable
-from pathlib import Path
 from typing import Any
 
-from wraft.transport.common.events import PeerLost
-from wraft.transport.common.link.link import LinkSettings
+from tools.harness.repository import ROOT
+from wraft.transport.common import LinkSettings, PeerLost
 from wraft.transport.tcp import TcpEvent, TcpSettings, TcpTransport
 
 KEY = "0123456789abcdef" * 2
@@ -97,8 +96,7 @@ async def check_messages(*members: Member) -> None:
 
 async def run_program(module: str, argument: str) -> asyncio.subprocess.Process:
     """Run a module of the tests. Kill the process in the end."""
-    root = Path(__file__).parents[3]
-    return await asyncio.create_subprocess_exec(sys.executable, "-m", module, argument, cwd=root)
+    return await asyncio.create_subprocess_exec(sys.executable, "-m", module, argument, cwd=ROOT)
 
 
 async def _main(addresses: str) -> None:

@@ -2,7 +2,8 @@
 
 import pytest
 
-from wraft.transport.tcp.addresses import Address, parse_address
+from wraft.transport.tcp import parse_address
+from wraft.transport.tcp.addresses import Address
 
 
 @pytest.mark.parametrize(

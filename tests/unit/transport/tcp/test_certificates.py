@@ -7,7 +7,8 @@ import pytest
 from cryptography import x509
 
 from tests.unit.transport.tcp.authority import Authority
-from wraft.transport.tcp.certificates import CertificateFiles, Certificates, DerivedCertificates
+from wraft.transport.tcp import CertificateFiles
+from wraft.transport.tcp.certificates import Certificates, DerivedCertificates
 
 KEY, OTHER_KEY = "0" * 32, "1" * 32
 

@@ -4,8 +4,8 @@ import asyncio
 
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import connected, until
-from wraft.transport.common.events import AddressFailed
-from wraft.transport.common.link.framing import MAX_FRAME
+from wraft.transport.common import AddressFailed
+from wraft.transport.common.framing import MAX_FRAME
 from wraft.transport.tcp import ConnectSettings, TcpSettings
 from wraft.transport.tcp.control_frames import LENGTH
 

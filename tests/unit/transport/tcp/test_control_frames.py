@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from wraft.transport.common.link.framing import FrameError
+from wraft.transport.common.framing import FrameError
 from wraft.transport.tcp.control_frames import Identity, NotAccepted, PeerInfo, Prover, decode_info
 
 KEY, OTHER_KEY = "0" * 32, "1" * 32

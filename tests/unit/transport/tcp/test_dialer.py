@@ -8,10 +8,10 @@ from random import Random
 import pytest
 
 from tests.unit.transport.tcp.members import until
+from wraft.transport.tcp import ConnectSettings
 from wraft.transport.tcp import dialer as module
 from wraft.transport.tcp.addresses import Address
 from wraft.transport.tcp.dialer import Dialer, Turn
-from wraft.transport.tcp.settings import ConnectSettings
 
 
 class Dialed:

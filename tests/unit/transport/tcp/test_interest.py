@@ -1,6 +1,6 @@
 """A member connects to the peers that it needs, or to all if it reaches none of these."""
 
-from wraft.transport.tcp.interest import Interest
+from wraft.transport.tcp.mesh import Interest
 
 
 def test_at_first_everyone_is_needed() -> None:

@@ -5,8 +5,9 @@ import socket
 
 import pytest
 
+from wraft.transport.tcp import Listener
 from wraft.transport.tcp.addresses import Address
-from wraft.transport.tcp.listener import Listener, is_any
+from wraft.transport.tcp.listener import is_any
 
 
 @pytest.mark.parametrize("host", ["", "0.0.0.0", "127.0.0.1", "::1", "localhost"])

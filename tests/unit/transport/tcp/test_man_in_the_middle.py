@@ -14,7 +14,7 @@ import pytest
 from tests.unit.transport.tcp.authority import Authority
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import KEY, until
-from wraft.transport.common.events import AddressFailed
+from wraft.transport.common import AddressFailed
 from wraft.transport.tcp import CertificateFiles, NoMemberFound, TcpClient
 
 Handle = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]

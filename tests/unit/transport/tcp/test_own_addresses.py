@@ -1,6 +1,6 @@
 """A member learns from its connections how others reach it."""
 
-from wraft.transport.tcp.own_addresses import OwnAddresses
+from wraft.transport.tcp.address_book import OwnAddresses
 
 
 def test_named_addresses_stay() -> None:

@@ -7,7 +7,7 @@ import threading
 import pytest
 
 from wraft.transport.tcp.addresses import Address
-from wraft.transport.tcp.resolver import Resolver
+from wraft.transport.tcp.dialer import Resolver
 
 NAME = Address("db1.example", 7400)
 

@@ -17,8 +17,8 @@ from tests.unit.transport.tcp.members import (
     until,
 )
 from tests.unit.transport.tcp.ports import free_ports
-from wraft.transport.common.events import OlderIncarnationSeen, SupersededBy
-from wraft.transport.tcp import AddressFailed, CertificateFiles, TcpTransport, certificates
+from wraft.transport.common import AddressFailed, OlderIncarnationSeen, SupersededBy
+from wraft.transport.tcp import CertificateFiles, TcpTransport, certificates
 
 OTHER_KEY = "f" * 32
 

@@ -8,12 +8,13 @@ from typing import TypeVar
 
 from tests.unit.transport.webrtc.simulated_introducer import SimulatedIntroducer, SimulatedSocket
 from tests.unit.transport.webrtc.simulated_network import SimulatedConnection, SimulatedNetwork
-from wraft.transport.common.callbacks import Callbacks
+from wraft.transport.common import LossReason, PeerLost
+from wraft.transport.common.events import Callbacks
 from wraft.transport.common.incarnations import IncarnationHistory
-from wraft.transport.webrtc import IceServer, LossReason, MeshSettings, PeerLost, TransportEvent
+from wraft.transport.webrtc import IceServer, MeshSettings, TransportEvent
 from wraft.transport.webrtc.mesh.backend import Peering
 from wraft.transport.webrtc.mesh.mesh import Mesh
-from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
+from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 KEY = "0" * 32
 ONE, TWO, THREE = "1" * 16, "2" * 16, "3" * 16

@@ -3,20 +3,19 @@
 import hmac
 import json
 import re
-from pathlib import Path
 from typing import get_args
 
 import msgspec
 import pytest
 
-from wraft.transport.common.link import framing
-from wraft.transport.common.link.link import LinkSettings
-from wraft.transport.webrtc.introductions import frames as introduction_frames
-from wraft.transport.webrtc.mesh.peer_negotiation import NegotiationSettings
-from wraft.transport.webrtc.signalling import signal_bodies
-from wraft.transport.webrtc.signalling.authentication import Authenticator
+from tools.harness.repository import ROOT
+from wraft.transport.common import LinkSettings, framing
+from wraft.transport.webrtc import NegotiationSettings
+from wraft.transport.webrtc.mesh import introductions as introduction_frames
+from wraft.transport.webrtc.signalling import signals as signal_bodies
+from wraft.transport.webrtc.signalling.signals import Authenticator
 
-DOCUMENT = (Path(__file__).parents[3] / "docs/reference/webrtc.md").read_text()
+DOCUMENT = (ROOT / "docs/reference/webrtc.md").read_text()
 LINK, NEGOTIATION = LinkSettings(), NegotiationSettings()
 
 

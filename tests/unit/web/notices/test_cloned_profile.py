@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from wraft.transport.common.events import OlderIncarnationSeen, SupersededBy
-from wraft.transport.webrtc.events import PeerJoined, TransportEvent
+from wraft.transport.common import OlderIncarnationSeen, SupersededBy
+from wraft.transport.webrtc import PeerJoined, TransportEvent
 from wraft.web.notices.connection import event_notice
 
 

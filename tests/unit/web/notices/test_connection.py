@@ -2,8 +2,8 @@
 
 import pytest
 
-from wraft.transport.common.events import ConnectionFailed, LossReason, PeerConnected
-from wraft.transport.webrtc.events import NotAuthenticated, PeerLeft
+from wraft.transport.common import ConnectionFailed, LossReason, PeerConnected
+from wraft.transport.webrtc import NotAuthenticated, PeerLeft
 from wraft.web.notices.connection import UNREACHABLE, ConnectionProblems, event_notice
 
 

@@ -5,7 +5,7 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core import PeerStatus
 from wraft.transport.common.cluster_key import Durability
-from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
+from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 from wraft.web.notices.status_panel import (
     MemberRow,
     member_rows,

@@ -1,7 +1,7 @@
 """The notices about windows with another version of the page."""
 
 from tests.unit.statuses import make_status
-from wraft.transport.common.events import ConnectionFailed, LossReason, PeerConnected
+from wraft.transport.common import ConnectionFailed, LossReason, PeerConnected
 from wraft.web.notices.connection import (
     INCOMPATIBLE,
     VersionNotices,

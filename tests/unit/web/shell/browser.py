@@ -14,8 +14,8 @@ from tests.unit.web.fake_page import FakePage
 from wraft.core.memory import MemoryNetwork, MemoryTransport
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
+from wraft.transport.common import PeerStats
 from wraft.transport.common.cluster_key import Durability, new_key
-from wraft.transport.common.events import PeerStats
 from wraft.web.page.settings import Settings
 from wraft.web.page.urls import PageAddress
 from wraft.web.services import Services

@@ -9,10 +9,9 @@ from typing import Any, cast
 import pytest
 
 from tests.unit.web.shell.browser import Browser
-from wraft.transport.common.events import PeerState, PeerStats
-from wraft.transport.webrtc.connection_codes.code_text import find_code
-from wraft.transport.webrtc.connection_codes.exchange import TakenCode
-from wraft.transport.webrtc.errors import CodeFault, CodeRefused
+from wraft.transport.common import PeerState, PeerStats
+from wraft.transport.webrtc import CodeFault, CodeRefused, find_code
+from wraft.transport.webrtc.connection_codes import TakenCode
 from wraft.web.page.urls import format_code
 from wraft.web.shell import code_dialog
 from wraft.web.shell.code_dialog import FAULTS, NO_CAMERA, NO_CODE, NOT_FOUND, CodeDialog

@@ -7,9 +7,9 @@ import anyio
 import pytest
 
 from wraft.core.memory import MemoryNetwork
+from wraft.transport.common import PeerState, PeerStats
 from wraft.transport.common.cluster_key import Durability
-from wraft.transport.common.events import PeerState, PeerStats
-from wraft.transport.webrtc.mesh.network_paths import NetworkPath
+from wraft.transport.webrtc import NetworkPath
 from wraft.web.app import Link
 from wraft.web.runtime.freezable_transport import FreezableTransport
 from wraft.web.shell.window_member import WindowInternals

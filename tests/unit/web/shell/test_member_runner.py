@@ -12,7 +12,7 @@ import pytest
 
 from tests.unit.web.shell.browser import Add, Browser
 from wraft.storage.indexeddb import journal_name
-from wraft.transport.webrtc.events import NotAuthenticated
+from wraft.transport.webrtc import NotAuthenticated
 from wraft.web.presence.profile import Profile
 from wraft.web.shell import member_runner
 from wraft.web.storage.cluster_store import last_bookmark

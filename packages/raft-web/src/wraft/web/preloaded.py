@@ -19,15 +19,8 @@ import wraft.core.journal.recovery
 import wraft.core.observability.fault_tolerance
 import wraft.storage.indexeddb
 import wraft.storage.localstorage
-import wraft.transport.common.cluster_key
-import wraft.transport.common.link.link
 import wraft.transport.webrtc.browser.js_types
-import wraft.transport.webrtc.connection_codes.exchange
-import wraft.transport.webrtc.connection_codes.transport
-import wraft.transport.webrtc.mesh.mesh
-import wraft.transport.webrtc.mesh.network_paths
-import wraft.transport.webrtc.mesh.transport
-import wraft.transport.webrtc.mesh.turn_errors
+import wraft.transport.webrtc.transport
 import wraft.web.app
 import wraft.web.dom
 import wraft.web.page.document

@@ -2,9 +2,9 @@
 
 from collections import deque
 
-from wraft.transport.common.events import LossReason
-from wraft.transport.common.link.framing import WHOLE, IncarnationFrame, decode
-from wraft.transport.common.link.link import Link, LinkSettings
+from wraft.transport.common import LinkSettings, LossReason
+from wraft.transport.common.framing import WHOLE, IncarnationFrame, decode
+from wraft.transport.common.link import Link
 
 ONE, TWO = "1" * 16, "2" * 16
 LARGE = bytes(range(256)) * 1200

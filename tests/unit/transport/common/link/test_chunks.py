@@ -7,8 +7,17 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.common.link.chunks import MAX_CHUNK, Assembler, digest_of, split
-from wraft.transport.common.link.framing import CHUNK_HEADER, MAX_FRAME, Chunk, FrameError, decode
+from wraft.transport.common.framing import (
+    CHUNK_HEADER,
+    MAX_CHUNK,
+    MAX_FRAME,
+    Assembler,
+    Chunk,
+    FrameError,
+    decode,
+    digest_of,
+    split,
+)
 
 
 def chunks_of(payload: bytes, *, message: int = 1, size: int = MAX_CHUNK) -> list[Chunk]:

@@ -13,11 +13,9 @@ from tests.unit.transport.common.link.link_ends import (
     make_ends,
     make_open,
 )
-from wraft.transport.common.events import LossReason
-from wraft.transport.common.link.chunks import split
-from wraft.transport.common.link.framing import PROTOCOL, Bye, Hello, Ready, encode
-from wraft.transport.common.link.handshake import Handshake, IncompatibleProtocol
-from wraft.transport.common.link.link import LinkSettings
+from wraft.transport.common import LinkSettings, LossReason
+from wraft.transport.common.framing import PROTOCOL, Bye, Hello, Ready, encode, split
+from wraft.transport.common.link import Handshake, IncompatibleProtocol
 
 HELLO_OF_ONE = Hello(PROTOCOL, ONE, LinkSettings().max_payload)
 

@@ -14,10 +14,8 @@ from tests.unit.transport.common.link.link_ends import (
     make_ends,
     make_open,
 )
-from wraft.transport.common.events import LossReason
-from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.common.link.chunks import split
-from wraft.transport.common.link.framing import (
+from wraft.transport.common import LinkSettings, LossReason
+from wraft.transport.common.framing import (
     CHUNK,
     MAX_WHOLE,
     PROTOCOL,
@@ -29,8 +27,9 @@ from wraft.transport.common.link.framing import (
     Ready,
     Superseded,
     encode,
+    split,
 )
-from wraft.transport.common.link.link import LinkSettings
+from wraft.transport.common.incarnations import Incarnation
 
 # ----------------------------------------------------------------------------------------- messages
 

@@ -4,9 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.common.link.chunks import Assembler
-from wraft.transport.common.link.framing import MAX_WHOLE, WHOLE, Chunk, decode
-from wraft.transport.common.link.send_queue import SendQueue
+from wraft.transport.common.framing import MAX_WHOLE, WHOLE, Assembler, Chunk, decode
+from wraft.transport.common.link import SendQueue
 
 LARGE = bytes(range(256)) * 1200
 

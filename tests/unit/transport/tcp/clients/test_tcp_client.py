@@ -10,8 +10,14 @@ import pytest
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import KEY, PATIENT, TIMEOUT, Member, connected, until
 from tests.unit.transport.tcp.ports import free_ports
-from wraft.transport.tcp import ConnectSettings, NoMemberFound, TcpClient, TcpSettings, connection
-from wraft.transport.tcp.clients.client_link import ClientLink
+from wraft.transport.tcp import (
+    ClientLink,
+    ConnectSettings,
+    NoMemberFound,
+    TcpClient,
+    TcpSettings,
+    connection,
+)
 
 
 class Echo:

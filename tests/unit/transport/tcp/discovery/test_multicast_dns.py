@@ -9,9 +9,9 @@ import pytest
 from zeroconf import BadTypeInNameException
 
 from tests.unit.transport.tcp.members import KEY, until
+from wraft.transport.tcp import multicast_dns
 from wraft.transport.tcp.addresses import Address
-from wraft.transport.tcp.discovery import multicast_dns
-from wraft.transport.tcp.discovery.multicast_dns import SERVICE, MulticastDns
+from wraft.transport.tcp.multicast_dns import SERVICE, MulticastDns
 
 
 class LocalNetwork:

@@ -7,9 +7,8 @@ import pytest
 
 from tests.unit.transport.webrtc.connection_codes.test_compact_sdp import OFFER
 from tests.unit.transport.webrtc.simulated_member import KEY, ONE, TWO
-from wraft.transport.webrtc.connection_codes.code_format import ANYBODY, read_code, write_code
-from wraft.transport.webrtc.signalling.authentication import Authenticator
-from wraft.transport.webrtc.signalling.signal_bodies import Answer, Offer
+from wraft.transport.webrtc.connection_codes import ANYBODY, read_code, write_code
+from wraft.transport.webrtc.signalling.signals import Answer, Authenticator, Offer
 
 
 def make_code(receiver: str = ANYBODY, kind: type[Offer | Answer] = Offer) -> str:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from wraft.transport.webrtc.connection_codes.compact_sdp import expand, shrink
+from wraft.transport.webrtc.connection_codes import expand, shrink
 
 FINGERPRINT = ":".join(["0A"] * 32)
 NAME = "b4beced4-9791-49c5-8a6f-d932213d14e2.local"

@@ -15,11 +15,10 @@ from tests.unit.transport.webrtc.simulated_member import (
     check_messages,
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedConnection, SimulatedNetwork
-from wraft.transport.common.events import ConnectionFailed
-from wraft.transport.webrtc.connection_codes import exchange
-from wraft.transport.webrtc.connection_codes.code_format import is_offer
-from wraft.transport.webrtc.connection_codes.exchange import CodeExchange, TakenCode
-from wraft.transport.webrtc.errors import CodeFault, CodeRefused
+from wraft.transport.common import ConnectionFailed
+from wraft.transport.webrtc import CodeFault, CodeRefused
+from wraft.transport.webrtc import connection_codes as exchange
+from wraft.transport.webrtc.connection_codes import CodeExchange, TakenCode, is_offer
 
 T = TypeVar("T")
 

@@ -15,9 +15,9 @@ from tests.unit.transport.webrtc.simulated_member import (
     connect,
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
-from wraft.transport.common.link.framing import INTRODUCTION
-from wraft.transport.webrtc.events import NotAuthenticated
-from wraft.transport.webrtc.introductions.relay import Relay
+from wraft.transport.common.framing import INTRODUCTION
+from wraft.transport.webrtc import NotAuthenticated
+from wraft.transport.webrtc.mesh.introductions import Relay
 
 STRANGERS = [f"{number:016x}" for number in range(200)]
 

@@ -1,6 +1,6 @@
 """How much a member can send to others through this one."""
 
-from wraft.transport.webrtc.introductions.rate_limit import RateLimit
+from wraft.transport.webrtc.mesh.introductions import RateLimit
 
 
 def test_a_burst_is_allowed_and_then_fifty_frames_a_second() -> None:

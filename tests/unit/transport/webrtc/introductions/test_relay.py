@@ -7,7 +7,7 @@ import pytest
 
 from tests.unit.transport.webrtc.simulated_member import ONE, THREE, TWO, SimulatedMember, connect
 from tests.unit.transport.webrtc.simulated_network import SimulatedConnection, SimulatedNetwork
-from wraft.transport.common.link.framing import INTRODUCTION
+from wraft.transport.common.framing import INTRODUCTION
 
 
 @pytest.fixture

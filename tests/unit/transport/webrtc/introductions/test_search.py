@@ -2,7 +2,7 @@
 
 from random import Random
 
-from wraft.transport.webrtc.introductions.search import Search
+from wraft.transport.webrtc.mesh.introductions import Search
 
 
 def test_it_asks_four_times_about_a_peer_that_stays_missing() -> None:

@@ -7,7 +7,7 @@ import pytest
 
 from tests.unit.transport.webrtc.simulated_member import SimulatedMember, all_connected
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
-from wraft.transport.webrtc import LossReason
+from wraft.transport.common import LossReason
 
 NAMES = [digit * 16 for digit in "123456789"]
 VOTERS = NAMES[3:6]

@@ -14,11 +14,11 @@ from tests.unit.transport.webrtc.simulated_member import (
     all_connected,
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
-from wraft.transport.common.events import LossReason, OlderIncarnationSeen, PeerLost, SupersededBy
+from wraft.transport.common import LossReason, OlderIncarnationSeen, PeerLost, SupersededBy
+from wraft.transport.common.framing import Earlier, Superseded, Yielded, encode
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.common.link.framing import Earlier, Superseded, Yielded, encode
-from wraft.transport.webrtc.events import IntroducerRefused
-from wraft.transport.webrtc.signalling.authentication import Authenticator
+from wraft.transport.webrtc import IntroducerRefused
+from wraft.transport.webrtc.signalling.signals import Authenticator
 
 NAMES = [ONE, TWO, THREE]
 UNPROVED = Incarnation(9, "9" * 16, "9" * 64)

@@ -10,7 +10,7 @@ from tests.unit.transport.webrtc.simulated_member import (
     connect,
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
-from wraft.transport.webrtc.events import IntroducerChanged, IntroducerState, PeerJoined, PeerLeft
+from wraft.transport.webrtc import IntroducerChanged, IntroducerState, PeerJoined, PeerLeft
 
 
 def test_members_meet_at_the_introducer_that_both_reach() -> None:

@@ -13,10 +13,9 @@ from tests.unit.transport.webrtc.simulated_member import (
     connect,
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
-from wraft.transport.common.events import ConnectionFailed, LossReason, PeerConnected
-from wraft.transport.common.link.framing import READY
-from wraft.transport.common.link.link import LinkSettings
-from wraft.transport.webrtc.mesh.peer_negotiation import NegotiationSettings
+from wraft.transport.common import ConnectionFailed, LinkSettings, LossReason, PeerConnected
+from wraft.transport.common.framing import READY
+from wraft.transport.webrtc import NegotiationSettings
 
 TWO_ROUNDS = 2 * LinkSettings().ping_interval + 0.1
 directions = pytest.mark.parametrize(

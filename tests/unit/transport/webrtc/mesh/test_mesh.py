@@ -14,13 +14,19 @@ from tests.unit.transport.webrtc.simulated_member import (
     connect,
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
-from wraft.transport.common.events import ConnectionFailed, LossReason, PeerConnected, PeerState
-from wraft.transport.common.link.link import LinkSettings
-from wraft.transport.webrtc import IceServer, MeshSettings
-from wraft.transport.webrtc.events import (
+from wraft.transport.common import (
+    ConnectionFailed,
+    LinkSettings,
+    LossReason,
+    PeerConnected,
+    PeerState,
+)
+from wraft.transport.webrtc import (
+    IceServer,
     IntroducerChanged,
     IntroducerRefused,
     IntroducerState,
+    MeshSettings,
     PeerJoined,
     PeerLeft,
     SignalIgnored,

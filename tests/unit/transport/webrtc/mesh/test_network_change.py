@@ -9,7 +9,7 @@ from tests.unit.transport.webrtc.simulated_member import (
     connect,
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
-from wraft.transport.webrtc.events import IntroducerState
+from wraft.transport.webrtc import IntroducerState
 
 
 def break_silently(member: SimulatedMember) -> None:

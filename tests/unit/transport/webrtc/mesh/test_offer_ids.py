@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.webrtc.mesh.offer_ids import EarlyCandidates, OfferIds, OffersSeen
-from wraft.transport.webrtc.signalling.signal_bodies import Candidate
+from wraft.transport.webrtc.mesh.peer_negotiation import EarlyCandidates, OfferIds, OffersSeen
+from wraft.transport.webrtc.signalling.signals import Candidate
 
 
 def test_ids_are_unique_and_each_is_newer_than_the_one_before() -> None:

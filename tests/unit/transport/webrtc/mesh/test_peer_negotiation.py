@@ -4,28 +4,23 @@ from random import Random
 
 import pytest
 
-from wraft.transport.common.events import LossReason
-from wraft.transport.webrtc.mesh.negotiation_actions import (
+from wraft.transport.common import LossReason
+from wraft.transport.webrtc import NegotiationSettings
+from wraft.transport.webrtc.mesh.peer_negotiation import (
     Action,
     Drop,
     DropOlder,
     Ignored,
     MakeAnswer,
     MakeOffer,
+    OfferIds,
+    PeerNegotiation,
     SendBody,
+    Stage,
     TakeAnswer,
     TakeCandidate,
 )
-from wraft.transport.webrtc.mesh.offer_ids import OfferIds
-from wraft.transport.webrtc.mesh.peer_negotiation import NegotiationSettings, PeerNegotiation, Stage
-from wraft.transport.webrtc.signalling.signal_bodies import (
-    Answer,
-    Candidate,
-    Check,
-    Gone,
-    Offer,
-    Wanted,
-)
+from wraft.transport.webrtc.signalling.signals import Answer, Candidate, Check, Gone, Offer, Wanted
 
 SETTINGS = NegotiationSettings()
 

@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from wraft.transport.webrtc.mesh.room import Room
+from wraft.transport.webrtc.mesh.introducers import Room
 
 
 class FakeRoute:

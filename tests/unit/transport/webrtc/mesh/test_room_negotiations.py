@@ -7,10 +7,9 @@ from msgspec.structs import replace
 
 from tests.unit.transport.webrtc.simulated_member import ONE, THREE, TWO
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.webrtc.mesh.negotiation_actions import Action, Ignored, MakeOffer, SendBody
-from wraft.transport.webrtc.mesh.peer_negotiation import Stage
+from wraft.transport.webrtc.mesh.peer_negotiation import Action, Ignored, MakeOffer, SendBody, Stage
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
-from wraft.transport.webrtc.signalling.signal_bodies import (
+from wraft.transport.webrtc.signalling.signals import (
     Answer,
     Body,
     Candidate,

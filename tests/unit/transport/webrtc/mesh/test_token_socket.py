@@ -2,8 +2,8 @@ import asyncio
 
 import pytest
 
-from wraft.transport.webrtc.mesh.token_socket import TokenSocket
-from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
+from wraft.transport.webrtc.signalling.frames import SocketOwner
+from wraft.transport.webrtc.transport import TokenSocket
 
 
 class Opened:

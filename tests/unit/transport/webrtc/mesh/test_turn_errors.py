@@ -2,7 +2,7 @@
 
 import pytest
 
-from wraft.transport.webrtc.mesh.turn_errors import explain_turn_error
+from wraft.transport.webrtc.ice import explain_turn_error
 
 
 @pytest.mark.parametrize(

@@ -21,8 +21,8 @@ from tests.unit.transport.webrtc.simulated_member import (
     connect,
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
-from wraft.transport.common.events import PeerConnected
-from wraft.transport.webrtc.events import NotAuthenticated
+from wraft.transport.common import PeerConnected
+from wraft.transport.webrtc import NotAuthenticated
 
 Signal = tuple[str, str, dict[str, Any]]
 """Sender, receiver and body."""

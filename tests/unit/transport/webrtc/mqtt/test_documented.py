@@ -1,13 +1,13 @@
 """docs/reference/mqtt.md says what the code does."""
 
 import re
-from pathlib import Path
 
 from tests.unit.transport.webrtc.mqtt import test_room_keys as example
-from wraft.transport.webrtc.mqtt.messages import Message
-from wraft.transport.webrtc.signalling.broker_address import parse_broker_address
+from tools.harness.repository import ROOT
+from wraft.transport.webrtc.mqtt.room import Message
+from wraft.transport.webrtc.signalling import parse_broker_address
 
-DOCUMENT = (Path(__file__).parents[4] / "docs/reference/mqtt.md").read_text()
+DOCUMENT = (ROOT / "docs/reference/mqtt.md").read_text()
 
 
 def test_the_fields_of_a_message_are_named() -> None:

@@ -7,10 +7,17 @@ from typing import Any
 import msgspec
 
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.webrtc.mqtt.messages import Message, decode, encode
-from wraft.transport.webrtc.mqtt.room import Action, BrokerRoom, Publish, Report
-from wraft.transport.webrtc.mqtt.room_keys import RoomKeys
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
+from wraft.transport.webrtc import IceServer
+from wraft.transport.webrtc.mqtt.room import (
+    Action,
+    BrokerRoom,
+    Message,
+    Publish,
+    Report,
+    RoomKeys,
+    decode,
+    encode,
+)
 
 KEYS = RoomKeys("0" * 32)
 ONE, TWO, THREE = "1" * 16, "2" * 16, "3" * 16

@@ -4,7 +4,7 @@ import pytest
 from aiortc.rtcsctptransport import SCTP_TSN_MODULO, USERDATA_MAX_LENGTH
 
 from tests.unit.transport.webrtc.native.association_end import AssociationEnd
-from wraft.transport.common.link.link import LOW_THRESHOLD
+from wraft.transport.common.link import LOW_THRESHOLD
 from wraft.transport.webrtc.native.sctp_state import MAX_IN_FLIGHT
 
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from wraft.transport.common.link.link import LinkSettings
+from wraft.transport.common import LinkSettings
 from wraft.transport.webrtc import IceServer, MeshSettings
 from wraft.transport.webrtc.native.transport import NativeTransport
 

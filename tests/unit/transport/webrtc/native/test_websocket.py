@@ -7,7 +7,8 @@ import pytest
 from websockets.asyncio.server import Server, ServerConnection, serve
 
 from wraft.transport.webrtc.native import websocket
-from wraft.transport.webrtc.native.websocket import NativeSocket, loopback_address
+from wraft.transport.webrtc.native.websocket import NativeSocket
+from wraft.transport.webrtc.signalling import loopback_address
 
 
 class Client:

@@ -6,9 +6,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.webrtc.signalling.authentication import Authenticator
-from wraft.transport.webrtc.signalling.signal_bodies import (
+from wraft.transport.webrtc.signalling.signals import (
     Answer,
+    Authenticator,
     Body,
     Candidate,
     Check,

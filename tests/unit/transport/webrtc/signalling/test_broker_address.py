@@ -2,8 +2,8 @@
 
 import pytest
 
-from wraft.transport.webrtc.signalling.broker_address import parse_broker_address
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
+from wraft.transport.webrtc import IceServer
+from wraft.transport.webrtc.signalling import parse_broker_address
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.webrtc.events import IntroducerState
+from wraft.transport.webrtc import IceServer, IntroducerState, SignallingSettings
+from wraft.transport.webrtc.signalling import Refusal, Welcome
 from wraft.transport.webrtc.signalling.client import (
     Action,
     CloseSocket,
@@ -17,18 +18,9 @@ from wraft.transport.webrtc.signalling.client import (
     InvalidFrame,
     OpenSocket,
     SendText,
-    SignallingSettings,
     StateChanged,
 )
-from wraft.transport.webrtc.signalling.introducer_frames import (
-    IceServer,
-    IceServers,
-    Joined,
-    Left,
-    Refusal,
-    Signal,
-    Welcome,
-)
+from wraft.transport.webrtc.signalling.frames import IceServers, Joined, Left, Signal
 
 ME, OTHER = "1" * 16, "2" * 16
 ROOM = "a" * 64

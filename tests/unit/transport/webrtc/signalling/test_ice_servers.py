@@ -2,8 +2,7 @@
 
 import pytest
 
-from wraft.transport.webrtc.signalling.ice_servers import usable_servers
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
+from wraft.transport.webrtc import IceServer, usable_servers
 
 
 @pytest.mark.parametrize(

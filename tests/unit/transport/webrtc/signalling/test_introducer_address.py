@@ -4,12 +4,12 @@ import re
 
 import pytest
 
-from wraft.transport.webrtc.signalling.introducer_address import (
+from wraft.transport.webrtc.signalling import (
     address_for_room,
     is_introducer_address,
     public_address,
-    room_hash,
 )
+from wraft.transport.webrtc.signalling.addresses import room_hash
 
 ROOM = "0123456789abcdef" * 4
 

@@ -5,13 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.webrtc.signalling.signal_bodies import (
-    Body,
-    Candidate,
-    Wanted,
-    read_body,
-    write_body,
-)
+from wraft.transport.webrtc.signalling.signals import Body, Candidate, Wanted, read_body, write_body
 
 INCARNATION = {"number": 1, "nonce": "a" * 16, "proof": "a" * 64}
 

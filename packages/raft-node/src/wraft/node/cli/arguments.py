@@ -13,8 +13,7 @@ import msgspec
 
 from wraft.node.errors import NodeError
 from wraft.transport.common.cluster_key import InvalidInvitationError, parse_invitation
-from wraft.transport.webrtc import IceServer
-from wraft.transport.webrtc.signalling.ice_servers import usable_servers
+from wraft.transport.webrtc import IceServer, usable_servers
 
 KEY_VARIABLE: Final = "WRAFT_KEY"
 INTRODUCER_VARIABLE: Final = "WRAFT_INTRODUCER"

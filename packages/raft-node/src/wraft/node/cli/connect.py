@@ -12,7 +12,7 @@ from wraft.node.cli.options import add_data_option, data_directory, write_line
 from wraft.node.control.client import ControlClient, RequestFailed
 from wraft.node.control.requests import MakeCode, TakeCode, TakenCode
 from wraft.node.exit_codes import ExitCode
-from wraft.transport.common.events import PeerState
+from wraft.transport.common import PeerState
 
 _ANSWER_TIME: Final = 900.0
 """Seconds in which a person carries the answer of this member to the other device."""

@@ -9,7 +9,7 @@ from pathlib import Path
 from wraft.node.cli.arguments import INTRODUCER_VARIABLE, InvalidArgument, ice_server, ice_servers
 from wraft.node.cli.certificates import add_certificate_options, certificate_files
 from wraft.node.member.network import DEFAULT_LISTEN, Network
-from wraft.transport.webrtc.signalling.introducer_address import is_introducer_address
+from wraft.transport.webrtc.signalling import is_introducer_address
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:

@@ -17,7 +17,7 @@ from wraft.node.member.state_loader import load_state
 from wraft.node.process import logging_setup
 from wraft.node.process.member_process import Settings, run_member
 from wraft.node.process.open_files import raise_file_limit
-from wraft.transport.common.member_id import NAME_DESCRIPTION, is_member_name
+from wraft.transport.common import NAME_DESCRIPTION, is_member_name
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:

@@ -14,7 +14,7 @@ from wraft.core.observability.fault_tolerance import Level, describe_fault_toler
 from wraft.node.cli.members import roles
 from wraft.node.control.requests import Report
 from wraft.node.doctor.cluster import advice_without_majority
-from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
+from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 _COLOURS: Final = {Level.SAFE: "green", Level.FRAGILE: "yellow", Level.HALTED: "red"}
 

@@ -294,7 +294,7 @@ def connector(
     :raises OSError: a certificate cannot be used
     """
     # The transport takes long to load, and a member of this machine does not need it.
-    from wraft.transport.common.link.link import LinkSettings  # noqa: PLC0415  see above
+    from wraft.transport.common import LinkSettings  # noqa: PLC0415  see above
     from wraft.transport.tcp import CertificateFiles, TcpClient, TcpSettings  # noqa: PLC0415
 
     # After a change of members, all commands that may be pending are sent at once.

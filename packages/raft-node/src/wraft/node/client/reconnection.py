@@ -9,7 +9,7 @@ from random import SystemRandom
 from typing import Final, Protocol
 
 from wraft.node.service.messages import Link
-from wraft.transport.common.backoff import retry_delay
+from wraft.transport.common import retry_delay
 
 _FIRST_DELAY: Final = 0.05
 _MAX_DELAY: Final = 2.0

@@ -7,12 +7,11 @@ from typing import TYPE_CHECKING, Protocol, runtime_checkable
 from wraft.node.control.requests import TakenCode
 from wraft.node.errors import NodeError
 from wraft.node.member.network import parts_of
-from wraft.transport.webrtc.connection_codes.code_text import CodeText, find_code
-from wraft.transport.webrtc.errors import CodeFault, CodeRefused
+from wraft.transport.webrtc import CodeFault, CodeRefused, CodeText, find_code
 
 if TYPE_CHECKING:
     from wraft.core import Transport
-    from wraft.transport.webrtc.connection_codes.exchange import CodeExchange
+    from wraft.transport.webrtc.connection_codes import CodeExchange
 
 
 class NotConnected(NodeError):

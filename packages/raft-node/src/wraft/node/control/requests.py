@@ -7,8 +7,8 @@ from typing import Final
 import msgspec
 
 from wraft.core import NodeId, Status
-from wraft.transport.common.events import PeerStats
-from wraft.transport.webrtc.events import IntroducerStatus
+from wraft.transport.common import PeerStats
+from wraft.transport.webrtc import IntroducerStatus
 
 # Every `timeout` is in seconds.
 

@@ -10,7 +10,7 @@ from contextlib import suppress
 from typing import Final
 
 from wraft.node.doctor.finding import Finding
-from wraft.transport.common.events import AddressReport
+from wraft.transport.common import AddressReport
 
 MAX_CLOCK_DIFFERENCE: Final = 5.0
 """Seconds."""
@@ -73,8 +73,7 @@ def _failures(
 
 async def check_listening(listen: str) -> Finding:
     """Say whether a member that is started now can listen."""
-    from wraft.transport.tcp.addresses import parse_address  # noqa: PLC0415  loads slowly
-    from wraft.transport.tcp.listener import Listener  # noqa: PLC0415  likewise
+    from wraft.transport.tcp import Listener, parse_address  # noqa: PLC0415  loads slowly
 
     listener = Listener(parse_address(listen, listen=True), asyncio.Protocol)
     try:

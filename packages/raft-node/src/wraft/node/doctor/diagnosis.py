@@ -21,7 +21,7 @@ from wraft.node.doctor.machine import check_disk_speed, check_free_space, check_
 from wraft.node.exit_codes import ExitCode
 from wraft.node.member.data_directory import ADDRESSES, read_identity
 from wraft.node.member.network import DEFAULT_LISTEN, Network, probe_addresses
-from wraft.transport.common.events import AddressReport
+from wraft.transport.common import AddressReport
 
 
 def examine_running(directory: Path) -> Iterator[Finding]:

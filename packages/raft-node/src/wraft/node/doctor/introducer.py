@@ -8,8 +8,8 @@ import msgspec
 
 from wraft.node.doctor.finding import Finding
 from wraft.node.member.network import Network
-from wraft.transport.webrtc.events import IntroducerStatus
-from wraft.transport.webrtc.signalling.introducer_address import address_with_token, public_address
+from wraft.transport.webrtc import IntroducerStatus
+from wraft.transport.webrtc.signalling import address_with_token, public_address
 
 
 def check_introducers(introducers: Sequence[IntroducerStatus]) -> Iterator[Finding]:

@@ -10,8 +10,8 @@ from wraft.core import NodeId, Storage, Transport
 from wraft.storage.sqlite import SqliteStorage
 
 if TYPE_CHECKING:
-    from wraft.transport.common.events import AddressReport, PeerStats
-    from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
+    from wraft.transport.common import AddressReport, PeerStats
+    from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 
 @runtime_checkable

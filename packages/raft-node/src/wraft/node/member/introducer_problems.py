@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 
 if TYPE_CHECKING:
-    from wraft.transport.webrtc.events import IntroducerStatus
+    from wraft.transport.webrtc import IntroducerStatus
 
 _ADVICE: Final = {
     "bad_token": "Give this member a valid token with --introducer-token-file. The file is read "

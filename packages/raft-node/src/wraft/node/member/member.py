@@ -24,12 +24,12 @@ from wraft.node.member.member_name import default_name
 from wraft.node.member.network import Network, parts_of
 from wraft.node.member.state_loader import reference_of
 from wraft.node.service.client_server import ClientServer
+from wraft.transport.common import NAME_DESCRIPTION, is_member_name, new_member_id
 from wraft.transport.common.cluster_key import cluster_name, parse_invitation
-from wraft.transport.common.member_id import NAME_DESCRIPTION, is_member_name, new_member_id
 
 if TYPE_CHECKING:
     from wraft.node.member.network import Event
-    from wraft.transport.common.events import PeerStats
+    from wraft.transport.common import PeerStats
     from wraft.transport.webrtc import IceServer
 
 Command = TypeVar("Command")

@@ -13,8 +13,7 @@ import msgspec
 
 from wraft.core import InvalidConfig, NodeId, Transport
 from wraft.node.member.adapters import AddressTransport
-from wraft.transport.common.combined import CombinedTransport, PartTransport
-from wraft.transport.common.events import AddressReport
+from wraft.transport.common import AddressReport, CombinedTransport, PartTransport
 from wraft.transport.webrtc import IceServer, TransportEvent
 
 if TYPE_CHECKING:

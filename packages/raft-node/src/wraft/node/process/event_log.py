@@ -10,9 +10,9 @@ import msgspec
 from wraft.core import NodeId
 from wraft.core.observability import events
 from wraft.node.member.introducer_problems import explain_refusal, for_operator
-from wraft.transport.common import events as common_events
-from wraft.transport.webrtc import events as transport_events
-from wraft.transport.webrtc.signalling.client import RETRY_SOON
+from wraft.transport import common as common_events
+from wraft.transport import webrtc as transport_events
+from wraft.transport.webrtc.signalling import RETRY_SOON
 
 TransportEvent = transport_events.TransportEvent | common_events.AddressFailed
 

@@ -20,9 +20,8 @@ from wraft.core.wire.messages import Greeting, RequestVote
 from wraft.node.member.adapters import IntroducerTransport, TransportWithStats
 from wraft.node.member.introducer_problems import for_operator
 from wraft.node.member.network import Network, parts_of
-from wraft.transport.common.events import PeerState
-from wraft.transport.common.member_id import new_member_id
-from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
+from wraft.transport.common import PeerState, new_member_id
+from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 CONNECT_TIMEOUT: Final = 10.0
 """Seconds to connect to the peers in the room."""

@@ -12,7 +12,7 @@ from wraft.core import Status
 from wraft.core.observability.events import Event, Halted
 from wraft.node.exit_codes import ExitCode
 from wraft.node.process.event_log import TransportEvent, log_event
-from wraft.transport.common.events import SupersededBy
+from wraft.transport.common import SupersededBy
 
 _SIGNALS: Final = (signal.SIGTERM, signal.SIGINT)
 

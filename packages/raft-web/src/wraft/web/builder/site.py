@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from wraft.transport.webrtc.signalling.broker_address import is_broker_address
+from wraft.transport.webrtc.signalling import is_broker_address
 from wraft.web.builder.archives import pack
 from wraft.web.builder.bytecode import compiled_stdlib
 from wraft.web.builder.errors import BuildError

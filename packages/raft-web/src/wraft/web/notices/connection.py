@@ -9,14 +9,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
-from wraft.transport.common.events import (
+from wraft.transport.common import (
     ConnectionFailed,
     LossReason,
     OlderIncarnationSeen,
     PeerConnected,
     SupersededBy,
 )
-from wraft.transport.webrtc.events import NotAuthenticated, PeerLeft, TransportEvent
+from wraft.transport.webrtc import NotAuthenticated, PeerLeft, TransportEvent
 
 if TYPE_CHECKING:
     pass
@@ -54,7 +54,7 @@ class ConnectionProblems:
     def describe(self, introducer: str, reason: str | None, *, offline: bool = False) -> str:
         """Say what fails and what to do; "" if nothing does.
 
-        :param introducer: a `wraft.transport.webrtc.events.IntroducerState`
+        :param introducer: a `wraft.transport.webrtc.IntroducerState`
         :param reason: what the introducer says if it refuses this device
         :param offline: the browser knows that it has no network
         """

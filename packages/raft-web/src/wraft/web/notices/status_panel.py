@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from wraft.core import Status
-    from wraft.transport.webrtc.events import IntroducerStatus
+    from wraft.transport.webrtc import IntroducerStatus
 
 _INTRODUCER: Final = {
     "connecting": "connecting",
@@ -23,7 +23,7 @@ _INTRODUCER: Final = {
     "lost": "offline (only newcomers need it)",
     "refused": "refuses this device",
 }
-"""The texts for the states of `wraft.transport.webrtc.events.IntroducerState`."""
+"""The texts for the states of `wraft.transport.webrtc.IntroducerState`."""
 
 _DURABILITY: Final = {
     Durability.DISK: "on disk: a browser crash loses nothing",

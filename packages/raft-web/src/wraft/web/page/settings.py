@@ -10,10 +10,7 @@ from typing import Final
 import msgspec
 
 from wraft.transport.common.cluster_key import Durability
-from wraft.transport.webrtc.signalling.introducer_address import (
-    ADDRESS_DESCRIPTION,
-    is_introducer_address,
-)
+from wraft.transport.webrtc.signalling import ADDRESS_DESCRIPTION, is_introducer_address
 
 _PATH: Final = re.compile(r"/\S*")
 _URL: Final = re.compile(r"(/|https?://[^\s/])\S*")

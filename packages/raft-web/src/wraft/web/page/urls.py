@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from typing import Final, NamedTuple
 
 from wraft.transport.common.cluster_key import is_key
-from wraft.transport.webrtc.connection_codes.code_text import CodeText, find_code
+from wraft.transport.webrtc import CodeText, find_code
 
 # --- the fragment ---------------------------------------------------------------------------------
 

@@ -9,10 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Final
 
-from wraft.transport.common.events import PeerState
-from wraft.transport.webrtc.connection_codes.code_format import is_offer
-from wraft.transport.webrtc.connection_codes.code_text import find_code
-from wraft.transport.webrtc.errors import CodeFault, CodeRefused
+from wraft.transport.common import PeerState
+from wraft.transport.webrtc import CodeFault, CodeRefused, find_code
+from wraft.transport.webrtc.connection_codes import is_offer
 from wraft.web.page.messages import error_text
 from wraft.web.page.urls import code_link, format_code
 

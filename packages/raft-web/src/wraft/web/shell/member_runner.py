@@ -14,7 +14,7 @@ from wraft.core.journal.recovery import recover_from_survivor
 from wraft.core.journal.startup import prepare_bootstrap
 from wraft.core.types import name_of
 from wraft.storage.localstorage import free_space, lock_member
-from wraft.transport.common.member_id import new_member_id
+from wraft.transport.common import new_member_id
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
 from wraft.web.app import RefusalPage
 from wraft.web.notices.connection import (
@@ -41,8 +41,8 @@ from wraft.web.storage.cluster_store import (
 )
 
 if TYPE_CHECKING:
+    from wraft.transport.webrtc import TransportEvent
     from wraft.transport.webrtc.browser.transport import BrowserTransport
-    from wraft.transport.webrtc.events import TransportEvent
     from wraft.web.app import Page
     from wraft.web.dom import JsElement, JsWindow
     from wraft.web.services import Services

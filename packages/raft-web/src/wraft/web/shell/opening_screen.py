@@ -82,7 +82,7 @@ def describe_opening(
 ) -> Opening:
     """Return the text of the screen.
 
-    :param introducer: a `wraft.transport.webrtc.events.IntroducerState`
+    :param introducer: a `wraft.transport.webrtc.IntroducerState`
     :param peers: the `PeerState` of each other device that opened the link.
         Devices without the data need no connection to each other
     :param problem: see `notices.connection`

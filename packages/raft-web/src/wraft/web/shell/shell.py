@@ -17,8 +17,9 @@ from pyodide.ffi import JsException, to_js
 from wraft.core import StorageInUse
 from wraft.storage.indexeddb import Browser, this_browser
 from wraft.storage.localstorage import Area, MemberLock, local_area, lock_member
+from wraft.transport.common import LinkSettings
 from wraft.transport.common.cluster_key import new_key
-from wraft.transport.webrtc import LinkSettings, MeshSettings
+from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.web.app import Page
 from wraft.web.dom import JsElement

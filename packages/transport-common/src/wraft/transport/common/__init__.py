@@ -1,5 +1,44 @@
 """What all transports between members share.
 
-`link` turns any ordered, reliable channel into a connection between two members. `fencing` stops
-the older of two incarnations of a member.
+A user of a transport needs the names below, and the module `cluster_key`.
+
+The other modules are for those who write a transport. `link` turns any ordered, reliable channel
+into a connection between two members. `fencing` stops the older of two incarnations of a member.
 """
+
+from wraft.transport.common.backoff import retry_delay
+from wraft.transport.common.combined import CombinedTransport, PartTransport
+from wraft.transport.common.events import (
+    AddressFailed,
+    AddressReport,
+    ConnectionFailed,
+    LossReason,
+    OlderIncarnationSeen,
+    PeerConnected,
+    PeerLost,
+    PeerState,
+    PeerStats,
+    SupersededBy,
+)
+from wraft.transport.common.member_id import NAME_DESCRIPTION, is_member_name, new_member_id
+from wraft.transport.common.settings import LinkSettings
+
+__all__ = [
+    "NAME_DESCRIPTION",
+    "AddressFailed",
+    "AddressReport",
+    "CombinedTransport",
+    "ConnectionFailed",
+    "LinkSettings",
+    "LossReason",
+    "OlderIncarnationSeen",
+    "PartTransport",
+    "PeerConnected",
+    "PeerLost",
+    "PeerState",
+    "PeerStats",
+    "SupersededBy",
+    "is_member_name",
+    "new_member_id",
+    "retry_delay",
+]

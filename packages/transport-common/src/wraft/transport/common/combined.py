@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from typing import Protocol, runtime_checkable
 
 from wraft.transport.common.events import PeerState, PeerStats
-from wraft.transport.common.link.observer import LinkObserver
+from wraft.transport.common.link import LinkObserver
 
 
 class PartTransport(Protocol):

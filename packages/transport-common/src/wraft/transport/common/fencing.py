@@ -14,11 +14,8 @@ from collections.abc import Callable
 from functools import partial
 from typing import Protocol
 
-from wraft.transport.common.authentication import IncarnationAuthenticator
-from wraft.transport.common.callbacks import Callbacks
-from wraft.transport.common.events import OlderIncarnationSeen
-from wraft.transport.common.incarnations import Incarnation, IncarnationHistory, IncarnationsSeen
-from wraft.transport.common.link.framing import (
+from wraft.transport.common.events import Callbacks, OlderIncarnationSeen
+from wraft.transport.common.framing import (
     Earlier,
     FrameError,
     IncarnationFrame,
@@ -27,13 +24,19 @@ from wraft.transport.common.link.framing import (
     decode,
     encode,
 )
-from wraft.transport.common.link.link import Channel, Link
+from wraft.transport.common.incarnations import (
+    Incarnation,
+    IncarnationAuthenticator,
+    IncarnationHistory,
+    IncarnationsSeen,
+)
+from wraft.transport.common.link import Channel, Link
 
 _ANSWER_TIMEOUT = 3.0
 """Seconds that an older incarnation has to answer before its connection is closed."""
 
 
-class Connection(Channel, Protocol):
+class ClosableChannel(Channel, Protocol):
     """A connection to a peer, with one channel."""
 
     def close(self) -> None:
@@ -47,7 +50,7 @@ class Peering(Protocol):
     """Takes each frame of the channel."""
 
     @property
-    def connection(self) -> Connection:
+    def connection(self) -> ClosableChannel:
         """The connection."""
 
     @property

@@ -4,8 +4,8 @@ import re
 from collections.abc import Callable
 from typing import Final, Generic, Protocol, TypeVar
 
-from wraft.transport.common.callbacks import Callbacks
 from wraft.transport.common.cluster_key import key_bytes
+from wraft.transport.common.events import Callbacks
 from wraft.transport.common.incarnations import IncarnationHistory
 from wraft.transport.common.member_id import is_member_id
 

@@ -26,3 +26,23 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
             kind = "whole" if is_whole else "finite"
             least = "0 or more" if name in self.may_be_zero else "above 0"
             raise ValueError(f"{name} is {value!r}, but must be a {kind} number {least}")
+
+
+class LinkSettings(Settings, frozen=True, kw_only=True):
+    """The limits of a link, in bytes and seconds."""
+
+    may_be_zero: ClassVar[frozenset[str]] = frozenset({"overtake_after"})
+
+    max_payload: int = 4 * 2**20
+    """The largest message that this member sends or accepts."""
+    send_limit: int = 2**20
+    """`send` returns False while more than this waits."""
+    channel_limit: int = 256 * 2**10
+    """How much of large messages is in the channel at a time. The rest waits in the link, where
+    small messages can overtake it. `MeshSettings` demands more than `LOW_THRESHOLD`."""
+    overtake_after: float = 0.2
+    """How long a small message waits for large ones before it overtakes them."""
+    ping_interval: float = 1.0
+    """The length of a round; a peer that was silent for one is pinged."""
+    dead_after: float = 6.0
+    """A peer that is silent for this long is dead, but not before two pings."""

@@ -10,8 +10,8 @@ import ssl
 from collections.abc import Callable
 from typing import Final, Protocol, cast
 
-from wraft.transport.common.link.framing import MAX_FRAME, FrameError
-from wraft.transport.common.link.link import LOW_THRESHOLD
+from wraft.transport.common.framing import MAX_FRAME, FrameError
+from wraft.transport.common.link import LOW_THRESHOLD
 from wraft.transport.tcp.certificates import Tls, expiry_of_peer, fingerprint_of_peer
 from wraft.transport.tcp.control_frames import CONTROL, LENGTH, MAX_CONTROL
 
@@ -26,23 +26,23 @@ _CLOSE_TIMEOUT: Final = 10.0
 class ConnectionOwner(Protocol):
     """Is told what happens to a connection."""
 
-    def on_accepted(self, connection: "Connection") -> None:
+    def on_accepted(self, connection: "TlsConnection") -> None:
         """A client has connected, and has proved nothing yet."""
 
-    def on_encrypted(self, connection: "Connection") -> None:
+    def on_encrypted(self, connection: "TlsConnection") -> None:
         """The TLS handshake is complete."""
 
-    def on_control(self, connection: "Connection", frame: bytes) -> None:
+    def on_control(self, connection: "TlsConnection", frame: bytes) -> None:
         """A control frame arrived. May raise `FrameError`."""
 
-    def on_lost(self, connection: "Connection", detail: str) -> None:
+    def on_lost(self, connection: "TlsConnection", detail: str) -> None:
         """The connection ended, and not by `close`."""
 
-    def on_released(self, connection: "Connection") -> None:
+    def on_released(self, connection: "TlsConnection") -> None:
         """The socket is closed. Always the last call."""
 
 
-class Connection(asyncio.Protocol):
+class TlsConnection(asyncio.Protocol):
     """A `Channel` for a link. After `close` it reports nothing.
 
     :param max_unproved: bytes that the other end may send before `is_proved` is set

@@ -16,8 +16,8 @@ from typing import Annotated, Final
 import msgspec
 
 from wraft.transport.common.cluster_key import key_bytes
+from wraft.transport.common.framing import FrameError
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.common.link.framing import FrameError
 from wraft.transport.common.member_id import MEMBER_ID
 from wraft.transport.tcp.addresses import MAX_LENGTH
 
@@ -94,7 +94,7 @@ class Prover:
     def encode(self, identity: Identity, own: bytes, peer: bytes) -> bytes:
         """Return the first frame.
 
-        :param own: the name of this end: see `Connection.ends`
+        :param own: the name of this end: see `TlsConnection.ends`
         :param peer: that of the other end
         """
         content = msgspec.json.encode(identity)

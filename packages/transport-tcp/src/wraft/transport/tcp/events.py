@@ -1,6 +1,6 @@
 """The events of a TCP transport."""
 
-from wraft.transport.common.events import (
+from wraft.transport.common import (
     AddressFailed,
     ConnectionFailed,
     OlderIncarnationSeen,

@@ -2,12 +2,15 @@
 
 import asyncio
 import errno
+import ipaddress
 import logging
 import socket
+from collections import defaultdict
 from collections.abc import Callable
 from typing import Final
 
 from wraft.transport.tcp.addresses import Address
+from wraft.transport.tcp.connection import TlsConnection
 
 _BACKLOG: Final = 1024
 """Connections that may wait until they are accepted."""
@@ -106,3 +109,53 @@ class Listener:
                 if error.errno in {errno.EMFILE, errno.ENFILE, errno.ENOBUFS, errno.ENOMEM}:
                     _log.warning("cannot accept connections: %s", error.strerror)
                     await asyncio.sleep(_PAUSE)
+
+
+# ---------------------------------------------------------------------------------------- strangers
+
+
+class PendingConnections:
+    """Accepted connections that have proved nothing yet. They must not keep a member out.
+
+    There is room for `limit` of them. A new connection takes the place of the oldest one from the
+    address that has the most. So who opens many connections competes with himself, and a member has
+    the time that it takes to fill all places to prove who it is.
+    """
+
+    def __init__(self, limit: int) -> None:
+        self._limit = limit
+        self._networks: defaultdict[str, dict[TlsConnection, None]] = defaultdict(dict)
+        self._places: dict[TlsConnection, str] = {}
+
+    def __len__(self) -> int:
+        return len(self._places)
+
+    def add(self, connection: TlsConnection) -> None:
+        """Add a new connection, and close another one if there are too many."""
+        if len(self._places) >= self._limit:
+            largest = max(self._networks, key=lambda network: len(self._networks[network]))
+            oldest = next(iter(self._networks[largest]))
+            self.remove(oldest)
+            oldest.abort()
+        network = _network(connection.peer_host())
+        self._networks[network][connection] = None
+        self._places[connection] = network
+
+    def remove(self, connection: TlsConnection) -> None:
+        """Remove a connection that has proved who it is, or has ended. Idempotent."""
+        network = self._places.pop(connection, None)
+        if network is not None:
+            del self._networks[network][connection]
+            if not self._networks[network]:
+                del self._networks[network]
+
+
+def _network(host: str) -> str:
+    """Return what one machine can choose its addresses from: an IPv4 address, or an IPv6 /48."""
+    try:
+        address = ipaddress.ip_address(host.partition("%")[0])
+    except ValueError:
+        return ""
+    if isinstance(address, ipaddress.IPv6Address) and address.ipv4_mapped is None:
+        return address.exploded[:14]
+    return str(address)

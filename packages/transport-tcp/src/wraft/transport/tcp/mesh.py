@@ -1,26 +1,31 @@
 """The connections of one member to all others: who is at each end, and what to connect to next."""
 
+from __future__ import annotations
+
 import asyncio
 import secrets
 import time
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from random import SystemRandom
 
 import msgspec
 
-from wraft.transport.common.authentication import IncarnationAuthenticator
-from wraft.transport.common.callbacks import Callbacks
-from wraft.transport.common.events import AddressFailed, SupersededBy
+from wraft.transport.common import AddressFailed, SupersededBy
+from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
-from wraft.transport.common.incarnations import Incarnation, IncarnationHistory
-from wraft.transport.common.link.framing import FrameError, Yielded, encode
-from wraft.transport.common.link.observer import LinkObserver
+from wraft.transport.common.framing import FrameError, Yielded, encode
+from wraft.transport.common.incarnations import (
+    Incarnation,
+    IncarnationAuthenticator,
+    IncarnationHistory,
+)
+from wraft.transport.common.link import LinkObserver
 from wraft.transport.common.member_id import name_of
-from wraft.transport.tcp.address_book import AddressBook, AddressStore
+from wraft.transport.tcp.address_book import AddressBook, AddressStore, OwnAddresses
 from wraft.transport.tcp.addresses import Address
 from wraft.transport.tcp.certificates import Certificates
-from wraft.transport.tcp.clients.served_clients import ServedClients
-from wraft.transport.tcp.connection import Connection
+from wraft.transport.tcp.client_link import ServedClients
+from wraft.transport.tcp.connection import TlsConnection
 from wraft.transport.tcp.control_frames import (
     CLIENT,
     Addresses,
@@ -32,10 +37,8 @@ from wraft.transport.tcp.control_frames import (
 )
 from wraft.transport.tcp.dialer import Dialer, Turn
 from wraft.transport.tcp.events import TcpEvent
-from wraft.transport.tcp.interest import Interest
-from wraft.transport.tcp.own_addresses import OwnAddresses
+from wraft.transport.tcp.listener import PendingConnections
 from wraft.transport.tcp.peer_links import Peering, PeerLinks
-from wraft.transport.tcp.pending import PendingConnections
 from wraft.transport.tcp.settings import TcpSettings
 
 
@@ -90,9 +93,9 @@ class Mesh:
         self._connected = self.links.connected
         self._dialer = self._make_dialer()
         self._pending = PendingConnections(settings.connect.max_pending)
-        self._open: dict[Connection, float] = {}
+        self._open: dict[TlsConnection, float] = {}
         """All connections, and until when each must have a link."""
-        self._peerings: dict[Connection, Peering] = {}
+        self._peerings: dict[TlsConnection, Peering] = {}
         """Those whose peer has proved who it is."""
         self._released = asyncio.Event()
         self._next_round = 0.0
@@ -110,9 +113,9 @@ class Mesh:
             settings=self._settings.connect,
         )
 
-    def make_connection(self, *, server: bool) -> Connection:
+    def make_connection(self, *, server: bool) -> TlsConnection:
         """Make the protocol of a new connection."""
-        return Connection(
+        return TlsConnection(
             self,
             self._certificates.current(),
             server=server,
@@ -221,7 +224,7 @@ class Mesh:
 
     # ---------------------------------------------------------------------- reports of connections
 
-    def on_accepted(self, connection: Connection) -> None:
+    def on_accepted(self, connection: TlsConnection) -> None:
         """See `ConnectionOwner`."""
         if self._callbacks.stopped:
             connection.abort()
@@ -229,13 +232,13 @@ class Mesh:
         self._open[connection] = self._loop.time() + self._settings.connect.timeout
         self._pending.add(connection)
 
-    def on_encrypted(self, connection: Connection) -> None:
+    def on_encrypted(self, connection: TlsConnection) -> None:
         """See `ConnectionOwner`."""
         if not connection.is_server:
             self._open[connection] = self._loop.time() + self._settings.connect.timeout
             self._identify(connection, "0" * 16)
 
-    def on_control(self, connection: Connection, frame: bytes) -> None:
+    def on_control(self, connection: TlsConnection, frame: bytes) -> None:
         """See `ConnectionOwner`."""
         if not connection.is_proved:
             self._on_identity(connection, frame)
@@ -250,7 +253,7 @@ class Mesh:
             self.links.choose(peering, info)
         peering.info = info
 
-    def on_lost(self, connection: Connection, detail: str) -> None:
+    def on_lost(self, connection: TlsConnection, detail: str) -> None:
         """See `ConnectionOwner`."""
         if connection in self._peerings:
             self.links.on_lost(connection, detail)
@@ -258,7 +261,7 @@ class Mesh:
         else:
             self.clients.on_lost(connection, detail)
 
-    def on_released(self, connection: Connection) -> None:
+    def on_released(self, connection: TlsConnection) -> None:
         """See `ConnectionOwner`."""
         self._pending.remove(connection)
         self.clients.on_released(connection)
@@ -269,7 +272,7 @@ class Mesh:
 
     # ------------------------------------------------------------------------------- who is there
 
-    def _identify(self, connection: Connection, name: str) -> None:
+    def _identify(self, connection: TlsConnection, name: str) -> None:
         identity = Identity(
             member=self._member,
             process=self._process,
@@ -279,7 +282,7 @@ class Mesh:
         )
         connection.send_control(self._prover.encode(identity, *connection.ends))
 
-    def _on_identity(self, connection: Connection, frame: bytes) -> None:
+    def _on_identity(self, connection: TlsConnection, frame: bytes) -> None:
         try:
             identity = self._prover.decode(frame, *connection.ends)
         except NotAccepted as error:
@@ -304,7 +307,7 @@ class Mesh:
             self._peerings[connection] = peering
             self._inform(peering, self.book.entries)
 
-    def _is_older_clone(self, connection: Connection, identity: Identity) -> bool:
+    def _is_older_clone(self, connection: TlsConnection, identity: Identity) -> bool:
         """Whether an older incarnation of this member is at the other end.
 
         If a newer one is there, this member stops.
@@ -350,3 +353,41 @@ class Mesh:
             self._inform(peering, news)
         self.clients.inform(news)
         self._wake()
+
+
+class Interest:
+    """The peers that this member needs, and whether it accepts others.
+
+    :param patience: seconds without a needed peer after which the member connects to all: it may
+        know old ones only
+    """
+
+    def __init__(self, patience: float) -> None:
+        self._patience = patience
+        self._needed: frozenset[str] | None = None
+        self._accepts_others = True
+        self._lonely_since: float | None = None
+
+    def choose(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
+        """Set the needed peers; None: all."""
+        self._needed, self._accepts_others = needed, accept_others
+        self._lonely_since = None
+
+    def needs_all(self, now: float, connected: Collection[str]) -> bool:
+        """Whether this member needs everyone now."""
+        if self._needed is None:
+            return True
+        if self._needed.intersection(connected) if self._needed else connected:
+            self._lonely_since = None
+            return False
+        if self._lonely_since is None:
+            self._lonely_since = now
+        return now - self._lonely_since >= self._patience
+
+    def needs(self, peer: str, now: float, connected: Collection[str]) -> bool:
+        """Whether this member needs a connection to this peer."""
+        return self.needs_all(now, connected) or (self._needed is not None and peer in self._needed)
+
+    def accepts(self, peer: str, now: float, connected: Collection[str]) -> bool:
+        """Whether this member accepts a connection that only the peer needs."""
+        return self._accepts_others or self.needs(peer, now, connected)

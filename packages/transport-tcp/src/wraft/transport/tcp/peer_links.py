@@ -11,21 +11,21 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from wraft.transport.common.callbacks import Callbacks
-from wraft.transport.common.events import (
+from wraft.transport.common import (
     ConnectionFailed,
+    LinkSettings,
     LossReason,
     PeerConnected,
     PeerLost,
     PeerState,
     PeerStats,
 )
+from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
+from wraft.transport.common.framing import SUPERSEDED, Superseded, decode
 from wraft.transport.common.incarnations import Comparison
-from wraft.transport.common.link.framing import SUPERSEDED, Superseded, decode
-from wraft.transport.common.link.link import LEAVING, Link, LinkSettings
-from wraft.transport.common.link.observer import LinkObserver
-from wraft.transport.tcp.connection import Connection
+from wraft.transport.common.link import LEAVING, Link, LinkObserver
+from wraft.transport.tcp.connection import TlsConnection
 from wraft.transport.tcp.control_frames import Identity, PeerInfo
 from wraft.transport.tcp.events import TcpEvent
 
@@ -41,7 +41,9 @@ class Peering:
 
     __slots__ = ("connection", "identity", "info", "link", "name")
 
-    def __init__(self, connection: Connection, identity: Identity, name: str, link: Link) -> None:
+    def __init__(
+        self, connection: TlsConnection, identity: Identity, name: str, link: Link
+    ) -> None:
         self.connection = connection
         self.identity = identity
         self.name = name
@@ -102,7 +104,7 @@ class PeerLinks:
 
     # --------------------------------------------------------------------------------- a connection
 
-    def add(self, connection: Connection, identity: Identity, name: str) -> Peering | None:
+    def add(self, connection: TlsConnection, identity: Identity, name: str) -> Peering | None:
         """Take a connection whose peer is known now. None: it is of an older incarnation."""
         peer = identity.member
         link = Link(
@@ -182,7 +184,7 @@ class PeerLinks:
             else:
                 self.drop(peering, LossReason.UNNEEDED, "neither member needs the connection")
 
-    def on_lost(self, connection: Connection, detail: str) -> None:
+    def on_lost(self, connection: TlsConnection, detail: str) -> None:
         """A connection ended."""
         for peering in self.current.values():
             if peering.connection is connection:

@@ -2,7 +2,7 @@
 
 import msgspec
 
-from wraft.transport.common.link.link import LinkSettings
+from wraft.transport.common import LinkSettings
 from wraft.transport.common.settings import Settings
 
 

@@ -5,24 +5,21 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 from typing import TYPE_CHECKING
 
-from wraft.transport.common.events import AddressFailed, AddressReport, PeerStats
-from wraft.transport.common.link.observer import LinkObserver
+from wraft.transport.common import AddressFailed, AddressReport, PeerStats
+from wraft.transport.common.link import LinkObserver
 from wraft.transport.common.member_transport import MemberTransport
-from wraft.transport.tcp.address_book import AddressBook, AddressStore
+from wraft.transport.tcp.address_book import AddressBook, AddressStore, OwnAddresses
 from wraft.transport.tcp.addresses import Address, parse_address, parse_addresses
 from wraft.transport.tcp.certificates import Certificates, DerivedCertificates
-from wraft.transport.tcp.clients.client_link import ClientLink
-from wraft.transport.tcp.clients.probe import probe
-from wraft.transport.tcp.clients.served_clients import Served
+from wraft.transport.tcp.client import probe
+from wraft.transport.tcp.client_link import ClientLink, Served
 from wraft.transport.tcp.events import TcpEvent
-from wraft.transport.tcp.interest import Interest
 from wraft.transport.tcp.listener import Listener, is_any
-from wraft.transport.tcp.mesh import Mesh
-from wraft.transport.tcp.own_addresses import OwnAddresses
+from wraft.transport.tcp.mesh import Interest, Mesh
 from wraft.transport.tcp.settings import TcpSettings
 
 if TYPE_CHECKING:
-    from wraft.transport.tcp.discovery.multicast_dns import MulticastDns
+    from wraft.transport.tcp.multicast_dns import MulticastDns
 
 _CLOSE_TIMEOUT = 1.0
 """Seconds that `stop` waits for a peer that does not read."""
@@ -125,10 +122,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
 
     def _make_discovery(self) -> MulticastDns:
         try:
-            from wraft.transport.tcp.discovery.multicast_dns import (  # noqa: PLC0415  an extra
-                SERVICE,
-                MulticastDns,
-            )
+            from wraft.transport.tcp.multicast_dns import SERVICE, MulticastDns  # noqa: PLC0415  an extra
         except ModuleNotFoundError as error:
             raise ModuleNotFoundError(
                 f"discover needs {error.name}: pip install 'wraft-transport-tcp[mdns]'",

@@ -1,23 +1,18 @@
 """A mesh of WebRTC data channels between the members of a cluster.
 
-`wraft.transport.webrtc.browser.transport` has the transport of a browser window, and
-`wraft.transport.webrtc.native.transport` that of a process. They are not imported here: the first
-needs Pyodide and the second aiortc.
+These modules are public, too. They are not imported here, because they take longer to load:
+
+- `browser.transport` has the transport of a browser window, and needs Pyodide.
+- `native.transport` has the transport of a process, and needs aiortc.
+- `connection_codes` connects members without an introducer.
+- `signalling` has the addresses and the frames of introducers.
+- `browser.event_handlers` sets Python functions as JavaScript event handlers.
+
+`wraft.transport.common` has the events and settings that all transports share.
 """
 
-from wraft.transport.common.cluster_key import room_id
-from wraft.transport.common.events import (
-    ConnectionFailed,
-    LossReason,
-    OlderIncarnationSeen,
-    PeerConnected,
-    PeerLost,
-    PeerState,
-    PeerStats,
-    SupersededBy,
-)
-from wraft.transport.common.link.link import LinkSettings
-from wraft.transport.webrtc.errors import TransportError, WebRTCUnavailable
+from wraft.transport.webrtc.code_text import CodeText, find_code
+from wraft.transport.webrtc.errors import CodeFault, CodeRefused, TransportError, WebRTCUnavailable
 from wraft.transport.webrtc.events import (
     IntroducerChanged,
     IntroducerRefused,
@@ -29,37 +24,30 @@ from wraft.transport.webrtc.events import (
     SignalIgnored,
     TransportEvent,
 )
-from wraft.transport.webrtc.mesh.mesh_settings import MeshSettings
-from wraft.transport.webrtc.mesh.network_paths import NetworkPath
-from wraft.transport.webrtc.mesh.peer_negotiation import NegotiationSettings
-from wraft.transport.webrtc.signalling.client import SignallingSettings
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
+from wraft.transport.webrtc.ice import TURN_ERRORS, IceServer, NetworkPath, usable_servers
+from wraft.transport.webrtc.settings import MeshSettings, NegotiationSettings, SignallingSettings
 
 __all__ = [
-    "ConnectionFailed",
+    "TURN_ERRORS",
+    "CodeFault",
+    "CodeRefused",
+    "CodeText",
     "IceServer",
     "IntroducerChanged",
     "IntroducerRefused",
     "IntroducerState",
     "IntroducerStatus",
-    "LinkSettings",
-    "LossReason",
     "MeshSettings",
     "NegotiationSettings",
     "NetworkPath",
     "NotAuthenticated",
-    "OlderIncarnationSeen",
-    "PeerConnected",
     "PeerJoined",
     "PeerLeft",
-    "PeerLost",
-    "PeerState",
-    "PeerStats",
     "SignalIgnored",
     "SignallingSettings",
-    "SupersededBy",
     "TransportError",
     "TransportEvent",
     "WebRTCUnavailable",
-    "room_id",
+    "find_code",
+    "usable_servers",
 ]

@@ -23,7 +23,7 @@ class WebRTCUnavailable(TransportError):
 class CodeFault(enum.Enum):
     """Why a connection code cannot be used."""
 
-    INCOMPLETE = "it is not a whole code, or the code of another session"
+    INCOMPLETE = "it is not a whole code, or the code of another cluster"
     OWN = "this member made it"
     OUTDATED = "it answers an offer that this member does not have any more"
     CONNECTED = "its member is connected already"

@@ -4,7 +4,7 @@ import enum
 
 import msgspec
 
-from wraft.transport.common.events import (
+from wraft.transport.common import (
     ConnectionFailed,
     OlderIncarnationSeen,
     PeerConnected,

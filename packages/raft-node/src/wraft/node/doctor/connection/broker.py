@@ -8,17 +8,11 @@ from typing import Final
 import msgspec
 
 from wraft.node.doctor.connection.failure import StepFailed
+from wraft.transport.common import new_member_id
 from wraft.transport.common.cluster_key import Durability, new_key
-from wraft.transport.common.member_id import new_member_id
-from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
-from wraft.transport.webrtc.native.transport import load_mqtt
-from wraft.transport.webrtc.signalling.introducer_frames import (
-    IceServer,
-    Refusal,
-    ServerFrame,
-    Welcome,
-    decode,
-)
+from wraft.transport.webrtc import IceServer
+from wraft.transport.webrtc.native.transport import open_broker_socket
+from wraft.transport.webrtc.signalling import Refusal, ServerFrame, Socket, Welcome, decode
 
 TIMEOUT: Final = 15.0
 """Seconds for the whole step."""
@@ -32,7 +26,7 @@ async def enter_room_at_broker(address: str) -> list[IceServer]:
     visitor = _Visitor()
     closing: list[asyncio.Task[None]] = []
     key = new_key(Durability.DISK)
-    visitor.socket = BrokerSocket(address, key, visitor, load_mqtt(), on_closing=closing.append)
+    visitor.socket = open_broker_socket(address, key, visitor, on_closing=closing.append)
     try:
         async with asyncio.timeout(TIMEOUT):
             frame = await visitor.answer
@@ -57,7 +51,7 @@ class _Visitor:
     """The owner of the socket. `answer` is its first frame, or None if it closed."""
 
     def __init__(self) -> None:
-        self.socket: BrokerSocket
+        self.socket: Socket
         self.answer: asyncio.Future[ServerFrame | None] = asyncio.Future()
 
     def on_opened(self) -> None:

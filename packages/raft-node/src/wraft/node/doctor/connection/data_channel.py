@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from typing import Final
 
 from wraft.node.doctor.connection.failure import StepFailed
+from wraft.transport.common import new_member_id
 from wraft.transport.common.cluster_key import Durability, new_key
-from wraft.transport.common.member_id import new_member_id
+from wraft.transport.webrtc import IceServer
 from wraft.transport.webrtc.native.transport import NativeTransport
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
 
 _TIMEOUT: Final = 40.0
 """Seconds. Servers that do not respond delay each of the two members by five or more, and after 15

@@ -9,7 +9,7 @@ from typing import Any, Literal, NamedTuple
 from aiortc.rtcicetransport import parse_stun_turn_uri
 
 from wraft.node.doctor.connection.failure import StepFailed
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
+from wraft.transport.webrtc import IceServer
 
 Transport = Literal["udp", "tcp", "tls"]
 

@@ -10,7 +10,7 @@ from aioice import stun
 from aioice.turn import TurnTransport, create_turn_endpoint
 
 from wraft.node.doctor.connection.failure import StepFailed
-from wraft.transport.webrtc.mesh.turn_errors import REASONS
+from wraft.transport.webrtc import TURN_ERRORS
 
 if TYPE_CHECKING:
     from collections.abc import AsyncIterator
@@ -90,7 +90,7 @@ async def _relayed_address(server: IceUrl) -> AsyncIterator[tuple[TurnTransport,
 
 
 def _explain(server: IceUrl, code: int) -> StepFailed:
-    reason = REASONS.get(code, "error")
+    reason = TURN_ERRORS.get(code, "error")
     if code == _UNAUTHORIZED:
         advice = (
             "Give the TURN server and the introducer the same secret, and set the clocks of both."

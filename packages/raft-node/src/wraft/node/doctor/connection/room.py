@@ -12,15 +12,9 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketExce
 
 from wraft.node.doctor.connection.failure import StepFailed
 from wraft.node.member.introducer_problems import explain_refusal
-from wraft.transport.common.member_id import new_member_id
-from wraft.transport.webrtc.native.websocket import loopback_address
-from wraft.transport.webrtc.signalling.introducer_frames import (
-    PROTOCOL,
-    IceServer,
-    Refusal,
-    Welcome,
-    decode,
-)
+from wraft.transport.common import new_member_id
+from wraft.transport.webrtc import IceServer
+from wraft.transport.webrtc.signalling import PROTOCOL, Refusal, Welcome, decode, loopback_address
 
 TIMEOUT: Final = 10.0
 """Seconds for each step."""

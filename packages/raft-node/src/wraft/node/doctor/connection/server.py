@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 from urllib.parse import urlsplit
 
 from wraft.node.doctor.connection.failure import StepFailed
-from wraft.transport.webrtc.native.websocket import loopback_address
+from wraft.transport.webrtc.signalling import loopback_address
 
 TIMEOUT: Final = 5.0
 """Seconds for one step."""

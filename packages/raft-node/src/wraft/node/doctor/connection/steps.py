@@ -18,9 +18,12 @@ from wraft.node.doctor.connection.room import enter_room, open_websocket
 from wraft.node.doctor.connection.server import check_certificate, connect, find_address, parse_url
 from wraft.node.doctor.connection.stun import ask_stun
 from wraft.node.doctor.finding import Finding
-from wraft.transport.webrtc.signalling.broker_address import is_broker_address, parse_broker_address
-from wraft.transport.webrtc.signalling.introducer_address import address_for_room
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
+from wraft.transport.webrtc import IceServer
+from wraft.transport.webrtc.signalling import (
+    address_for_room,
+    is_broker_address,
+    parse_broker_address,
+)
 
 
 def go_all_steps(url: str, own_ice_servers: Sequence[IceServer] = ()) -> Iterator[Finding]:

@@ -1,4 +1,4 @@
-"""`mesh.backend.Connection` in a browser: an RTCPeerConnection with one data channel.
+"""`mesh.backend.WebRTCConnection` in a browser: an RTCPeerConnection with one data channel.
 
 The channel is negotiated, with id 0: both sides make it and set their handlers before anything can
 arrive (RFC 8832 describes the alternative, which needs an additional message).
@@ -13,9 +13,8 @@ import js
 import msgspec
 from pyodide.ffi import JsException, to_js
 
-from wraft.transport.common.link.link import LOW_THRESHOLD
-from wraft.transport.webrtc.browser.event_handlers import EventHandlers
-from wraft.transport.webrtc.browser.frames import frames
+from wraft.transport.common.link import LOW_THRESHOLD
+from wraft.transport.webrtc.browser.event_handlers import EventHandlers, frames
 from wraft.transport.webrtc.browser.js_types import (
     DataChannel,
     IceErrorEvent,
@@ -23,11 +22,9 @@ from wraft.transport.webrtc.browser.js_types import (
     PeerConnection,
     Window,
 )
+from wraft.transport.webrtc.ice import IceServer, NetworkPath, explain_turn_error, path_of
 from wraft.transport.webrtc.mesh.backend import Peering
-from wraft.transport.webrtc.mesh.network_paths import NetworkPath, path_of
-from wraft.transport.webrtc.mesh.turn_errors import explain_turn_error
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
-from wraft.transport.webrtc.signalling.signal_bodies import Candidate
+from wraft.transport.webrtc.signalling.signals import Candidate
 
 _LABEL = "raft"
 
@@ -40,7 +37,7 @@ def to_object(value: object) -> Any:
 
 
 class BrowserConnection:
-    """See `mesh.backend.Connection`.
+    """See `mesh.backend.WebRTCConnection`.
 
     :raises OSError: the browser rejects the ICE servers, or makes no more connections.
     """
@@ -134,24 +131,24 @@ class BrowserConnection:
             self._end(f"the connection is {self._connection.connectionState}")
 
     def make_offer(self) -> None:
-        """See `mesh.backend.Connection`."""
+        """See `mesh.backend.WebRTCConnection`."""
         self._run_later(self._describe)
 
     def make_answer(self, sdp: str) -> None:
-        """See `mesh.backend.Connection`."""
+        """See `mesh.backend.WebRTCConnection`."""
         self._run_later(lambda: self._take_description("offer", sdp))
         self._run_later(self._describe)
 
     def take_answer(self, sdp: str) -> None:
-        """See `mesh.backend.Connection`."""
+        """See `mesh.backend.WebRTCConnection`."""
         self._run_later(lambda: self._take_description("answer", sdp))
 
     def take_candidate(self, candidate: Candidate) -> None:
-        """See `mesh.backend.Connection`."""
+        """See `mesh.backend.WebRTCConnection`."""
         self._run_later(lambda: self._add_candidate(candidate))
 
     def close(self) -> None:
-        """See `mesh.backend.Connection`."""
+        """See `mesh.backend.WebRTCConnection`."""
         if self._closed:
             return
         self._closed = True

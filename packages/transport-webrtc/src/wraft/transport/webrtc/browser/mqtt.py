@@ -16,11 +16,10 @@ from pyodide.code import run_js
 from pyodide.ffi import JsException, create_proxy, to_js
 
 from wraft.transport.webrtc.browser.js_types import JsBytes, Window
-from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
-from wraft.transport.webrtc.mqtt.client import BrokerRefusal, Received
+from wraft.transport.webrtc.mqtt.broker_socket import BrokerRefusal, BrokerSocket, Received
 from wraft.transport.webrtc.mqtt.room import Publish
-from wraft.transport.webrtc.signalling.broker_address import BrokerAddress
-from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
+from wraft.transport.webrtc.signalling.addresses import BrokerAddress
+from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 _window: Window = js
 
@@ -104,7 +103,7 @@ class _Cipher:
         return opened.to_bytes()
 
 
-class _Connection:
+class _BrokerConnection:
     def __init__(self, client: Any) -> None:
         self._client = client
 
@@ -138,7 +137,7 @@ class _Platform:
         address: BrokerAddress,
         last_will: Publish,
         receive: Callable[[Received | None], None],
-    ) -> AsyncIterator[_Connection]:
+    ) -> AsyncIterator[_BrokerConnection]:
         def on_message(*message: Any) -> None:
             if message:
                 topic, payload, retain = message
@@ -159,7 +158,7 @@ class _Platform:
             )
             try:
                 await client.opened
-                yield _Connection(client)
+                yield _BrokerConnection(client)
             finally:
                 client.close()
         except JsException as error:

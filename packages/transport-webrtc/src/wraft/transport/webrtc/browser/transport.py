@@ -4,19 +4,17 @@ import asyncio
 from collections.abc import Sequence
 
 import js
+from pyodide.ffi import JsException
 
 from wraft.transport.webrtc.browser.connection import BrowserConnection
 from wraft.transport.webrtc.browser.event_handlers import EventHandlers
-from wraft.transport.webrtc.browser.js_types import Window
-from wraft.transport.webrtc.browser.websocket import BrowserSocket
-from wraft.transport.webrtc.connection_codes.transport import CodeTransport
+from wraft.transport.webrtc.browser.js_types import JsBytes, WebSocket, Window
 from wraft.transport.webrtc.errors import WebRTCUnavailable
+from wraft.transport.webrtc.ice import IceServer, NetworkPath
 from wraft.transport.webrtc.mesh.backend import Peering
-from wraft.transport.webrtc.mesh.network_paths import NetworkPath
-from wraft.transport.webrtc.mesh.transport import AsyncioBackend
-from wraft.transport.webrtc.signalling.broker_address import is_broker_address
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
-from wraft.transport.webrtc.signalling.introducer_socket import Socket, SocketOwner
+from wraft.transport.webrtc.signalling.addresses import is_broker_address
+from wraft.transport.webrtc.signalling.frames import Socket, SocketOwner
+from wraft.transport.webrtc.transport import AsyncioBackend, MeshTransport
 
 _window: Window = js
 
@@ -48,7 +46,7 @@ class _Backend(AsyncioBackend):
         self.mesh.on_network_changed()
 
 
-class BrowserTransport(CodeTransport[_Backend]):
+class BrowserTransport(MeshTransport[_Backend]):
     """The transport of a member in a browser window. See `MeshTransport` for its methods.
 
     It runs in the page's main thread, and calls `deliver` in the event of each message. `start`
@@ -82,3 +80,46 @@ class BrowserTransport(CodeTransport[_Backend]):
         """Leave the cluster's room and close everything. No callback is called afterwards."""
         self.leave()
         await asyncio.sleep(0)  # the event handlers are destroyed in the next turn of the loop
+
+
+class BrowserSocket:
+    """A WebSocket that opens by itself. Is a `Socket`."""
+
+    def __init__(self, url: str, owner: SocketOwner) -> None:
+        self._owner = owner
+        self._handlers = EventHandlers()
+        self._socket: WebSocket | None = None
+        try:
+            self._socket = _window.WebSocket.new(url)
+        except JsException:
+            # The browser rejects the address, for example ws:// from a page of https://. It shows
+            # the reason in its console only.
+            self._failed = asyncio.get_running_loop().call_soon(owner.on_closed)
+            return
+        self._handlers.on(self._socket, "onopen", self._on_open)
+        self._handlers.on_message(self._socket, self._on_message)
+        self._handlers.on(self._socket, "onclose", self._on_close)
+
+    def send(self, text: str) -> None:
+        """See `Socket`."""
+        if self._socket is not None:
+            self._socket.send(text)
+
+    def close(self) -> None:
+        """See `Socket`."""
+        self._handlers.clear()
+        if self._socket is None:
+            self._failed.cancel()
+        else:
+            self._socket.close()
+
+    def _on_open(self, _event: object) -> None:
+        self._owner.on_opened()
+
+    def _on_message(self, data: JsBytes | str) -> None:
+        if isinstance(data, str):
+            self._owner.on_received(data)
+
+    def _on_close(self, _event: object) -> None:
+        self._handlers.clear()
+        self._owner.on_closed()

@@ -1,19 +1,19 @@
 """The interface between the mesh and a platform: a browser, or a process with aiortc.
 
-A `Backend` makes connections. Each `Connection` reports what happens to it to its `Peering`.
+A `Backend` makes connections. Each `WebRTCConnection` reports what happens to it to its `Peering`.
 """
 
 from collections.abc import Callable, Sequence
 from typing import Protocol
 
-from wraft.transport.common.events import LossReason
-from wraft.transport.common.link.link import Channel, Link
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
-from wraft.transport.webrtc.signalling.introducer_socket import Socket, SocketOwner
-from wraft.transport.webrtc.signalling.signal_bodies import Candidate
+from wraft.transport.common import LossReason
+from wraft.transport.common.link import Channel, Link
+from wraft.transport.webrtc.ice import IceServer
+from wraft.transport.webrtc.signalling.frames import Socket, SocketOwner
+from wraft.transport.webrtc.signalling.signals import Candidate
 
 
-class Connection(Channel, Protocol):
+class WebRTCConnection(Channel, Protocol):
     """A WebRTC connection with one data channel.
 
     It executes requests in order, after the call has returned. It reports failures to
@@ -42,7 +42,7 @@ class Backend(Protocol):
     def open_socket(self, address: str, owner: SocketOwner) -> Socket:
         """Open a connection to an introducer. It may report to `owner` when this has returned."""
 
-    def connect(self, peering: "Peering", ice_servers: Sequence[IceServer]) -> Connection:
+    def connect(self, peering: "Peering", ice_servers: Sequence[IceServer]) -> WebRTCConnection:
         """Make a connection. It may report to `peering` when this has returned.
 
         :raises OSError: no connection can be made; the message says why.
@@ -79,7 +79,7 @@ class Peering:
         """A possible cause, as a sentence for a user, in case that the attempt fails. The
         connection may set it."""
 
-    def attach(self, connection: Connection, link: Link) -> None:
+    def attach(self, connection: WebRTCConnection, link: Link) -> None:
         """Set the connection and its link."""
         self.connection = connection
         self.link = link

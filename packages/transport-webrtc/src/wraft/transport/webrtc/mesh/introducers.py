@@ -3,25 +3,28 @@
 The member joins its room at each of them, so it meets every peer that reaches at least one.
 """
 
-from collections.abc import Callable, Sequence
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
 from random import Random
 from typing import Any, Protocol
 
 from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
+from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.backend import Backend
-from wraft.transport.webrtc.mesh.introducer import Introducer
-from wraft.transport.webrtc.mesh.room import Room, Route
-from wraft.transport.webrtc.signalling.client import IntroducerClient, SignallingSettings
-from wraft.transport.webrtc.signalling.introducer_address import address_for_room
-from wraft.transport.webrtc.signalling.introducer_frames import (
-    IceServer,
+from wraft.transport.webrtc.settings import SignallingSettings
+from wraft.transport.webrtc.signalling import client as signalling
+from wraft.transport.webrtc.signalling.addresses import address_for_room, public_address
+from wraft.transport.webrtc.signalling.client import IntroducerClient
+from wraft.transport.webrtc.signalling.frames import (
     IceServers,
     Joined,
     Left,
     Refusal,
     ServerFrame,
     Signal,
+    Socket,
     Welcome,
 )
 
@@ -214,3 +217,205 @@ class Introducers:
     def schedule(self) -> None:
         """See `IntroducerOwner`."""
         self._owner.schedule()
+
+
+# ----------------------------------------------------------------------------------- one introducer
+
+
+class IntroducerOwner(Protocol):
+    """Learns what an introducer sends, and what becomes of the connection to it."""
+
+    def on_frame(self, introducer: Introducer, frame: ServerFrame) -> None:
+        """Take a frame."""
+
+    def on_invalid_frame(self, reason: str) -> None:
+        """A frame was ignored."""
+
+    def on_disconnected(self, introducer: Introducer) -> None:
+        """It reaches nobody until its next `Welcome`. May be reported again."""
+
+    def on_state_changed(self, introducer: Introducer) -> None:
+        """Its `status` changed."""
+
+    def schedule(self) -> None:
+        """A deadline may have changed."""
+
+
+class Introducer:
+    """An introducer at `address`. Is a `SocketOwner`."""
+
+    is_member = False
+
+    def __init__(
+        self,
+        address: str,
+        client: IntroducerClient,
+        *,
+        backend: Backend,
+        clock: Callable[[], float],
+        owner: IntroducerOwner,
+    ) -> None:
+        self.client = client
+        self._address = address
+        self._backend = backend
+        self._clock = clock
+        self._owner = owner
+        self._socket: Socket | None = None
+        self._has_left = False
+
+    @property
+    def status(self) -> IntroducerStatus:
+        """Its state now."""
+        client = self.client
+        return IntroducerStatus(
+            public_address(self._address), client.state, client.problem, client.code
+        )
+
+    def start(self) -> None:
+        """Begin to connect. Call it once."""
+        self._execute(self.client.start(self._clock()))
+
+    def signal(self, to: str, body: dict[str, Any]) -> None:
+        """Send a signal to a member of the room."""
+        self._execute(self.client.signal(to, body))
+
+    def reconnect(self) -> None:
+        """Connect anew at once, because the network changed."""
+        self._execute(self.client.reconnect(self._clock()))
+
+    def tick(self, now: float) -> None:
+        """Do what is due."""
+        self._execute(self.client.tick(now))
+
+    def leave(self) -> None:
+        """Leave the room, and report nothing any more. Idempotent."""
+        self._execute(self.client.leave())
+        self._has_left = True
+
+    # ---------------------------------------------------------------------- reports of the socket
+
+    def on_opened(self) -> None:
+        """See `SocketOwner`."""
+        self._execute(self.client.on_opened())
+        self._owner.schedule()
+
+    def on_received(self, text: str) -> None:
+        """See `SocketOwner`."""
+        self._execute(self.client.on_received(self._clock(), text))
+        self._owner.schedule()
+
+    def on_closed(self) -> None:
+        """See `SocketOwner`."""
+        self._execute(self.client.on_closed(self._clock()))
+        self._owner.schedule()
+
+    def _execute(self, actions: Iterable[signalling.Action]) -> None:
+        for action in actions:
+            if self._has_left:
+                return  # a report to the owner had this effect
+            match action:
+                case signalling.OpenSocket(is_planned):
+                    self._close_socket()
+                    if not is_planned:
+                        self._owner.on_disconnected(self)
+                    self._socket = self._backend.open_socket(self._address, self)
+                case signalling.SendText(text):
+                    if self._socket is not None:
+                        self._socket.send(text)
+                case signalling.CloseSocket():
+                    self._close_socket()
+                case signalling.StateChanged(state):
+                    if state is not IntroducerState.JOINED:
+                        self._owner.on_disconnected(self)
+                    self._owner.on_state_changed(self)
+                case signalling.InvalidFrame(reason):
+                    self._owner.on_invalid_frame(reason)
+                case Welcome():
+                    # After a planned new connection, others may be there.
+                    self._owner.on_disconnected(self)
+                    self._owner.on_frame(self, action)
+                case _:
+                    self._owner.on_frame(self, action)
+
+    def _close_socket(self) -> None:
+        if self._socket is not None:
+            self._socket.close()
+            self._socket = None
+
+
+# ------------------------------------------------------------------------------------------- routes
+
+
+_MAX_PEERS = 256
+"""Twice as many as an introducer allows by default: a wrong one could name any number."""
+
+
+class Route(Protocol):
+    """Passes signals on to members of the room."""
+
+    is_member: bool
+    """It is another member, not an introducer."""
+
+    def signal(self, to: str, body: dict[str, Any]) -> None:
+        """Send a signal. It is lost if the receiver cannot be reached."""
+
+
+class Room:
+    """The peers in the room, and their routes.
+
+    A peer can be reached through several introducers. Signals take the first one that reported it,
+    until that one fails or reports that the peer left. They take a way through another member while
+    two members connect, if the peer was heard there: then no introducer works for both.
+    """
+
+    def __init__(self) -> None:
+        self._routes: dict[str, list[Route]] = {}
+
+    def route(self, peer: str) -> Route | None:
+        """Return the route that signals to the peer take; None if there is none."""
+        routes = self._routes.get(peer)
+        return routes[0] if routes else None
+
+    def peers_of(self, route: Route) -> list[str]:
+        """Return the peers that this route reaches."""
+        return [peer for peer, routes in self._routes.items() if route in routes]
+
+    def add(self, route: Route, peer: str) -> bool:
+        """Add a route to a peer. Return whether signals take it."""
+        if peer not in self._routes and len(self._routes) >= _MAX_PEERS:
+            return False
+        routes = self._routes.setdefault(peer, [])
+        if route not in routes:
+            routes.append(route)
+        return routes[0] is route
+
+    def add_member(self, route: Route, peer: str) -> bool:
+        """Let signals to a peer take a way through a member. Return whether they took another."""
+        before = self.route(peer)
+        if not self.add(route, peer) and before is not None:
+            self._routes[peer].remove(route)
+            self._routes[peer].insert(0, route)
+        return before not in {None, route}
+
+    def forget_members(self, peer: str) -> bool:
+        """Remove the routes to a peer through members. Return whether there is no other."""
+        routes = [route for route in self._routes.pop(peer, ()) if not route.is_member]
+        if routes:
+            self._routes[peer] = routes
+        return not routes
+
+    def can_meet(self, one: str, other: str) -> bool:
+        """Whether one introducer reaches both."""
+        routes = self._routes.get(other, ())
+        return any(route in routes and not route.is_member for route in self._routes.get(one, ()))
+
+    def remove(self, route: Route, peer: str) -> bool:
+        """Remove a route to a peer. Return whether signals took it."""
+        routes = self._routes.get(peer, [])
+        if route not in routes:
+            return False
+        was_used = routes[0] is route
+        routes.remove(route)
+        if not routes:
+            del self._routes[peer]
+        return was_used

@@ -9,12 +9,12 @@ from random import Random
 
 import msgspec
 
-from wraft.transport.common.callbacks import Callbacks
+from wraft.transport.common import LossReason, PeerStats, SupersededBy
 from wraft.transport.common.cluster_key import room_id
-from wraft.transport.common.events import LossReason, PeerStats, SupersededBy
+from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
+from wraft.transport.common.framing import Yielded
 from wraft.transport.common.incarnations import Incarnation, IncarnationHistory
-from wraft.transport.common.link.framing import Yielded
 from wraft.transport.webrtc.events import (
     IntroducerChanged,
     IntroducerRefused,
@@ -25,21 +25,19 @@ from wraft.transport.webrtc.events import (
     SignalIgnored,
     TransportEvent,
 )
-from wraft.transport.webrtc.introductions.introductions import Introductions, MemberRoute
-from wraft.transport.webrtc.mesh import negotiation_actions as negotiation
-from wraft.transport.webrtc.mesh.backend import Backend, Connection, Peering
+from wraft.transport.webrtc.ice import IceServer, usable_servers
+from wraft.transport.webrtc.mesh import peer_negotiation as negotiation
+from wraft.transport.webrtc.mesh.backend import Backend, Peering, WebRTCConnection
 from wraft.transport.webrtc.mesh.introducers import Introducers
-from wraft.transport.webrtc.mesh.mesh_settings import MeshSettings
+from wraft.transport.webrtc.mesh.introductions import Introductions, MemberRoute
 from wraft.transport.webrtc.mesh.peer_links import PeerLinks
 from wraft.transport.webrtc.mesh.peer_negotiation import Stage
-from wraft.transport.webrtc.mesh.report_limiter import ReportLimiter
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
-from wraft.transport.webrtc.signalling import introducer_frames as introducer
-from wraft.transport.webrtc.signalling.authentication import Authenticator
-from wraft.transport.webrtc.signalling.ice_servers import usable_servers
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
-from wraft.transport.webrtc.signalling.signal_bodies import (
+from wraft.transport.webrtc.settings import MeshSettings
+from wraft.transport.webrtc.signalling import frames as introducer
+from wraft.transport.webrtc.signalling.signals import (
     Answer,
+    Authenticator,
     Candidate,
     Check,
     Gone,
@@ -151,7 +149,7 @@ class Mesh:
         """Make the id of an offer to a peer that is not known yet."""
         return self._negotiator.new_offer_id()
 
-    def open_connection(self, peering: Peering) -> Connection:
+    def open_connection(self, peering: Peering) -> WebRTCConnection:
         """Make a connection that this mesh does not negotiate. `adopt` makes it a part of the mesh.
 
         :raises OSError: no connection can be made; the message says why.
@@ -159,7 +157,7 @@ class Mesh:
         return self._backend.connect(peering, self._ice_servers())
 
     def adopt(
-        self, peering: Peering, connection: Connection, body: Offer | Answer, *, within: float
+        self, peering: Peering, connection: WebRTCConnection, body: Offer | Answer, *, within: float
     ) -> bool:
         """Take a connection to `peering.peer`, which has sent this body. It is authentic.
 
@@ -176,7 +174,7 @@ class Mesh:
         self.schedule()
         return True
 
-    def connections(self) -> dict[str, Connection]:
+    def connections(self) -> dict[str, WebRTCConnection]:
         """Return the connections to connected peers."""
         return self._links.connections()
 
@@ -397,3 +395,26 @@ def _make_authenticator(
     if history is not None:
         authenticator.set_incarnation(history.number, history.nonces[-1])
     return authenticator
+
+
+_INTERVAL = 60.0
+"""Seconds between two reports about one sender."""
+_MAX_SENDERS = 16
+"""How many senders are reported in this time. An introducer can invent any number of them."""
+
+
+class ReportLimiter:
+    """Decides which faults to report."""
+
+    def __init__(self) -> None:
+        self._reported: dict[str, float] = {}
+
+    def allows(self, now: float, sender: str) -> bool:
+        """Whether to report a fault of this sender now."""
+        self._reported = {
+            peer: when for peer, when in self._reported.items() if now - when < _INTERVAL
+        }
+        if sender in self._reported or len(self._reported) >= _MAX_SENDERS:
+            return False
+        self._reported[sender] = now
+        return True

@@ -2,22 +2,22 @@
 
 from collections.abc import Callable, Sequence
 
-from wraft.transport.common.callbacks import Callbacks
-from wraft.transport.common.events import (
+from wraft.transport.common import (
     ConnectionFailed,
+    LinkSettings,
     LossReason,
     PeerConnected,
     PeerLost,
     PeerState,
     PeerStats,
 )
+from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
-from wraft.transport.common.link.link import LEAVING, Link, LinkSettings
-from wraft.transport.common.link.observer import LinkObserver
+from wraft.transport.common.link import LEAVING, Link, LinkObserver
 from wraft.transport.webrtc.events import TransportEvent
-from wraft.transport.webrtc.mesh.backend import Backend, Connection, Peering, PeeringOwner
+from wraft.transport.webrtc.ice import IceServer
+from wraft.transport.webrtc.mesh.backend import Backend, Peering, PeeringOwner, WebRTCConnection
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
 
 _NETWORK_FAILURES = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
 """Failures that a missing TURN server can explain."""
@@ -79,7 +79,7 @@ class PeerLinks:
         self.add(peering, connection)
         return peering
 
-    def add(self, peering: Peering, connection: Connection) -> None:
+    def add(self, peering: Peering, connection: WebRTCConnection) -> None:
         """Make the link over a connection to `peering.peer`, which has no other connection."""
         link = Link(
             self._member,
@@ -103,7 +103,7 @@ class PeerLinks:
         peering = self._peerings.get(peer)
         return peering if peering is not None and peering.offer == offer else None
 
-    def connections(self) -> dict[str, Connection]:
+    def connections(self) -> dict[str, WebRTCConnection]:
         """Return the connections to connected peers."""
         return {peer: self._peerings[peer].connection for peer in self.connected}
 

@@ -13,51 +13,24 @@ The rules for any two members:
 - After a failure the next attempt follows by itself, with exponential backoff.
 """
 
+from __future__ import annotations
+
 import enum
 from random import Random
 
-from wraft.transport.common.backoff import retry_delay
-from wraft.transport.common.events import LossReason
-from wraft.transport.common.settings import Settings
-from wraft.transport.webrtc.mesh.negotiation_actions import (
-    Action,
-    Drop,
-    DropOlder,
-    Ignored,
-    MakeAnswer,
-    MakeOffer,
-    SendBody,
-    TakeAnswer,
-    TakeCandidate,
-)
-from wraft.transport.webrtc.mesh.offer_ids import EarlyCandidates, OfferIds, OffersSeen
-from wraft.transport.webrtc.signalling.signal_bodies import (
+import msgspec
+
+from wraft.transport.common import LossReason, retry_delay
+from wraft.transport.webrtc.settings import NegotiationSettings
+from wraft.transport.webrtc.signalling.signals import (
     Answer,
+    Body,
     Candidate,
     Check,
     Gone,
     Offer,
     Wanted,
 )
-
-
-class NegotiationSettings(Settings, frozen=True, kw_only=True):
-    """The times of a negotiation, in seconds."""
-
-    connect_timeout: float = 15.0
-    """From the offer to a connected link."""
-    first_delay: float = 0.4
-    """Between the first failure and the next attempt; doubled for each further failure."""
-    max_delay: float = 5.0
-    """The longest delay. A user waits for about this long once the network works again."""
-    wanted_delay: float = 1.0
-    """How much longer the member with the larger id waits before it sends `Wanted`."""
-    ignore_wanted_for: float = 3.0
-    """`Wanted` is ignored for this long after an offer: most likely the two crossed."""
-    reset_backoff_after: float = 10.0
-    """After a link of this length the next delay is `first_delay` again."""
-    patience: float = 3.0
-    """How long a member waits for a link to a peer that it needs, before it connects to all."""
 
 
 class Stage(enum.Enum):
@@ -364,3 +337,148 @@ class PeerNegotiation:
     def _backoff(self) -> float:
         settings = self._settings
         return retry_delay(self._rng, self._failures, settings.first_delay, settings.max_delay)
+
+
+# ------------------------------------------------------------------------------------------ actions
+
+
+class MakeOffer(msgspec.Struct, frozen=True):
+    """Make a connection and its offer, then call `on_local_description`."""
+
+    peer: str
+    offer: str
+
+
+class MakeAnswer(msgspec.Struct, frozen=True):
+    """Make a connection for the peer's offer and an answer, then call `on_local_description`."""
+
+    peer: str
+    offer: str
+    sdp: str
+
+
+class TakeAnswer(msgspec.Struct, frozen=True):
+    """Give the peer's answer to the connection."""
+
+    peer: str
+    offer: str
+    sdp: str
+
+
+class TakeCandidate(msgspec.Struct, frozen=True):
+    """Give the peer's candidate to the connection, after its offer or answer."""
+
+    peer: str
+    offer: str
+    candidate: Candidate
+
+
+class Drop(msgspec.Struct, frozen=True):
+    """Close the connection. Do not call `on_lost` for it."""
+
+    peer: str
+    offer: str
+    reason: LossReason
+    detail: str
+
+
+class DropOlder(msgspec.Struct, frozen=True):
+    """Close the connection to an older incarnation of the peer, and tell it why."""
+
+    peer: str
+    offer: str
+
+
+class SendBody(msgspec.Struct, frozen=True):
+    """Send a signal to the peer, if the introducer is connected."""
+
+    peer: str
+    body: Body
+
+
+class Ignored(msgspec.Struct, frozen=True):
+    """A signal of the peer was invalid, and was ignored."""
+
+    peer: str
+    reason: str
+
+
+Action = MakeOffer | MakeAnswer | TakeAnswer | TakeCandidate | Drop | DropOlder | SendBody | Ignored
+
+
+# -------------------------------------------------------------------------------- the ids of offers
+
+
+_MAX_ORIGINS = 16
+_MAX_OFFERS = 4
+_MAX_CANDIDATES = 64
+
+
+class OfferIds:
+    """Makes the ids of this member's offers.
+
+    An offer's id is `<origin>-<number>`. The origin is random and new at every start of a member;
+    the number counts the member's offers. So a receiver can tell a late offer from a new one.
+    """
+
+    def __init__(self, rng: Random) -> None:
+        self._origin = f"{rng.getrandbits(48):012x}"
+        self._number = 0
+
+    def next(self) -> str:
+        """Make a new id."""
+        self._number += 1
+        return f"{self._origin}-{self._number}"
+
+
+class OffersSeen:
+    """The newest offer of each origin of one peer, for the latest origins.
+
+    Origins are not compared: nothing shows which of two is the newer one, and a wrong guess would
+    ignore all further offers of a peer.
+    """
+
+    def __init__(self) -> None:
+        self._newest: dict[str, int] = {}
+
+    def is_new(self, offer: str) -> bool:
+        """Whether the offer is newer than all offers of its origin."""
+        origin, number = _parse(offer)
+        return number > self._newest.get(origin, -1)
+
+    def add(self, offer: str) -> bool:
+        """Record an offer that arrived. Return whether it is new."""
+        if not self.is_new(offer):
+            return False
+        origin, number = _parse(offer)
+        self._newest.pop(origin, None)
+        self._newest[origin] = number
+        if len(self._newest) > _MAX_ORIGINS:
+            del self._newest[next(iter(self._newest))]
+        return True
+
+
+def _parse(offer: str) -> tuple[str, int]:
+    origin, dash, number = offer.rpartition("-")
+    if dash and number.isascii() and number.isdigit() and len(number) < 16:
+        return origin, int(number)
+    return offer, 0
+
+
+class EarlyCandidates:
+    """Candidates whose offer or answer has not arrived yet, for the latest offers."""
+
+    def __init__(self) -> None:
+        self._waiting: dict[str, list[Candidate]] = {}
+
+    def add(self, candidate: Candidate) -> None:
+        """Store a candidate. A duplicate is dropped, and so is one above the limit."""
+        if candidate.offer not in self._waiting and len(self._waiting) == _MAX_OFFERS:
+            del self._waiting[next(iter(self._waiting))]
+        waiting = self._waiting.setdefault(candidate.offer, [])
+        if candidate not in waiting and len(waiting) < _MAX_CANDIDATES:
+            waiting.append(candidate)
+
+    def take(self, offer: str) -> list[Candidate]:
+        """Remove and return the candidates of an offer."""
+        return self._waiting.pop(offer, [])

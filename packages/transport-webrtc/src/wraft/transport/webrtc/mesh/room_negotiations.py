@@ -16,10 +16,16 @@ from math import inf
 from random import Random
 
 from wraft.transport.common.incarnations import Comparison, IncarnationsSeen
-from wraft.transport.webrtc.mesh.negotiation_actions import Action, Ignored, SendBody
-from wraft.transport.webrtc.mesh.offer_ids import OfferIds
-from wraft.transport.webrtc.mesh.peer_negotiation import NegotiationSettings, PeerNegotiation, Stage
-from wraft.transport.webrtc.signalling.signal_bodies import (
+from wraft.transport.webrtc.mesh.peer_negotiation import (
+    Action,
+    Ignored,
+    OfferIds,
+    PeerNegotiation,
+    SendBody,
+    Stage,
+)
+from wraft.transport.webrtc.settings import NegotiationSettings
+from wraft.transport.webrtc.signalling.signals import (
     Answer,
     Body,
     Candidate,

@@ -6,15 +6,15 @@ import asyncio
 import logging
 import secrets
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
+from contextlib import AbstractAsyncContextManager
+from typing import NamedTuple, Protocol
 
 import msgspec
 
-from wraft.transport.webrtc.mqtt.client import BrokerRefusal, Cipher, Connection, Platform, Received
-from wraft.transport.webrtc.mqtt.room import Action, BrokerRoom, Publish
-from wraft.transport.webrtc.mqtt.room_keys import RoomKeys
-from wraft.transport.webrtc.signalling.broker_address import parse_broker_address
-from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
+from wraft.transport.webrtc.mqtt.room import Action, BrokerRoom, Publish, RoomKeys
+from wraft.transport.webrtc.signalling.addresses import BrokerAddress, parse_broker_address
+from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 _CLOSE_TIMEOUT = 1.0
 """Seconds for the last messages."""
@@ -137,7 +137,7 @@ class BrokerSocket:
         return room.on_message(now, event.topic, data, retained=event.retained)
 
     async def _execute(
-        self, actions: Iterable[Action], connection: Connection, cipher: Cipher
+        self, actions: Iterable[Action], connection: BrokerConnection, cipher: Cipher
     ) -> None:
         for action in actions:
             if not isinstance(action, Publish):
@@ -156,3 +156,63 @@ class BrokerSocket:
 def _refused(message: str) -> str:
     refusal = {"type": "refused", "code": "broker", "message": message, "fatal": True}
     return msgspec.json.encode(refusal).decode()
+
+
+# ------------------------------------------------------------------------- what a platform provides
+
+
+class BrokerRefusal(Exception):
+    """The broker cannot be used. The message is a sentence for a user."""
+
+
+class Received(NamedTuple):
+    """A message of the broker."""
+
+    topic: str
+    payload: bytes
+    retained: bool
+
+
+class BrokerConnection(Protocol):
+    """An open connection to a broker."""
+
+    async def subscribe(self, topics: Sequence[str]) -> None:
+        """Subscribe to these topics.
+
+        :raises BrokerRefusal: the broker does not allow it
+        """
+
+    async def publish(self, message: Publish) -> None:
+        """Publish a message, after those before it."""
+
+
+class Cipher(Protocol):
+    """AES-256-GCM with one key. The random nonce of 12 bytes comes before the encrypted data."""
+
+    async def encrypt(self, data: bytes, context: bytes) -> bytes:
+        """Encrypt data, and authenticate it together with its context."""
+
+    async def decrypt(self, data: bytes, context: bytes) -> bytes | None:
+        """Decrypt data. None: it was not encrypted with this key and context."""
+
+
+class Platform(Protocol):
+    """A browser, or a process. Its methods raise `OSError` if the connection fails."""
+
+    async def make_cipher(self, key: bytes) -> Cipher:
+        """Make a cipher.
+
+        :raises BrokerRefusal: this platform has none
+        """
+
+    def connect(
+        self,
+        address: BrokerAddress,
+        last_will: Publish,
+        receive: Callable[[Received | None], None],
+    ) -> AbstractAsyncContextManager[BrokerConnection]:
+        """Connect to a broker.
+
+        :param receive: called with each message, and with None when the connection has ended
+        :raises BrokerRefusal: the broker does not admit this client
+        """

@@ -19,15 +19,16 @@ No I/O and no clock. Messages are authenticated before they arrive here.
 
 from __future__ import annotations
 
+import hmac
 from collections.abc import Sequence
-from typing import Any
+from typing import Annotated, Any
 
 import msgspec
 
+from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.webrtc.mqtt.messages import Message, decode, encode
-from wraft.transport.webrtc.mqtt.room_keys import RoomKeys
-from wraft.transport.webrtc.signalling.introducer_frames import PROTOCOL, IceServer
+from wraft.transport.webrtc.ice import IceServer
+from wraft.transport.webrtc.signalling.frames import PROTOCOL, MemberId
 
 _ANSWER_TIMEOUT = 15.0
 """Seconds until a member that was asked has left."""
@@ -289,3 +290,82 @@ class BrokerRoom:
 
 def _report(kind: str, **fields: Any) -> Report:
     return Report(msgspec.json.encode({"type": kind, **fields}).decode())
+
+
+# ----------------------------------------------------------------------------------------- messages
+
+
+_SMALLEST = 1024
+"""Bytes. Most messages have this length, whatever they say."""
+
+
+class Message(msgspec.Struct, frozen=True, omit_defaults=True):
+    """Says that `member` is there. With a `body`, it is also a signal to the receiver."""
+
+    member: MemberId
+    connection: Annotated[str, msgspec.Meta(max_length=64)]
+    """A random name of the sender's connection to the broker."""
+    incarnation: Incarnation | None = msgspec.field(default=None, name="start")
+    asks: bool = False
+    """The receiver is to answer that it is there, too."""
+    body: Any = None
+
+
+def encode(message: Message) -> bytes:
+    """Encode a message. Spaces extend it to a power of two, so that its length says little."""
+    text = msgspec.json.encode(message)
+    length = _SMALLEST
+    while length < len(text):
+        length *= 2
+    return text.ljust(length)
+
+
+_decoder = msgspec.json.Decoder(Message)
+
+
+def decode(data: bytes) -> Message | None:
+    """Decode a message. None: it is invalid, or of a newer version that this one cannot read."""
+    try:
+        return _decoder.decode(data)
+    except (msgspec.MsgspecError, UnicodeError, RecursionError):
+        return None
+
+
+# ---------------------------------------------------------------------------------- topics and keys
+
+
+_LABEL = b"raft mqtt 1"
+_DIGITS = 32
+
+
+class RoomKeys:
+    """The names and the key of one cluster's room.
+
+    docs/reference/mqtt.md has the algorithm for other programs, with an example.
+
+    :param prefix: begins all topics
+    :raises ValueError: the cluster key is malformed.
+    """
+
+    def __init__(self, cluster_key: str, prefix: str = "") -> None:
+        # Keys for these purposes only: one says nothing about another.
+        self._topics = hmac.digest(key_bytes(cluster_key), _LABEL + b" topics", "sha256")
+        self._room = prefix + self._name("")
+        self.message_key = hmac.digest(key_bytes(cluster_key), _LABEL + b" messages", "sha256")
+        """The key of AES-256-GCM."""
+
+    @property
+    def all_presences(self) -> str:
+        """The filter of all members' presences."""
+        return f"{self._room}/+"
+
+    def presence(self, member: str) -> str:
+        """Return the topic that says that a member is there."""
+        return f"{self._room}/{self._name(member)}"
+
+    def inbox(self, member: str) -> str:
+        """Return the topic of the messages to a member."""
+        return f"{self.presence(member)}/inbox"
+
+    def _name(self, member: str) -> str:
+        return hmac.digest(self._topics, member.encode(), "sha256").hex()[:_DIGITS]

@@ -1,29 +1,29 @@
-"""`mesh.backend.Connection` in a process: an aiortc connection with one data channel.
+"""`mesh.backend.WebRTCConnection` in a process: an aiortc connection with one data channel.
 
 The channel is negotiated, with id 0, as in a browser.
 """
 
 import asyncio
 from collections import deque
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 
-from aiortc import RTCConfiguration, RTCPeerConnection, RTCSessionDescription
+from aiortc import RTCConfiguration, RTCIceServer, RTCPeerConnection, RTCSessionDescription
+from aiortc.rtcicetransport import RTCIceCandidate, parse_stun_turn_uri
+from aiortc.sdp import candidate_from_sdp
 
+from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.backend import Peering
 from wraft.transport.webrtc.native.datagrams import Datagrams
 from wraft.transport.webrtc.native.ice_checks import IceChecks
-from wraft.transport.webrtc.native.ice_servers import select_ice_servers
 from wraft.transport.webrtc.native.sctp import Association
-from wraft.transport.webrtc.native.sdp import clean_description, read_candidate
 from wraft.transport.webrtc.native.sockets import close_connection, enlarge_buffers
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
-from wraft.transport.webrtc.signalling.signal_bodies import Candidate
+from wraft.transport.webrtc.signalling.signals import Candidate
 
 _LABEL = "raft"
 
 
 class NativeConnection:
-    """See `mesh.backend.Connection`.
+    """See `mesh.backend.WebRTCConnection`.
 
     :param on_closing: gets a task when the connection is closed. Wait for it before the event loop
         ends, and do not cancel it: otherwise tasks and sockets are left behind.
@@ -94,24 +94,24 @@ class NativeConnection:
             self._end(f"the connection is {self._connection.connectionState}")
 
     def make_offer(self) -> None:
-        """See `mesh.backend.Connection`. All candidates are in the offer."""
+        """See `mesh.backend.WebRTCConnection`. All candidates are in the offer."""
         self._run_later(self._describe)
 
     def make_answer(self, sdp: str) -> None:
-        """See `mesh.backend.Connection`. All candidates are in the answer."""
+        """See `mesh.backend.WebRTCConnection`. All candidates are in the answer."""
         self._run_later(lambda: self._take_description("offer", sdp))
         self._run_later(self._describe)
 
     def take_answer(self, sdp: str) -> None:
-        """See `mesh.backend.Connection`."""
+        """See `mesh.backend.WebRTCConnection`."""
         self._run_later(lambda: self._take_description("answer", sdp))
 
     def take_candidate(self, candidate: Candidate) -> None:
-        """See `mesh.backend.Connection`."""
+        """See `mesh.backend.WebRTCConnection`."""
         self._run_later(lambda: self._add_candidate(candidate))
 
     def close(self) -> None:
-        """See `mesh.backend.Connection`. A task does it."""
+        """See `mesh.backend.WebRTCConnection`. A task does it."""
         if self._closed:
             return
         self._closed = True
@@ -179,3 +179,96 @@ class NativeConnection:
     def _end(self, detail: str) -> None:
         if not self._closed:
             self._peering.on_ended(detail)
+
+
+# ---------------------------------------------------------------------------- STUN and TURN servers
+
+
+_PREFERENCE = {"stun": 0, "turn:udp": 0, "turn:tcp": 1, "turns:tcp": 2}
+"""The kinds that aiortc can use, best first: over TCP a lost packet delays all that follow. aiortc
+accepts STUN over TLS, too, but does not implement it."""
+
+_MAX_PORT = 65_535
+"""aiortc accepts higher ports, and then makes no offer."""
+
+
+def select_ice_servers(servers: Sequence[IceServer]) -> list[RTCIceServer]:
+    """Select at most one STUN and one TURN server.
+
+    Of equally good ones the first wins, so the servers of this member come before those that the
+    introducer names. An invalid address is skipped: one wrong line in the introducer's
+    configuration must not disconnect everyone.
+
+    Pass the result to aiortc even if it is empty. Otherwise aiortc uses a public STUN server.
+    """
+    found = list(_usable(servers))
+    selected = []
+    for scheme in "stun", "turn":
+        candidates = [entry for entry in found if entry[1].startswith(scheme)]
+        if candidates:
+            _, uri, server = min(candidates, key=lambda entry: entry[0])
+            selected.append(RTCIceServer(uri, server.username, server.credential))
+    return selected
+
+
+def _usable(servers: Iterable[IceServer]) -> Iterator[tuple[int, str, IceServer]]:
+    for server in servers:
+        for uri in [server.urls] if isinstance(server.urls, str) else server.urls:
+            try:
+                parsed = parse_stun_turn_uri(uri)
+            except ValueError:
+                continue
+            kind = ":".join(filter(None, (parsed["scheme"], parsed.get("transport"))))
+            if kind in _PREFERENCE and parsed["port"] <= _MAX_PORT:
+                yield _PREFERENCE[kind], uri, server
+
+
+# ------------------------------------------------------------------------------ the SDP of the peer
+
+
+_ADDRESS_FIELD = 4
+"""The place of the address in a candidate line."""
+
+
+def clean_description(sdp: str) -> str:
+    """Return a peer's SDP without the candidates that have mDNS names.
+
+    A browser hides its addresses behind mDNS names that end in `.local`. aiortc would look each of
+    them up for a second, mostly in vain, while everything else waits. They are not needed: the
+    browser knows the addresses of this process, and its first packet shows its own (a
+    peer-reflexive candidate, RFC 8445, section 7.3.1.3).
+
+    :raises ValueError: it describes anything but one data channel.
+    """
+    lines = sdp.splitlines()
+    media = [line for line in lines if line.startswith("m=")]
+    if len(media) != 1 or not media[0].startswith("m=application "):
+        raise ValueError("the SDP must describe one data channel and nothing else")
+    cleaned = [line for line in lines if not (line.startswith("a=candidate:") and _is_mdns(line))]
+    if len(cleaned) < len(lines):
+        # If no candidate is left, aiortc would give up before the peer's first packet arrives.
+        cleaned = [line for line in cleaned if line != "a=end-of-candidates"]
+    return "\r\n".join(cleaned) + "\r\n"
+
+
+def read_candidate(candidate: Candidate) -> RTCIceCandidate | None:
+    """Convert a candidate for aiortc; None if it has an mDNS name.
+
+    :raises ValueError: it is malformed.
+    """
+    line = candidate.candidate.removeprefix("a=")
+    if _is_mdns(line):
+        return None
+    try:
+        read = candidate_from_sdp(line.removeprefix("candidate:"))
+    except AssertionError as error:
+        raise ValueError("the candidate is too short") from error
+    read.sdpMid = candidate.sdp_mid
+    # The SDP has one section only, and not every peer sends its index.
+    read.sdpMLineIndex = 0 if candidate.sdp_m_line_index is None else candidate.sdp_m_line_index
+    return read
+
+
+def _is_mdns(line: str) -> bool:
+    fields = line.split()
+    return len(fields) > _ADDRESS_FIELD and fields[_ADDRESS_FIELD].lower().endswith(".local")

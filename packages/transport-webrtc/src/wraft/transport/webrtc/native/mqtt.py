@@ -13,10 +13,9 @@ from aiomqtt.exceptions import MqttConnectError
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from wraft.transport.webrtc.mqtt.client import BrokerRefusal, Received
+from wraft.transport.webrtc.mqtt.broker_socket import BrokerRefusal, Received
 from wraft.transport.webrtc.mqtt.room import Publish
-from wraft.transport.webrtc.native.websocket import loopback_address
-from wraft.transport.webrtc.signalling.broker_address import BrokerAddress
+from wraft.transport.webrtc.signalling.addresses import BrokerAddress, loopback_address
 
 _KEEP_ALIVE = 20
 """Seconds between two pings. After one and a half of them the broker publishes the last will."""
@@ -52,7 +51,7 @@ class NativeCipher:
             return None
 
 
-class _Connection:
+class _BrokerConnection:
     def __init__(self, client: aiomqtt.Client) -> None:
         self._client = client
 
@@ -78,7 +77,7 @@ class NativePlatform:
         address: BrokerAddress,
         last_will: Publish,
         receive: Callable[[Received | None], None],
-    ) -> AsyncIterator[_Connection]:
+    ) -> AsyncIterator[_BrokerConnection]:
         """See `Platform`."""
         # A certificate is for a name.
         loopback = None if address.uses_tls else loopback_address(address.url)
@@ -102,7 +101,7 @@ class NativePlatform:
             await asyncio.shield(opening)
             reader = asyncio.create_task(_read(client, receive))
             try:
-                yield _Connection(client)
+                yield _BrokerConnection(client)
                 await client.__aexit__(None, None, None)
             finally:
                 reader.cancel()

@@ -9,7 +9,7 @@ from math import inf
 
 from aiortc.rtcsctptransport import SCTP_RTO_MAX, SCTP_TSN_MODULO, RTCSctpTransport
 
-from wraft.transport.common.link.link import LOW_THRESHOLD
+from wraft.transport.common.link import LOW_THRESHOLD
 from wraft.transport.webrtc.native.bytes_in_flight import BytesInFlight
 
 MAX_IN_FLIGHT = 128 * 2**10

@@ -4,17 +4,15 @@ It needs the extra: `pip install "wraft-transport-webrtc[native]"`.
 """
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 
-from wraft.transport.webrtc.connection_codes.transport import CodeTransport
+from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.backend import Peering
-from wraft.transport.webrtc.mesh.transport import AsyncioBackend
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
-from wraft.transport.webrtc.mqtt.client import Platform
-from wraft.transport.webrtc.signalling.broker_address import is_broker_address
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
-from wraft.transport.webrtc.signalling.introducer_socket import Socket, SocketOwner
+from wraft.transport.webrtc.signalling.addresses import is_broker_address
+from wraft.transport.webrtc.signalling.frames import Socket, SocketOwner
+from wraft.transport.webrtc.transport import AsyncioBackend, MeshTransport
 
 try:
     from wraft.transport.webrtc.native.connection import NativeConnection
@@ -30,17 +28,14 @@ except ModuleNotFoundError as error:
 class _Backend(AsyncioBackend):
     """`mesh.backend.Backend` in a process."""
 
-    def __init__(self, cluster_key: str, mqtt: Platform | None) -> None:
+    def __init__(self, cluster_key: str) -> None:
         super().__init__()
         self._cluster_key = cluster_key
-        self._mqtt = mqtt
         self._closing: set[asyncio.Task[None]] = set()
 
     def open_socket(self, address: str, owner: SocketOwner) -> Socket:
-        if self._mqtt is not None and is_broker_address(address):
-            return BrokerSocket(
-                address, self._cluster_key, owner, self._mqtt, on_closing=self._track
-            )
+        if is_broker_address(address):
+            return open_broker_socket(address, self._cluster_key, owner, on_closing=self._track)
         return self.open_with_token(address, owner, partial(NativeSocket, on_closing=self._track))
 
     def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> NativeConnection:
@@ -56,7 +51,7 @@ class _Backend(AsyncioBackend):
         closing.add_done_callback(self._closing.discard)
 
 
-class NativeTransport(CodeTransport[_Backend]):
+class NativeTransport(MeshTransport[_Backend]):
     """The transport of a member in a process. See `MeshTransport` for its methods.
 
     It connects to browser windows and to other processes. Of `ice_servers` it uses one STUN and one
@@ -64,8 +59,7 @@ class NativeTransport(CodeTransport[_Backend]):
     """
 
     def _make_backend(self) -> _Backend:
-        uses_mqtt = any(is_broker_address(address) for address in self._introducers)
-        return _Backend(self._cluster_key, load_mqtt() if uses_mqtt else None)
+        return _Backend(self._cluster_key)
 
     async def stop(self) -> None:
         """Leave the cluster's room, and wait until all tasks and sockets are gone. Idempotent.
@@ -78,8 +72,18 @@ class NativeTransport(CodeTransport[_Backend]):
             await self._backend.wait_closed()
 
 
-def load_mqtt() -> Platform:
-    """Return the MQTT client. It takes long to load, and few members need it."""
+def open_broker_socket(
+    address: str,
+    cluster_key: str,
+    owner: SocketOwner,
+    *,
+    on_closing: Callable[[asyncio.Task[None]], None],
+) -> Socket:
+    """Open a connection to an MQTT broker, which speaks to `owner` like an introducer.
+
+    :param on_closing: called with a task that ends when the connection is closed, after `close`
+    """
+    # The MQTT client takes long to load, and few members need it.
     from wraft.transport.webrtc.native.mqtt import NativePlatform  # noqa: PLC0415  see above
 
-    return NativePlatform()
+    return BrokerSocket(address, cluster_key, owner, NativePlatform(), on_closing=on_closing)

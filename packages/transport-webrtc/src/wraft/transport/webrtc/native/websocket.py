@@ -5,12 +5,12 @@ import logging
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
-from urllib.parse import urlsplit
 
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed, WebSocketException
 
-from wraft.transport.webrtc.signalling.introducer_socket import SocketOwner
+from wraft.transport.webrtc.signalling.addresses import loopback_address
+from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 _CLOSE_TIMEOUT = 1.0
 """Seconds for the last frames and the closing handshake."""
@@ -106,15 +106,3 @@ class NativeSocket:
             while (text := await self._outgoing.get()) is not None:
                 await websocket.send(text)
             await websocket.close()
-
-
-def loopback_address(url: str) -> str | None:
-    """Return the address for a URL of this machine; None for other URLs.
-
-    Browsers resolve every `*.localhost` to this machine (RFC 6761, section 6.3), but many resolvers
-    do not. Such a URL also needs no proxy.
-    """
-    host = urlsplit(url).hostname or ""
-    if host in {"127.0.0.1", "::1"}:
-        return host
-    return "127.0.0.1" if f".{host}".endswith(".localhost") else None

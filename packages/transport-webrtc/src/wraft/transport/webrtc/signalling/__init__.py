@@ -2,3 +2,41 @@
 
 Imports no other folder of this package, only the modules beside them. Has no I/O and no clock.
 """
+
+from wraft.transport.webrtc.signalling.addresses import (
+    ADDRESS_DESCRIPTION,
+    address_for_room,
+    address_with_token,
+    is_broker_address,
+    is_introducer_address,
+    loopback_address,
+    parse_broker_address,
+    public_address,
+)
+from wraft.transport.webrtc.signalling.frames import (
+    PROTOCOL,
+    RETRY_SOON,
+    Refusal,
+    ServerFrame,
+    Socket,
+    Welcome,
+    decode,
+)
+
+__all__ = [
+    "ADDRESS_DESCRIPTION",
+    "PROTOCOL",
+    "RETRY_SOON",
+    "Refusal",
+    "ServerFrame",
+    "Socket",
+    "Welcome",
+    "address_for_room",
+    "address_with_token",
+    "decode",
+    "is_broker_address",
+    "is_introducer_address",
+    "loopback_address",
+    "parse_broker_address",
+    "public_address",
+]

@@ -11,12 +11,13 @@ from typing import Any
 
 import msgspec
 
-from wraft.transport.common.backoff import retry_delay
+from wraft.transport.common import retry_delay
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.common.settings import Settings
 from wraft.transport.webrtc.events import IntroducerState
-from wraft.transport.webrtc.signalling.introducer_frames import (
+from wraft.transport.webrtc.settings import SignallingSettings
+from wraft.transport.webrtc.signalling.frames import (
     PROTOCOL,
+    RETRY_SOON,
     IceServers,
     Reconnect,
     Refusal,
@@ -30,27 +31,7 @@ _NO_RETRY = frozenset(
 )
 """Refusals that a new attempt cannot change. After `replaced` it would replace the newer page,
 which would then replace this one, and so on."""
-RETRY_SOON = frozenset({"already_joined", "not_joined", "slow_reader", "too_fast", "too_large"})
-"""Refusals that concern one connection only."""
 _UNREACHABLE = "The introducer cannot be reached; trying again. Existing links are not affected."
-
-
-class SignallingSettings(Settings, frozen=True, kw_only=True):
-    """The times of the introducer's client, in seconds."""
-
-    first_delay: float = 0.5
-    """Before the first new attempt; doubled for each further one."""
-    lost_delay: float = 5.0
-    """After the member was in the room, most likely all clients of the introducer try again. So
-    the first attempts are spread evenly over this time, and half of it replaces `first_delay`. The
-    links continue, so only newcomers wait."""
-    max_delay: float = 10.0
-    slow_delay: float = 60.0
-    """Before a new attempt after a refusal that may change, for example of a full room."""
-    join_timeout: float = 10.0
-    """From opening the WebSocket to the welcome."""
-    reset_backoff_after: float = 10.0
-    """After this time in the room, the next delay is `first_delay` again."""
 
 
 class OpenSocket(msgspec.Struct, frozen=True):

@@ -1,28 +1,19 @@
-"""The frames that the introducer sends; docs/reference/introducer.md has the table."""
+"""The frames that the introducer sends, and the socket that carries them.
 
-from typing import Annotated, Any
+docs/reference/introducer.md has the table.
+"""
+
+from typing import Annotated, Any, Protocol
 
 import msgspec
 
 from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.common.member_id import MEMBER_ID
+from wraft.transport.webrtc.ice import IceServer
 
 PROTOCOL = 1
 """The version of the introducer's protocol."""
 MemberId = Annotated[str, msgspec.Meta(pattern=f"^{MEMBER_ID}$")]
-
-
-class IceServer(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A STUN or TURN server, with the fields of WebRTC's RTCIceServer."""
-
-    urls: str | list[str]
-    username: str | None = None
-    credential: str | None = None
-
-    def is_relay(self) -> bool:
-        """Whether it is a TURN server."""
-        urls = [self.urls] if isinstance(self.urls, str) else self.urls
-        return any(url.startswith("turn") for url in urls)
 
 
 class Welcome(msgspec.Struct, frozen=True, tag_field="type", tag="welcome"):
@@ -89,3 +80,37 @@ ServerFrame = (
 
 decode = msgspec.json.Decoder(ServerFrame).decode
 """Decode a text frame. Unknown fields are ignored: a newer introducer may send more."""
+
+
+RETRY_SOON = frozenset({"already_joined", "not_joined", "slow_reader", "too_fast", "too_large"})
+"""Refusals that concern one connection only."""
+
+
+# --------------------------------------------------------------------------------------- the socket
+
+
+class SocketOwner(Protocol):
+    """Learns what happens to a socket."""
+
+    def on_opened(self) -> None:
+        """The socket can send."""
+
+    def on_received(self, text: str) -> None:
+        """Take a frame of the introducer."""
+
+    def on_closed(self) -> None:
+        """The socket closed, or could not be opened. It reports nothing any more."""
+
+
+class Socket(Protocol):
+    """A connection that opens by itself, and reports to its owner. No method raises.
+
+    Whatever it is made of, it carries the frames of docs/reference/introducer.md as texts. So a
+    member uses a WebSocket and every other way to its peers alike.
+    """
+
+    def send(self, text: str) -> None:
+        """Send a frame, after those before it. It is lost if the socket is not open."""
+
+    def close(self) -> None:
+        """Close after everything that was sent, and report nothing any more. Idempotent."""

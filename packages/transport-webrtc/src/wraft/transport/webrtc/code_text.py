@@ -1,4 +1,4 @@
-"""A connection code with the key of its session, as people copy it: `KEY-CODE`."""
+"""A connection code with its cluster key, as people copy it: `KEY-CODE`."""
 
 import re
 from typing import NamedTuple
@@ -12,7 +12,7 @@ class CodeText(NamedTuple):
     key: str
     """The cluster key."""
     code: str
-    """See `code_format.py`."""
+    """See `connection_codes.py`."""
 
     def __str__(self) -> str:
         """It has no lower-case letters: a QR code gets smaller."""

@@ -5,16 +5,21 @@
 A fault of the peer ends the link and never raises. The transports make the channels.
 """
 
+from __future__ import annotations
+
 import enum
-from collections.abc import Callable
-from typing import ClassVar, Protocol
+from collections import deque
+from collections.abc import Callable, Iterator
+from typing import Protocol, runtime_checkable
 
 from wraft.transport.common.events import LossReason
-from wraft.transport.common.link.chunks import Assembler
-from wraft.transport.common.link.framing import (
+from wraft.transport.common.framing import (
     CHUNK_BYTE,
+    CHUNK_HEADER,
     MAX_WHOLE,
+    PROTOCOL,
     WHOLE_BYTE,
+    Assembler,
     Bye,
     Chunk,
     Earlier,
@@ -29,11 +34,9 @@ from wraft.transport.common.link.framing import (
     Yielded,
     decode,
     encode,
+    split,
 )
-from wraft.transport.common.link.handshake import Handshake, IncompatibleProtocol
-from wraft.transport.common.link.liveness import Liveness, Verdict
-from wraft.transport.common.link.send_queue import SendQueue
-from wraft.transport.common.settings import Settings
+from wraft.transport.common.settings import LinkSettings
 
 LOW_THRESHOLD = 64 * 2**10
 """`Link.on_drained` is called when the bytes in the channel fall to this number."""
@@ -54,26 +57,6 @@ class Channel(Protocol):
 
     def buffered(self) -> int:
         """Return the bytes that `transmit` has taken and the network has not."""
-
-
-class LinkSettings(Settings, frozen=True, kw_only=True):
-    """The limits of a link, in bytes and seconds."""
-
-    may_be_zero: ClassVar[frozenset[str]] = frozenset({"overtake_after"})
-
-    max_payload: int = 4 * 2**20
-    """The largest message that this member sends or accepts."""
-    send_limit: int = 2**20
-    """`send` returns False while more than this waits."""
-    channel_limit: int = 256 * 2**10
-    """How much of large messages is in the channel at a time. The rest waits in the link, where
-    small messages can overtake it. `MeshSettings` demands more than `LOW_THRESHOLD`."""
-    overtake_after: float = 0.2
-    """How long a small message waits for large ones before it overtakes them."""
-    ping_interval: float = 1.0
-    """The length of a round; a peer that was silent for one is pinged."""
-    dead_after: float = 6.0
-    """A peer that is silent for this long is dead, but not before two pings."""
 
 
 class _State(enum.Enum):
@@ -106,10 +89,10 @@ class Link:
         settings: LinkSettings,
         clock: Callable[[], float],
         deliver: Callable[[str, bytes], None],
-        on_connected: Callable[["Link"], None],
-        on_ended: Callable[["Link", LossReason, str], None],
-        on_incarnation_frame: Callable[["Link", IncarnationFrame], None],
-        on_introduction: Callable[["Link", bytes], None] | None = None,
+        on_connected: Callable[[Link], None],
+        on_ended: Callable[[Link, LossReason, str], None],
+        on_incarnation_frame: Callable[[Link, IncarnationFrame], None],
+        on_introduction: Callable[[Link, bytes], None] | None = None,
     ) -> None:
         self.peer = peer
         self.peer_has_left = False
@@ -339,3 +322,237 @@ class Link:
         if len(text) > MAX_WHOLE or self._channel.buffered() > self._settings.send_limit:
             return False
         return self.introduces and self._transmit(encode(Introduction(text)))
+
+
+@runtime_checkable
+class LinkObserver(Protocol):
+    """Learns of all links that are connected, and takes what peers say about other members.
+
+    `wraft.transport.webrtc` finds members through its own links, and those of other transports.
+    """
+
+    def on_linked(self, link: Link) -> None:
+        """The link is connected."""
+
+    def on_unlinked(self, link: Link) -> None:
+        """The link has ended."""
+
+    def on_introduction(self, link: Link, text: bytes) -> None:
+        """Take what `Link.introduce` has sent at the other end."""
+
+
+# ------------------------------------------------------------------------------------ the handshake
+
+
+class IncompatibleProtocol(ValueError):
+    """The peer speaks another version of the link protocol."""
+
+
+class Handshake:
+    """The handshake of the local `member` with `peer`.
+
+    Each end sends `Hello` once a round until its handshake is complete, and answers every `Hello`
+    with `Ready`. So it does not matter which of these frames are lost: as soon as frames get
+    through both ways, both handshakes are complete within one round.
+
+    :param max_message: bytes of the largest message that the local member accepts
+    :param introduces: it understands `Introduction`
+    """
+
+    def __init__(
+        self, member: str, peer: str, max_message: int, *, introduces: bool = False
+    ) -> None:
+        self.hello = Hello(PROTOCOL, member, max_message, introduces)
+        self.max_message = 0
+        """Bytes of the largest message that both ends accept; 0 until the peer's hello."""
+        self._peer = peer
+        self._received: Hello | None = None
+        self._ready = False
+
+    @property
+    def is_complete(self) -> bool:
+        """Hello and ready were received. The peer can take messages."""
+        return self._ready and self._received is not None
+
+    @property
+    def peer_introduces(self) -> bool:
+        """The peer understands `Introduction`."""
+        return self._received is not None and self._received.introduces
+
+    def on_hello(self, hello: Hello) -> None:
+        """Take a hello of the peer. The caller answers it with a ready.
+
+        :raises FrameError: it is another member's, or differs from the one before.
+        :raises IncompatibleProtocol: the peer speaks another version.
+        """
+        if hello == self._received:
+            return
+        if self._received is not None:
+            raise FrameError("a second hello that differs from the first")
+        if hello.protocol != PROTOCOL:
+            raise IncompatibleProtocol(
+                f"the peer speaks version {hello.protocol} of the link protocol, this member"
+                f" version {PROTOCOL}"
+            )
+        if hello.member != self._peer:
+            raise FrameError(f"a hello of another member, {hello.member[:40]!r}")
+        self._received = hello
+        self.max_message = min(hello.max_message, self.hello.max_message)
+
+    def on_ready(self) -> None:
+        """Take a ready: the peer has received the local hello."""
+        self._ready = True
+
+    def on_message(self) -> None:
+        """Take the first message. It stands for a ready that was lost.
+
+        The peer sends messages only when it has received the local hello.
+
+        :raises FrameError: the peer has not sent its hello.
+        """
+        if self._received is None:
+            raise FrameError("a message before the hello")
+        self._ready = True
+
+
+# ----------------------------------------------------------------------------------------- liveness
+
+
+class Verdict(enum.Enum):
+    """What to do at the end of a round."""
+
+    ALIVE = enum.auto()
+    PING = enum.auto()
+    """Nothing was received in this round: send a ping."""
+    DEAD = enum.auto()
+
+
+class Liveness:
+    """Counts the rounds in which nothing was received from the peer.
+
+    The channels of a killed browser window stay open for many seconds, so silence has to decide.
+    But a hidden or suspended page receives nothing either. So a member that was suspended itself
+    gives its peers a full round to answer before it judges them.
+
+    Set `received` for each frame. It is a plain attribute because reading a clock for each message
+    would cost more than the rest of its handling.
+    """
+
+    __slots__ = (
+        "_dead_after",
+        "_interval",
+        "_last",
+        "_silent_rounds",
+        "_since",
+        "_was_late",
+        "received",
+    )
+
+    def __init__(self, now: float, *, interval: float, dead_after: float) -> None:
+        self.received = True
+        self._interval = interval
+        self._dead_after = dead_after
+        self._last = now
+        self._since = now
+        self._silent_rounds = 0
+        self._was_late = False
+
+    def end_round(self, now: float) -> Verdict:
+        """Judge the time since the last call. Call it every `interval` seconds.
+
+        A peer is dead after two pings and `dead_after` seconds without an answer. A call that is
+        much too late means that this process was suspended, and the count starts again. But if the
+        call before was late too, the round counts: the timers of this process are just slow.
+        """
+        late = now - self._last > 2.5 * self._interval
+        resumed = late and not self._was_late
+        self._was_late = late
+        self._last = now
+        if self.received:
+            self.received = False
+            self._silent_rounds = 0
+            self._since = now
+            return Verdict.ALIVE
+        if resumed:
+            self._silent_rounds = 0
+            self._since = now
+        if self._silent_rounds >= 2 and now - self._since >= self._dead_after:
+            return Verdict.DEAD
+        self._silent_rounds += 1
+        return Verdict.PING
+
+
+# ----------------------------------------------------------------------------------- the send queue
+
+
+class SendQueue:
+    """Messages leave in the order they were added, with one exception.
+
+    When a small message, of at most `MAX_WHOLE` bytes, has waited for `overtake_after` seconds, all
+    small messages overtake the large ones. Otherwise a snapshot would delay heartbeats.
+    """
+
+    def __init__(self, clock: Callable[[], float], overtake_after: float) -> None:
+        self.size = 0
+        """Bytes of the messages that wait."""
+        self._clock = clock
+        self._overtake_after = overtake_after
+        self._waiting: deque[bytes] = deque()
+        self._overtaking: deque[bytes] = deque()
+        self._small_since: deque[float] = deque()
+        """When each small message in `_waiting` was added."""
+        self._chunks: Iterator[bytes] | None = None
+        """The rest of the large message that is being sent."""
+        self._message_number = 0
+
+    @property
+    def is_empty(self) -> bool:
+        """No message waits. `size` cannot tell: a message can have no bytes."""
+        return not (self.size or self._waiting or self._overtaking)
+
+    def add(self, payload: bytes) -> None:
+        """Add a message."""
+        self._waiting.append(payload)
+        self.size += len(payload)
+        if len(payload) <= MAX_WHOLE:
+            self._small_since.append(self._clock())
+
+    def next_frame(self) -> bytes | None:
+        """Take the next frame off the queue; None if it is empty."""
+        since = self._small_since
+        if since and self._clock() - since[0] >= self._overtake_after:
+            self._let_small_messages_overtake()
+        if self._overtaking:
+            return self._whole(self._overtaking.popleft())
+        while True:
+            if self._chunks is not None:
+                frame = next(self._chunks, None)
+                if frame is not None:
+                    self.size -= len(frame) - CHUNK_HEADER.size
+                    return frame
+                self._chunks = None
+            if not self._waiting:
+                return None
+            payload = self._waiting.popleft()
+            if len(payload) <= MAX_WHOLE:
+                self._small_since.popleft()
+                return self._whole(payload)
+            self._message_number = (self._message_number + 1) % 2**32
+            self._chunks = split(self._message_number, payload)
+
+    def clear(self) -> None:
+        """Drop all messages."""
+        self._waiting.clear()
+        self._overtaking.clear()
+        self._small_since.clear()
+        self._chunks = None
+        self.size = 0
+
+    def _let_small_messages_overtake(self) -> None:
+        self._small_since.clear()
+        self._overtaking.extend(payload for payload in self._waiting if len(payload) <= MAX_WHOLE)
+        self._waiting = deque(payload for payload in self._waiting if len(payload) > MAX_WHOLE)
+
+    def _whole(self, payload: bytes) -> bytes:
+        self.size -= len(payload)
+        return WHOLE_BYTE + payload

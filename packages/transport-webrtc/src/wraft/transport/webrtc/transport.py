@@ -1,27 +1,31 @@
 """What the transports of all platforms share: the asyncio event loop, and the public interface."""
 
+from __future__ import annotations
+
 import asyncio
+import logging
 import re
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from random import SystemRandom
 from typing import Generic, TypeVar
 
-from wraft.transport.common.events import PeerStats
-from wraft.transport.common.link.link import Link
+from wraft.transport.common import PeerStats
+from wraft.transport.common.link import Link
 from wraft.transport.common.member_transport import MemberTransport
+from wraft.transport.webrtc.connection_codes import CodeExchange
 from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus, TransportEvent
-from wraft.transport.webrtc.mesh.backend import Connection, Peering
+from wraft.transport.webrtc.ice import IceServer
+from wraft.transport.webrtc.mesh.backend import Peering, WebRTCConnection
 from wraft.transport.webrtc.mesh.mesh import Mesh
-from wraft.transport.webrtc.mesh.mesh_settings import MeshSettings
-from wraft.transport.webrtc.mesh.token_socket import AccessToken, OpenSocket, TokenSocket
-from wraft.transport.webrtc.signalling.introducer_address import (
+from wraft.transport.webrtc.settings import MeshSettings
+from wraft.transport.webrtc.signalling.addresses import (
     ADDRESS_DESCRIPTION,
+    address_with_token,
     is_introducer_address,
 )
-from wraft.transport.webrtc.signalling.introducer_frames import IceServer
-from wraft.transport.webrtc.signalling.introducer_socket import Socket, SocketOwner
+from wraft.transport.webrtc.signalling.frames import Socket, SocketOwner
 
 
 class AsyncioBackend(ABC):
@@ -40,7 +44,7 @@ class AsyncioBackend(ABC):
         """See `Backend`."""
 
     @abstractmethod
-    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> Connection:
+    def connect(self, peering: Peering, ice_servers: Sequence[IceServer]) -> WebRTCConnection:
         """See `Backend`."""
 
     def open_with_token(self, address: str, owner: SocketOwner, open_socket: OpenSocket) -> Socket:
@@ -82,7 +86,7 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
 
     :param introducers: the address of an introducer, `wss://host:port/v1`, or several. The member
         joins its room at all of them, and needs one that works. `mqtts://host:port/mqtt` is that of
-        an MQTT broker: see `signalling/broker_address.py`
+        an MQTT broker: see docs/reference/mqtt.md
     :param cluster_key: 32 lower-case hexadecimal digits; the introducer sees only a hash of it
     :param ice_servers: STUN and TURN servers beside those that the introducer names
     :param access_token: gets a token for introducers that need one, before each connection; see
@@ -120,6 +124,7 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
         self._needed: frozenset[str] | None = None
         self._accepts_others = True
         self._excluded: frozenset[str] = frozenset()
+        self._codes: CodeExchange | None = None
 
     @abstractmethod
     def _make_backend(self) -> BackendT:
@@ -133,7 +138,7 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
     ) -> None:
         """Begin to connect, and return at once.
 
-        :param node_id: this member's id, see `signalling.member_id`
+        :param node_id: this member's id, see `wraft.transport.common.new_member_id`
         :param deliver: called with the sender and the payload of each message
         :param peers_changed: called with the connected peers after each change
         :raises RuntimeError: it was called before.
@@ -176,6 +181,22 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
         if self._mesh is not None:
             self._mesh.exclude_peers(peers)
 
+    @property
+    def cluster_key(self) -> str:
+        """The secret that all members share. Codes are copied together with it."""
+        return self._cluster_key
+
+    def codes(self) -> CodeExchange:
+        """Return what connects this member without an introducer. The transport has been started.
+
+        :raises RuntimeError: it has not.
+        """
+        if self._mesh is None:
+            raise RuntimeError("the transport was not started")
+        if self._codes is None:
+            self._codes = CodeExchange(self._mesh)
+        return self._codes
+
     def on_linked(self, link: Link) -> None:
         """Find members through a link of another transport: see `LinkObserver`."""
         if self._mesh is not None:
@@ -204,6 +225,8 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
 
         What takes longer is done by the event loop, if it continues to run.
         """
+        if self._codes is not None:
+            self._codes.close()
         if self._mesh is not None and self._backend is not None:
             self._mesh.stop()
             self._backend.stop()
@@ -234,3 +257,48 @@ def _check_ice_server(server: IceServer) -> None:
     urls = server.urls if isinstance(server.urls, list | tuple) else [server.urls]
     if not urls or not all(_ICE_URL.match(str(url)) for url in urls):
         raise ValueError(f"ice_servers has {urls!r}, but must have URLs like stun:host")
+
+
+# ------------------------------------------------------------------------------------------- tokens
+
+
+AccessToken = Callable[[], Awaitable[str]]
+"""Gets a new token; "" if there is none. An introducer that needs one then says so."""
+OpenSocket = Callable[[str, SocketOwner], Socket]
+
+_log = logging.getLogger("wraft.transport.webrtc")
+
+
+class TokenSocket:
+    """Gets a token, and then opens a socket at the address with it. Is a `Socket`."""
+
+    def __init__(
+        self, address: str, owner: SocketOwner, token: AccessToken, open_socket: OpenSocket
+    ) -> None:
+        self._address = address
+        self._owner = owner
+        self._token = token
+        self._open_socket = open_socket
+        self._socket: Socket | None = None
+        self._opening = asyncio.get_running_loop().create_task(self._open())
+
+    def send(self, text: str) -> None:
+        """See `Socket`."""
+        if self._socket is not None:
+            self._socket.send(text)
+
+    def close(self) -> None:
+        """See `Socket`."""
+        self._opening.cancel()
+        if self._socket is not None:
+            self._socket.close()
+
+    async def _open(self) -> None:
+        try:
+            token = await self._token()
+        except Exception as error:  # noqa: BLE001  it is the user's function
+            # Not the whole error: it could have the token.
+            _log.warning("no token for the introducer: %s", type(error).__name__)
+            self._owner.on_closed()
+            return
+        self._socket = self._open_socket(address_with_token(self._address, token), self._owner)

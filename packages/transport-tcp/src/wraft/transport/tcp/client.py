@@ -1,17 +1,23 @@
 """The connection of a program that is not a member to one member of a cluster at a time."""
 
+from __future__ import annotations
+
 import asyncio
 import os
 import secrets
-from collections.abc import Callable, Collection, Mapping, Sequence
+import time
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from typing import Final
 
-from wraft.transport.common.link.framing import FrameError
+from msgspec.structs import replace
+
+from wraft.transport.common import AddressReport
+from wraft.transport.common.framing import FrameError
 from wraft.transport.tcp.address_book import AddressBook
-from wraft.transport.tcp.addresses import Address, parse_addresses
+from wraft.transport.tcp.addresses import Address, parse_address, parse_addresses
 from wraft.transport.tcp.certificates import Certificates, DerivedCertificates
-from wraft.transport.tcp.clients.client_link import ClientLink
-from wraft.transport.tcp.connection import Connection
+from wraft.transport.tcp.client_link import ClientLink
+from wraft.transport.tcp.connection import TlsConnection
 from wraft.transport.tcp.control_frames import (
     CLIENT,
     Addresses,
@@ -20,7 +26,7 @@ from wraft.transport.tcp.control_frames import (
     Prover,
     decode_info,
 )
-from wraft.transport.tcp.settings import TcpSettings
+from wraft.transport.tcp.settings import ConnectSettings, TcpSettings
 
 _HEAD_START: Final = 1.0
 """Seconds that an address has to answer before the next one is tried, too."""
@@ -105,7 +111,7 @@ class TcpClient:
 
     def _make_attempt(
         self, address: Address, on_message: Callable[[bytes], None], on_ended: Callable[[str], None]
-    ) -> "_Attempt":
+    ) -> _Attempt:
         return _Attempt(
             address,
             self._id,
@@ -163,7 +169,7 @@ class _Attempt:
 
     async def _connect(self, certificates: Certificates) -> ClientLink:
         _, connection = await self._loop.create_connection(
-            lambda: Connection(
+            lambda: TlsConnection(
                 self,
                 certificates.current(),
                 server=False,
@@ -181,17 +187,17 @@ class _Attempt:
             raise ConnectionError(connection.problem)
         return self._link
 
-    def on_accepted(self, connection: Connection) -> None:
+    def on_accepted(self, connection: TlsConnection) -> None:
         """See `ConnectionOwner`. A client accepts none."""
 
-    def on_encrypted(self, connection: Connection) -> None:
+    def on_encrypted(self, connection: TlsConnection) -> None:
         """See `ConnectionOwner`."""
         identity = Identity(
             role=CLIENT, member=self._own, process=self._own, connection=secrets.token_hex(8)
         )
         connection.send_control(self._prover.encode(identity, *connection.ends))
 
-    def on_control(self, connection: Connection, frame: bytes) -> None:
+    def on_control(self, connection: TlsConnection, frame: bytes) -> None:
         """See `ConnectionOwner`."""
         if connection.is_proved:
             self._learn(decode_info(frame).book)
@@ -214,12 +220,12 @@ class _Attempt:
         self._link.on_message = self._on_message
         self._tick()
 
-    def on_lost(self, _connection: Connection, detail: str) -> None:
+    def on_lost(self, _connection: TlsConnection, detail: str) -> None:
         """See `ConnectionOwner`."""
         if self._link is not None:
             self._link.lose(detail)
 
-    def on_released(self, _connection: Connection) -> None:
+    def on_released(self, _connection: TlsConnection) -> None:
         """See `ConnectionOwner`."""
         if self._timer is not None:
             self._timer.cancel()
@@ -256,3 +262,125 @@ def _explain(error: OSError) -> str:
 
 def _ignore(_news: dict[str, Addresses]) -> None:
     pass
+
+
+# ------------------------------------------------------------------------------------------- probes
+
+
+_PROBE_TIMEOUT: Final = 3.0
+"""Seconds that an address has to answer."""
+
+
+async def probe(
+    cluster_key: str,
+    certificates: Certificates,
+    addresses: Iterable[Address],
+    book: Mapping[str, Addresses],
+    members: Collection[str] = (),
+) -> list[AddressReport]:
+    """Connect to all these addresses, and to those that the members who answer know.
+
+    :param addresses: given by a person
+    :param book: the addresses that members have told
+    :param members: whose addresses matter: books also have those of removed members. Empty: all
+    """
+    prover = Prover(cluster_key)
+    owners = dict.fromkeys(map(str, addresses), "")
+    reports: dict[str, AddressReport] = {}
+    _add(owners, book, members)
+    while waiting := owners.keys() - reports.keys():
+        attempts = [_Probe(address, owners[address], prover) for address in sorted(waiting)]
+        for report in await asyncio.gather(*(each.report(certificates) for each in attempts)):
+            reports[report.address] = report
+        for attempt in attempts:
+            _add(owners, attempt.book, members)
+    return [reports[address] for address in owners]
+
+
+def _add(owners: dict[str, str], book: Mapping[str, Addresses], members: Collection[str]) -> None:
+    for member, entry in book.items():
+        if members and member not in members:
+            continue
+        for address in entry.addresses:
+            owners[address] = owners.get(address) or member
+
+
+class _Probe:
+    """One connection. A `ConnectionOwner`."""
+
+    def __init__(self, address: str, owner: str, prover: Prover) -> None:
+        self.book: Mapping[str, Addresses] = {}
+        self._report = AddressReport(address=address, owner=owner)
+        self._prover = prover
+        self._sent_at = 0.0
+
+    async def report(self, certificates: Certificates) -> AddressReport:
+        """Connect, and return who answers."""
+        try:
+            async with asyncio.timeout(_PROBE_TIMEOUT):
+                await self._connect(certificates)
+        except TimeoutError:
+            self._fail("no answer")
+        except OSError as error:
+            number = error.errno or 0  # below 0 for a name that cannot be resolved
+            self._fail(os.strerror(number) if number > 0 else error.strerror or str(error))
+        except ValueError as error:
+            self._fail(str(error))
+        return self._report
+
+    async def _connect(self, certificates: Certificates) -> None:
+        connection: TlsConnection
+        _, connection = await asyncio.get_running_loop().create_connection(
+            lambda: TlsConnection(
+                self,
+                certificates.current(),
+                server=False,
+                max_unproved=ConnectSettings().max_unproved,
+            ),
+            *parse_address(self._report.address),
+        )
+        try:
+            await connection.settled
+        finally:
+            connection.abort()
+        if not self._report.member:
+            self._fail(connection.problem)
+
+    def _fail(self, problem: str) -> None:
+        if not self._report.member:
+            self._report = replace(self._report, problem=problem)
+
+    def on_accepted(self, connection: TlsConnection) -> None:
+        """See `ConnectionOwner`. It accepts none."""
+
+    def on_encrypted(self, connection: TlsConnection) -> None:
+        """See `ConnectionOwner`."""
+        name = secrets.token_hex(8)
+        identity = Identity(role=CLIENT, member=name, process=name, connection=name)
+        self._sent_at = time.time()
+        connection.send_control(self._prover.encode(identity, *connection.ends))
+
+    def on_control(self, connection: TlsConnection, frame: bytes) -> None:
+        """See `ConnectionOwner`."""
+        if connection.is_proved:
+            self.book = decode_info(frame).book
+            connection.settle()
+            return
+        try:
+            identity = self._prover.decode(frame, *connection.ends)
+        except NotAccepted as error:
+            raise FrameError(str(error)) from error
+        connection.is_proved = True
+        between = (self._sent_at + time.time()) / 2
+        self._report = replace(
+            self._report,
+            member=identity.member,
+            clock_ahead=identity.clock - between if identity.clock else 0.0,
+            certificate_expires=connection.certificate_expires(),
+        )
+
+    def on_lost(self, connection: TlsConnection, detail: str) -> None:
+        """See `ConnectionOwner`."""
+
+    def on_released(self, connection: TlsConnection) -> None:
+        """See `ConnectionOwner`."""

@@ -1,0 +1,181 @@
+"""A link between a client and a member, at either end."""
+
+from collections.abc import Callable
+from typing import Protocol
+
+import msgspec
+
+from wraft.transport.common import LinkSettings, LossReason
+from wraft.transport.common.framing import IncarnationFrame
+from wraft.transport.common.link import Link
+from wraft.transport.tcp.connection import TlsConnection
+from wraft.transport.tcp.control_frames import Addresses, PeerInfo
+from wraft.transport.tcp.settings import TcpSettings
+
+
+class ClientLink:
+    """One end of the link.
+
+    :param on_connected: called once, when messages can be sent
+    :param on_ended: called once with the reason, unless `close` ends the link
+    """
+
+    def __init__(
+        self,
+        connection: TlsConnection,
+        *,
+        own: str,
+        peer: str,
+        settings: LinkSettings,
+        clock: Callable[[], float],
+        on_connected: Callable[["ClientLink"], None],
+        on_ended: Callable[[str], None],
+    ) -> None:
+        self.on_message: Callable[[bytes], None] = _ignore
+        """Takes each message. Set it in `on_connected`."""
+        self.peer = peer
+        """The id of the client or the member at the other end."""
+        self._connection = connection
+        self._on_connected = on_connected
+        self._on_ended = on_ended
+        self._link = Link(
+            own,
+            peer,
+            connection,
+            settings=settings,
+            clock=clock,
+            deliver=self._deliver,
+            on_connected=self._connected,
+            on_ended=self._ended,
+            on_incarnation_frame=_ignore_frame,
+        )
+        self.tick = self._link.tick
+        """Call it with the time every `ping_interval` seconds."""
+        self.send = self._link.send
+        """Send a message. False: too much waits, or it is too large, or the link has ended."""
+        connection.receive = self._link.receive
+        connection.on_drained = self._link.on_drained
+        self._link.on_opened()
+
+    def close(self, reason: str) -> None:
+        """End the link, and tell the other end the reason. Idempotent."""
+        self._link.close(reason)
+        self._connection.close()
+
+    def lose(self, detail: str) -> None:
+        """The connection has ended."""
+        self._link.end(LossReason.CLOSED, detail)
+
+    def _deliver(self, _peer: str, message: bytes) -> None:
+        self.on_message(message)
+
+    def _connected(self, _link: Link) -> None:
+        self._connection.settle()
+        self._on_connected(self)
+
+    def _ended(self, _link: Link, reason: LossReason, detail: str) -> None:
+        self._connection.problem = detail if reason is LossReason.BYE else f"{reason}: {detail}"
+        self._connection.close()
+        self._on_ended(self._connection.problem)
+
+
+def _ignore(_message: bytes) -> None:
+    pass
+
+
+def _ignore_frame(_link: Link, _frame: IncarnationFrame) -> None:
+    pass
+
+
+# --------------------------------------------------------------------------------- the member's end
+
+
+class Served(Protocol):
+    """A connected client, in the program that serves it."""
+
+    def on_message(self, message: bytes) -> None:
+        """The client has sent a message."""
+
+    def on_closed(self) -> None:
+        """The client is gone. Not called after `ClientLink.close`."""
+
+
+class ServedClients:
+    """The clients of a member.
+
+    The member only passes their messages to the program that serves them.
+    """
+
+    def __init__(self, member: str, clock: Callable[[], float], settings: TcpSettings) -> None:
+        self.serve: Callable[[ClientLink], Served] | None = None
+        """Called with each new client. None: this member serves none."""
+        self._member = member
+        self._clock = clock
+        self._settings = settings.link
+        self._limit = settings.connect.max_clients
+        self._links: dict[TlsConnection, ClientLink] = {}
+
+    def add(self, connection: TlsConnection, client: str, book: dict[str, Addresses]) -> None:
+        """Take the connection of a client that has proved that it knows the cluster key."""
+
+        def connected(link: ClientLink) -> None:
+            if self.serve is None:
+                self._close(connection, "this member serves no clients")
+                return
+            served = self.serve(link)
+            link.on_message = served.on_message
+            on_closed.append(served.on_closed)
+
+        def ended(_reason: str) -> None:
+            self._links.pop(connection, None)
+            for call in on_closed:
+                call()
+
+        on_closed: list[Callable[[], None]] = []
+        link = ClientLink(
+            connection,
+            own=self._member,
+            peer=client,
+            settings=self._settings,
+            clock=self._clock,
+            on_connected=connected,
+            on_ended=ended,
+        )
+        self._links[connection] = link
+        connection.send_control(_encode(book))
+        if len(self._links) > self._limit:
+            self._close(connection, f"this member has {self._limit} clients already")
+
+    def inform(self, book: dict[str, Addresses]) -> None:
+        """Tell all clients new addresses of members."""
+        if self._links:
+            info = _encode(book)
+            for connection in self._links:
+                connection.send_control(info)
+
+    def tick(self, now: float) -> None:
+        """End a round of all links."""
+        for link in tuple(self._links.values()):
+            link.tick(now)
+
+    def on_lost(self, connection: TlsConnection, detail: str) -> None:
+        """A connection ended, perhaps that of a client."""
+        link = self._links.get(connection)
+        if link is not None:
+            link.lose(detail)
+
+    def on_released(self, connection: TlsConnection) -> None:
+        """A connection is closed, perhaps by the program that served its client."""
+        self._links.pop(connection, None)
+
+    def close(self) -> None:
+        """Close all links."""
+        for connection in tuple(self._links):
+            self._close(connection, "the member stops")
+
+    def _close(self, connection: TlsConnection, reason: str) -> None:
+        self._links[connection].close(reason)
+
+
+def _encode(book: dict[str, Addresses]) -> bytes:
+    return msgspec.json.encode(PeerInfo(needed=False, book=book))

@@ -1,1 +1,0 @@
-"""Finds the addresses of members in the local network. Imports zeroconf, which is optional."""
