@@ -8,7 +8,7 @@ from collections.abc import Callable, Collection, Sequence
 from contextlib import suppress
 
 from tests.chaos.app.src.chaos.link_faults import Blocked
-from tests.chaos.members.member import START_SECONDS, Member, Session, Unavailable
+from tests.chaos.members.member import START_SECONDS, Invitation, Member, Unavailable
 from tests.chaos.plan import MemberKind
 from tools.harness.introducer import IntroducerProcess
 from wraft.core import Status
@@ -29,13 +29,13 @@ class Cluster:
     def __init__(
         self,
         members: Sequence[Member],
-        session: Session,
+        invitation: Invitation,
         introducer: IntroducerProcess,
         *,
         voters: int,
     ) -> None:
         self.members = members
-        self.session = session
+        self.invitation = invitation
         self.introducer = introducer
         self.statuses: dict[int, Status] = {}
         """The members that answered the last `update`."""

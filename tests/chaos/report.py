@@ -20,7 +20,7 @@ LEGEND = (
     ("recovery", "recovery from a fault"),
     ("m0", "leader (a colour for each member)"),
     ("follower", "follower"),
-    ("recovering", "recovering from lost data"),
+    ("recovering", "catching up after amnesia"),
     ("stopped", "stopped"),
     ("no-answer", "no answer"),
     ("done", "operation answered"),

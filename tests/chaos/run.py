@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import signal
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AsyncExitStack, contextmanager, suppress
@@ -10,19 +11,22 @@ from itertools import islice
 from math import inf
 from random import Random
 
+import msgspec
+
 from tests.chaos import plan
-from tests.chaos.checks import ExpectedStop, QueueLoss, Sample, check_run
+from tests.chaos.checks import ExpectedStop, FinalState, QueueLoss, Sample, check_run
 from tests.chaos.clients import Client
 from tests.chaos.cluster import Cluster
-from tests.chaos.final_states import final_states
 from tests.chaos.history import History
 from tests.chaos.injector import Injector, Occurrence
-from tests.chaos.members.member import Unavailable
+from tests.chaos.members.member import Member, Unavailable
 from tests.chaos.outcome import Options, Outcome
 from tests.chaos.plan import FaultKind, MemberKind, Setting, Step
 from tests.chaos.setup import make_cluster
 from tools.harness.display import XVFB, x_display
 from tools.harness.repository import revision
+from wraft.core.state_machine.keyvalue import Put
+from wraft.testing.linearizability import Get
 
 SAMPLE_SECONDS = 0.5
 FINISH_SECONDS = 8.0
@@ -33,6 +37,8 @@ UNSAVED_SECONDS = 60.0
 """How old changes of local storage can be that a killed Chromium loses."""
 SAMPLE_DELAY = 5.0
 """How much later than a stop a sample may show it, in seconds."""
+
+WRITE_ATTEMPTS = 5
 
 
 async def run(options: Options, log: Callable[[str], None]) -> Outcome:
@@ -231,3 +237,49 @@ def _make_sample(now: float, number: int, cluster: Cluster) -> Sample:
         status.recovering,
         status.problem,
     )
+
+
+async def final_states(cluster: Cluster, history: History, seconds: float) -> list[FinalState]:
+    """Write and read through each member; return the states.
+
+    :param seconds: how long to wait until all members have applied the same entries
+    """
+    wrote = [await _write(member, history) for member in cluster.members]
+    with suppress(Unavailable):
+        await cluster.wait_until(cluster.is_equal, seconds, "equal members")
+    states = []
+    for number, member in enumerate(cluster.members):
+        await _read_all(member, history)
+        problem = cluster.problem(number)
+        if problem and (shown := await member.shown_error()):
+            problem = f"{problem} ({shown})"
+        items = None
+        with suppress(Unavailable):
+            items = await member.items()
+        states.append(FinalState(member.name, items, wrote[number], problem))
+    return states
+
+
+async def _write(member: Member, history: History) -> bool:
+    client = Client(f"last-{member.name[0]}", member, history, Random(0))
+    for attempt in range(WRITE_ATTEMPTS):
+        answer = await client.operate(Put("last", f"{client.name}.{attempt}"))
+        if answer is not None and answer.outcome == "done":
+            return True
+        await asyncio.sleep(0.5)
+    return False
+
+
+async def _read_all(member: Member, history: History) -> None:
+    """Make one linearizable read of all items, and record it as one read per key."""
+    keys = sorted({entry.key for entry in history.entries})
+    calls = [history.called(f"end-{member.name[0]}", member.name, Get(key)) for key in keys]
+    try:
+        answer = await member.everything()
+    except Unavailable:
+        for call in calls:
+            history.not_started(call)
+        return
+    items = json.loads(answer.value or "{}")
+    for call, key in zip(calls, keys, strict=True):
+        history.answered(call, msgspec.structs.replace(answer, value=items.get(key)))

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
-from contextlib import AsyncExitStack, asynccontextmanager
+from collections.abc import AsyncIterator, Iterator
+from contextlib import AsyncExitStack, asynccontextmanager, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -13,10 +13,12 @@ from tests.chaos.cluster import Cluster
 from tests.chaos.members.chromium import Chromium
 from tests.chaos.members.firefox import Firefox
 from tests.chaos.members.headless import Headless
-from tests.chaos.members.member import Member, Session
+from tests.chaos.members.member import Invitation, Member
 from tests.chaos.plan import MemberKind, Setting
-from tests.chaos.serving import serve
 from tools.harness.introducer import IntroducerProcess
+from tools.harness.site import serve_folder
+from wraft.web.development.local_cluster import member_hosts
+from wraft.web.page.settings import site_json
 
 LETTERS = "abcdefgh"
 
@@ -35,7 +37,7 @@ async def make_cluster(setting: Setting, site: Path, display: str | None) -> Asy
         introducer = IntroducerProcess()
         stack.callback(introducer.kill)
         introducer.start()
-        session = Session(setting.durability, introducer.url)
+        invitation = Invitation(setting.durability, introducer.url)
         origins = stack.enter_context(
             serve(site, introducer.page_url, len(setting.members), voters)
         )
@@ -46,15 +48,28 @@ async def make_cluster(setting: Setting, site: Path, display: str | None) -> Asy
             origin = origins[number]
             match kind:
                 case MemberKind.HEADLESS:
-                    return Headless(name, session, data, target_size=voters)
+                    return Headless(name, invitation, data, target_size=voters)
                 case MemberKind.FIREFOX:
-                    return Firefox(name, session, origin, data, playwright=playwright)
+                    return Firefox(name, invitation, origin, data, playwright=playwright)
                 case MemberKind.CHROMIUM:
                     return Chromium(
-                        name, session, origin, data, playwright=playwright, display=display
+                        name, invitation, origin, data, playwright=playwright, display=display
                     )
 
         members = [make_member(number, kind) for number, kind in enumerate(setting.members)]
-        cluster = Cluster(members, session, introducer, voters=voters)
+        cluster = Cluster(members, invitation, introducer, voters=voters)
         stack.push_async_callback(cluster.kill)
         yield cluster
+
+
+@contextmanager
+def serve(site: Path, introducer: str, windows: int, voters: int) -> Iterator[list[str]]:
+    """Serve a built site during the block; yield one origin for each window.
+
+    :param introducer: its address for `site.json`
+    """
+    files: dict[str, bytes] = {}
+    with serve_folder(site, files) as port:
+        hosts = member_hosts(port, windows)
+        files["/site.json"] = site_json(introducer, hosts, voters).encode()
+        yield [f"http://{host}" for host in hosts]

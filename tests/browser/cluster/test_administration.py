@@ -1,4 +1,4 @@
-"""A lost member is replaced, and the user recovers a cluster that lost its majority."""
+"""A lost member is replaced, and the user forces a new cluster after a lost majority."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ WIDE, NARROW = (1200, "light"), (360, "dark")
 
 
 @pytest.mark.slow
-def test_a_lost_member_is_replaced_and_the_user_recovers_from_a_lost_majority(
+def test_a_lost_member_is_replaced_and_the_user_forces_a_new_cluster(
     windows: list[Window],
     introducer: IntroducerProcess,
     context: BrowserContext,
@@ -47,7 +47,7 @@ def test_a_lost_member_is_replaced_and_the_user_recovers_from_a_lost_majority(
         window.kill()
     for window in windows:
         window.open(cluster.fragment)
-    recover_from_the_first_window(cluster)
+    force_a_new_cluster_from_the_first_window(cluster)
 
     expect(other.by_id("removed")).to_contain_text("This device was removed")
     expect(other.items.first).to_have_text("first")
@@ -66,7 +66,7 @@ def replace_the_lost_member(cluster: Cluster) -> None:
         expect(window.by_id("members")).to_contain_text("3 voters")
 
 
-def recover_from_the_first_window(cluster: Cluster) -> None:
+def force_a_new_cluster_from_the_first_window(cluster: Cluster) -> None:
     """Two windows may have lost records, and the third has none."""
     survivor, _, cleared = cluster.windows
     survivor.by_id("new-cluster-options").click()

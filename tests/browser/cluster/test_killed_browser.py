@@ -92,7 +92,7 @@ def same_log(windows: list[Window]) -> str:
 
 
 @pytest.mark.slow
-def test_in_mode_browser_a_killed_member_recovers_from_the_others(
+def test_in_mode_browser_a_killed_member_catches_up_with_the_others(
     windows: list[Window], browser: KillableBrowser, introducer: IntroducerProcess
 ) -> None:
     cluster = Cluster(windows, introducer)

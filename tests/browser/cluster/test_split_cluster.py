@@ -1,4 +1,4 @@
-"""Two windows continue one session alone, and meet again: the user chooses one part."""
+"""Two windows continue one cluster alone, and meet again: the user chooses one part."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def continue_alone(window: Window, fragment: str, title: str) -> None:
 
 
 @pytest.mark.slow
-def test_the_user_chooses_one_part_of_a_split_session(
+def test_the_user_chooses_one_part_of_a_split_cluster(
     windows: list[Window], introducer: IntroducerProcess
 ) -> None:
     cluster = Cluster(windows, introducer)

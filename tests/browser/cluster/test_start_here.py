@@ -1,4 +1,4 @@
-"""Windows are opened with the link of a session of which nobody has data."""
+"""Windows are opened with the link of a cluster of which nobody has data."""
 
 from __future__ import annotations
 

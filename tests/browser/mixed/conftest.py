@@ -12,7 +12,7 @@ import pytest
 
 from tests.browser.browsers import TIMEOUT
 from tests.browser.conftest import new_windows
-from tests.browser.mixed.headless import Headless, new_session
+from tests.browser.mixed.headless import Headless, new_cluster_key
 from tests.browser.reusable import Reusable
 from tools.harness.introducer import IntroducerProcess
 
@@ -43,11 +43,11 @@ class MixedCluster:
     def __init__(self, first: Headless, second: Headless, window: Window) -> None:
         self.first, self.second, self.window = first, second, window
         self.members = first, second, window
-        self._session = new_session()
+        self._cluster_key = new_cluster_key()
 
     def form(self) -> None:
-        self.first.start(self._session, "--bootstrap")
-        self.second.start(self._session)
+        self.first.start(self._cluster_key, "--bootstrap")
+        self.second.start(self._cluster_key)
         self.reset()
 
     def reset(self) -> None:
@@ -56,7 +56,7 @@ class MixedCluster:
             if not member.is_started:
                 member.start()
         if not self.window.is_open:
-            self.window.open(f"#{self._session}/")
+            self.window.open(f"#{self._cluster_key}/")
         self.window.wait_for("running")
         self.window.expect_fault_tolerance()
         self.first.wait_for(settled=True, fault_tolerance=1)

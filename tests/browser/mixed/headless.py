@@ -18,7 +18,7 @@ from tests.browser.browsers import TIMEOUT
 COMMAND = (sys.executable, "-m", "wraft")
 
 
-def new_session() -> str:
+def new_cluster_key() -> str:
     """Return a new cluster key, from `wraft new`."""
     return subprocess.run(
         [*COMMAND, "new"], check=True, stdout=subprocess.PIPE, text=True
@@ -31,16 +31,16 @@ class Headless:
     def __init__(self, folder: Path, introducer: str) -> None:
         self.directory = folder
         self._introducer = introducer
-        self._session = ""
+        self._cluster_key = ""
         self._process: subprocess.Popen[bytes] | None = None
 
-    def start(self, session: str = "", *options: str) -> None:
+    def start(self, cluster_key: str = "", *options: str) -> None:
         """Start it, without waiting until it is ready.
 
-        :param session: the cluster key or a link, required for the first start
+        :param cluster_key: the cluster key or a link, required for the first start
         """
         assert self._process is None
-        self._session = session or self._session
+        self._cluster_key = cluster_key or self._cluster_key
         command = [*COMMAND, "run", "--state", "todo", "--introducer", self._introducer]
         self.directory.parent.mkdir(exist_ok=True)
         with self._log.open("ab") as log:
@@ -48,7 +48,7 @@ class Headless:
                 [*command, "--data", str(self.directory), *options],
                 stdout=log,
                 stderr=log,
-                env={**os.environ, "WRAFT_KEY": self._session},
+                env={**os.environ, "WRAFT_KEY": self._cluster_key},
             )
 
     @property

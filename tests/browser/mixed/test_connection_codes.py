@@ -11,7 +11,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser.cluster.window import Window
-from tests.browser.mixed.headless import COMMAND, Headless, new_session
+from tests.browser.mixed.headless import COMMAND, Headless, new_cluster_key
 
 if TYPE_CHECKING:
     from playwright.sync_api import BrowserContext
@@ -44,13 +44,13 @@ def test_a_server_and_a_window_connect_by_codes(
     introducer: IntroducerProcess,
     headless: Callable[[str], Headless],
 ) -> None:
-    server, session = headless("server"), new_session()
-    server.start(session, "--bootstrap")
+    server, cluster_key = headless("server"), new_cluster_key()
+    server.start(cluster_key, "--bootstrap")
     server.wait_for(role="leader")
     server.add(1, "from the server")
     introducer.kill()
     window = Window(context, introduced.origins[0])
-    window.open("" if begins == "server" else f"#{session}/")
+    window.open("" if begins == "server" else f"#{cluster_key}/")
     window.wait_for("running" if begins == "server" else "opening")
     command = [*COMMAND, "connect", "--data", str(server.directory)]
     pipe = subprocess.PIPE

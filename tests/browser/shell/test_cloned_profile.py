@@ -41,7 +41,7 @@ def open_profile(
         yield open_one
 
 
-def test_one_clone_stops_and_the_user_can_recover_the_cluster_from_the_other(
+def test_one_clone_stops_and_the_user_can_force_a_new_cluster_from_the_other(
     open_profile: OpenProfile, site: Site, introducer: IntroducerProcess, tmp_path: Path
 ) -> None:
     site.settings(introducer=introducer.page_url, target_size=1)

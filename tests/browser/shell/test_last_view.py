@@ -84,7 +84,7 @@ def test_no_script_runs_from_a_last_view(
     assert page.evaluate("window.ran") is None
 
 
-def test_without_its_data_a_session_has_no_last_view(
+def test_without_its_data_a_cluster_has_no_last_view(
     context: BrowserContext, running: Page, fragment: str, open_page: OpenPage
 ) -> None:
     running.evaluate(REMOVE_BOOKMARK)

@@ -79,7 +79,7 @@ def test_the_bar_leads_to_the_stored_documents_and_one_of_them_back(running: Pag
     assert running.evaluate("window.sameDocument"), "Python need not start again"
 
 
-def test_another_key_in_the_address_opens_another_session(running: Page, site: Site) -> None:
+def test_another_key_in_the_address_opens_another_cluster(running: Page, site: Site) -> None:
     running.evaluate("location.hash = '#' + 'ab'.repeat(16) + '/'")
     wait_for(running, "opening")
     assert running.url == site.url(f"#{'ab' * 16}/")

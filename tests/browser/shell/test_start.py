@@ -70,7 +70,7 @@ def test_two_tabs_that_open_at_once_share_what_they_start(open_page: OpenPage) -
     assert len(second.evaluate("indexedDB.databases()")) == 1
 
 
-def test_a_double_click_starts_one_session(open_page: OpenPage) -> None:
+def test_a_double_click_starts_one_cluster(open_page: OpenPage) -> None:
     page = open_page("#overview")
     page.get_by_test_id("start").dblclick()
     wait_for(page, "running")

@@ -1,4 +1,4 @@
-"""Stored sessions: one member for each browser, clearing, damaged data and a full storage."""
+"""Stored clusters: one member for each browser, clearing, damaged data and a full storage."""
 
 from __future__ import annotations
 
@@ -48,17 +48,17 @@ FLIP_A_CHARACTER = """() => {
 }"""
 """Damage the second record of the journal."""
 
-HOLD_SESSION_LOCKS = """async () => {
+HOLD_CLUSTER_LOCKS = """async () => {
     const [{name}] = await indexedDB.databases();
-    const session = name.split("/")[2];
+    const cluster = name.split("/")[2];
     const gate = new Promise((open) => { window.releaseLocks = open; });
     const request = LockManager.prototype.request;
     LockManager.prototype.request = function (name, ...rest) {
         const ask = () => request.call(this, name, ...rest);
-        return name.includes(session) ? gate.then(ask) : ask();
+        return name.includes(cluster) ? gate.then(ask) : ask();
     };
 }"""
-"""Delay the clearing of the stored session, which needs its lock, until `releaseLocks`."""
+"""Delay the clearing of the stored cluster, which needs its lock, until `releaseLocks`."""
 
 
 def stored(page: Page) -> Any:
@@ -99,7 +99,7 @@ def test_two_tabs_that_open_at_once_create_one_member(open_page: OpenPage) -> No
 
 
 @pytest.mark.slow
-def test_clearing_removes_the_apps_sessions_and_nothing_else(running: Page, site: Site) -> None:
+def test_clearing_removes_the_apps_clusters_and_nothing_else(running: Page, site: Site) -> None:
     others = {"somebody": "else", "raft/other/0123456789abcdef/x/owner": "theirs"}
     running.evaluate("items => Object.assign(localStorage, items)", others)
     running.goto(site.url("#overview"))
@@ -118,10 +118,10 @@ def test_clearing_removes_the_apps_sessions_and_nothing_else(running: Page, site
 
 
 @pytest.mark.slow
-def test_a_session_started_during_the_clearing_is_kept(running: Page) -> None:
+def test_a_cluster_started_during_the_clearing_is_kept(running: Page) -> None:
     running.get_by_test_id("overview").click()
     wait_for(running, "overview")
-    running.evaluate(HOLD_SESSION_LOCKS)
+    running.evaluate(HOLD_CLUSTER_LOCKS)
     running.get_by_test_id("clear-storage").click()
     running.get_by_test_id("confirm").click()
     running.get_by_test_id("start").click()
@@ -134,7 +134,7 @@ def test_a_session_started_during_the_clearing_is_kept(running: Page) -> None:
         expect(running.get_by_test_id("total")).to_be_visible()
 
 
-def test_a_session_in_another_tab_is_not_cleared(running: Page, open_page: OpenPage) -> None:
+def test_a_cluster_in_another_tab_is_not_cleared(running: Page, open_page: OpenPage) -> None:
     before = stored(running)
     other = open_page("#overview")
     other.get_by_test_id("clear-storage").click()
@@ -203,7 +203,7 @@ def test_a_full_storage_stops_the_member_until_there_is_space(running_in_browser
 
 
 @pytest.mark.slow
-def test_no_session_is_started_with_a_full_storage(open_page: OpenPage, site: Site) -> None:
+def test_no_cluster_is_started_with_a_full_storage(open_page: OpenPage, site: Site) -> None:
     page = open_page("#overview", allow_errors=True)
     wait_for(page, "overview")
     page.evaluate(FILL)

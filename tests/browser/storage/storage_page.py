@@ -24,7 +24,7 @@ from wraft.testing.conformance import LossyStorageConformance, StorageConformanc
 from wraft.web.storage.browser_storage import BrowserStorage
 
 APP = "todo"
-SESSION = "0123456789abcdef"
+CLUSTER_NAME = "0123456789abcdef"
 FULL = 16 * 1024
 """A storage counts as full when less than this is free, in bytes."""
 
@@ -68,7 +68,7 @@ class IndexedDbSuite(Suite):
     """The whole journal in IndexedDB."""
 
     async def open(self) -> Storage:
-        return Incompressible(this_browser(), journal_name(APP, SESSION, self.member))
+        return Incompressible(this_browser(), journal_name(APP, CLUSTER_NAME, self.member))
 
     async def crash(self, storage: Storage) -> None:
         """Close the database. As after a crash of the tab, the browser completes its writes."""
@@ -90,7 +90,7 @@ class LocalSuite(Suite):
     """The whole journal in local storage."""
 
     async def open(self) -> Storage:
-        return LocalStorage(local_area(), journal_prefix(APP, SESSION, self.member))
+        return LocalStorage(local_area(), journal_prefix(APP, CLUSTER_NAME, self.member))
 
     async def refuse_writes(self) -> None:
         size = 1 << 22
@@ -149,7 +149,7 @@ class BrowserSuite(LocalSuite, LossyStorageConformance):
             localStorage.setItem(key, value)
 
     async def open(self) -> Storage:
-        names = (APP, SESSION, self.member)
+        names = (APP, CLUSTER_NAME, self.member)
         return BrowserStorage(
             LocalStorage(local_area(), journal_prefix(*names)),
             lambda lost: SyncedRecordStore(this_browser(), synced_name(*names), on_lost=lost),
@@ -184,7 +184,7 @@ class Member:
         self.lost: str | None = None
         self._last = 0
         self.storage = IndexedDbStorage(
-            this_browser(), journal_name(APP, SESSION, member), on_lost=self._on_lost
+            this_browser(), journal_name(APP, CLUSTER_NAME, member), on_lost=self._on_lost
         )
 
     async def load(self) -> list[int]:

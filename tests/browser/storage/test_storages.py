@@ -40,9 +40,9 @@ await wait_for_refusal()
 """
 CLEAR = """
 from wraft.storage.indexeddb import clear
-await clear(this_browser(), APP, SESSION)
+await clear(this_browser(), APP, CLUSTER_NAME)
 """
-SESSIONS = """
+CLUSTERS = """
 from wraft.storage.indexeddb import clusters
 json.dumps(await clusters(this_browser(), APP))
 """
@@ -66,7 +66,7 @@ json.dumps([found, other.refused])
 TWO_SYNCED_STORES = """
 from wraft.core import StorageError
 from wraft.storage.indexeddb import SyncedRecordStore
-name = synced_name(APP, SESSION, secrets.token_hex(8))
+name = synced_name(APP, CLUSTER_NAME, secrets.token_hex(8))
 one, other = SyncedRecordStore(this_browser(), name), SyncedRecordStore(this_browser(), name)
 await one.load()
 await other.load()
@@ -87,7 +87,7 @@ json.dumps([errors, refused, found.incarnation, found.record.decode()])
 """
 SIZE_OF_A_MISSING_DATABASE = """
 from wraft.storage.indexeddb.stored_clusters import _size
-missing = journal_name(APP, SESSION, secrets.token_hex(8))
+missing = journal_name(APP, CLUSTER_NAME, secrets.token_hex(8))
 json.dumps(await _size(this_browser(), missing))
 """
 LOAD = """
@@ -120,13 +120,13 @@ def check_conformance(page: Page) -> None:
 def check_clear(page: Page) -> None:
     """A window can remove a cluster while its member runs. The member then stops."""
     assert run(page, START) >= 10
-    assert run(page, SESSIONS) != {}
+    assert run(page, CLUSTERS) != {}
     lost, refused = run(page, CLEAR + WAIT_FOR_REFUSAL)
     assert "Another window has deleted" in lost
     assert refused.startswith("Storage")
-    assert run(page, SESSIONS) == {}
+    assert run(page, CLUSTERS) == {}
     assert run(page, SIZE_OF_A_MISSING_DATABASE) == 0
-    assert run(page, SESSIONS) == {}, "measuring a database must not create it"
+    assert run(page, CLUSTERS) == {}, "measuring a database must not create it"
 
 
 def check_two_writers(page: Page) -> None:

@@ -18,9 +18,6 @@ FILES = {
     "/harness.py": HERE / "harness.py",
     "/todomvc.css": ROOT / "node_modules/todomvc-app-css/index.css",
     "/todo.css": ROOT / "apps/todo/src/todo/static/todo.css",
-    "/heading.css": ROOT / "apps/todo/src/todo/static/heading.css",
-    "/editors.css": ROOT / "apps/todo/src/todo/static/editors.css",
-    "/touch.css": ROOT / "apps/todo/src/todo/static/touch.css",
     "/sortable.js": ROOT / "node_modules/sortablejs/Sortable.min.js",
 }
 

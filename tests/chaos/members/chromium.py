@@ -10,7 +10,7 @@ from pathlib import Path
 from playwright.async_api import Browser, BrowserContext, CDPSession, Page, Playwright
 from playwright.async_api import Error as PlaywrightError
 
-from tests.chaos.members.member import Session, Unavailable
+from tests.chaos.members.member import Invitation, Unavailable
 from tests.chaos.members.window import Window
 from tests.chaos.plan import MemberKind
 from tools.harness.browsers import STORAGE_TYPES, ChromiumProcess
@@ -47,14 +47,14 @@ class Chromium(Window):
     def __init__(
         self,
         name: str,
-        session: Session,
+        invitation: Invitation,
         origin: str,
         profile: Path,
         *,
         playwright: Playwright,
         display: str | None,
     ) -> None:
-        super().__init__(name, session, origin, profile)
+        super().__init__(name, invitation, origin, profile)
         self._playwright = playwright
         self._display = display
         self._process: ChromiumProcess | None = None
@@ -174,14 +174,14 @@ class Chromium(Window):
     async def fill_storage(self) -> None:
         """Use up the storage quota of the page's origin."""
         page = self._require_page()
-        if self._session.durability is Durability.BROWSER:
+        if self._invitation.durability is Durability.BROWSER:
             await page.evaluate(FILL)
         else:
             await self._override_quota(quotaSize=QUOTA)
 
     async def free_storage(self) -> None:
         """End `fill_storage`."""
-        if self._session.durability is Durability.BROWSER:
+        if self._invitation.durability is Durability.BROWSER:
             await self._require_page().evaluate(EMPTY)
         else:
             await self._override_quota()

@@ -10,7 +10,7 @@ from pathlib import Path
 from playwright.async_api import BrowserContext, Playwright
 from playwright.async_api import Error as PlaywrightError
 
-from tests.chaos.members.member import Session, Unavailable
+from tests.chaos.members.member import Invitation, Unavailable
 from tests.chaos.members.throttle import Throttle
 from tests.chaos.members.window import Window
 from tests.chaos.plan import MemberKind
@@ -36,9 +36,15 @@ class Firefox(Window):
     kind = MemberKind.FIREFOX
 
     def __init__(
-        self, name: str, session: Session, origin: str, profile: Path, *, playwright: Playwright
+        self,
+        name: str,
+        invitation: Invitation,
+        origin: str,
+        profile: Path,
+        *,
+        playwright: Playwright,
     ) -> None:
-        super().__init__(name, session, origin, profile)
+        super().__init__(name, invitation, origin, profile)
         self._playwright = playwright
         self._context: BrowserContext | None = None
         self._throttle: Throttle | None = None

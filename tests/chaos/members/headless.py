@@ -18,7 +18,7 @@ import msgspec
 from tests.chaos.app.src.chaos.answers import Answer
 from tests.chaos.app.src.chaos.link_faults import NOTHING_BLOCKED, Blocked, to_json
 from tests.chaos.history import Operation
-from tests.chaos.members.member import OPERATION_SECONDS, Member, Session, Unavailable
+from tests.chaos.members.member import OPERATION_SECONDS, Invitation, Member, Unavailable
 from tests.chaos.members.throttle import Throttle
 from tests.chaos.plan import MemberKind
 from tools.harness.processes import kill_tree, send_signal
@@ -42,8 +42,10 @@ class Headless(Member):
 
     kind = MemberKind.HEADLESS
 
-    def __init__(self, name: str, session: Session, folder: Path, *, target_size: int) -> None:
-        super().__init__(name, session)
+    def __init__(
+        self, name: str, invitation: Invitation, folder: Path, *, target_size: int
+    ) -> None:
+        super().__init__(name, invitation)
         self._folder = folder
         self._log = folder.with_suffix(".log")
         self._target_size = target_size
@@ -55,7 +57,7 @@ class Headless(Member):
     # --- starting and stopping ------------------------------------------------------------------
 
     async def bootstrap(self) -> None:
-        self._session.key = new_key(self._session.durability)
+        self._invitation.key = new_key(self._invitation.durability)
         await self._start("--bootstrap")
 
     async def start(self) -> None:
@@ -64,7 +66,7 @@ class Headless(Member):
 
     async def _start(self, *options: str) -> None:
         command = [sys.executable, "-m", "tests.chaos.members.headless_process", "run"]
-        command += ["--introducer", self._session.introducer, "--data", str(self._folder)]
+        command += ["--introducer", self._invitation.introducer, "--data", str(self._folder)]
         command += ["--state", reference_of(KeyValue()), "--target-size", str(self._target_size)]
         command += ["--log-level", "warning", *options]
         self._process = self._spawn(command)
@@ -79,7 +81,7 @@ class Headless(Member):
                 stdout=log,
                 stderr=log,
                 cwd=ROOT,
-                env={**os.environ, "WRAFT_KEY": self._session.key},
+                env={**os.environ, "WRAFT_KEY": self._invitation.key},
                 start_new_session=True,  # Ctrl-C is for the program that started it
             )
 

@@ -18,8 +18,8 @@ START_SECONDS: Final = 90.0
 """The time that a member has to start: a browser with Python takes long on a busy machine."""
 
 
-class Session:
-    """The session that all members join."""
+class Invitation:
+    """What all members need to join the cluster."""
 
     def __init__(self, durability: Durability, introducer: str) -> None:
         self.durability = durability
@@ -40,9 +40,9 @@ class Member(ABC):
 
     kind: MemberKind
 
-    def __init__(self, name: str, session: Session) -> None:
+    def __init__(self, name: str, invitation: Invitation) -> None:
         self.name = name
-        self._session = session
+        self._invitation = invitation
         self.errors: list[str] = []
         """Unexpected errors that its page has logged."""
         self.version = ""

@@ -19,8 +19,8 @@ from tests.chaos.history import QUEUED, Operation
 from tests.chaos.members.member import (
     OPERATION_SECONDS,
     START_SECONDS,
+    Invitation,
     Member,
-    Session,
     Unavailable,
 )
 from wraft.core import Status
@@ -41,8 +41,8 @@ EXPECTED = ("WebSocket", "ERR_CONNECTION", "favicon")
 class Window(Member):
     """A browser with a profile of its own, which survives the browser."""
 
-    def __init__(self, name: str, session: Session, origin: str, profile: Path) -> None:
-        super().__init__(name, session)
+    def __init__(self, name: str, invitation: Invitation, origin: str, profile: Path) -> None:
+        super().__init__(name, invitation)
         self._url = f"{origin}/chaos/"
         self._origin = origin
         self._profile = profile
@@ -68,14 +68,14 @@ class Window(Member):
         await self._open(f"{self._url}#overview")
         page = self._require_page()
         await page.get_by_test_id("options").click()
-        await page.get_by_test_id(f"durability-{self._session.durability}").check()
+        await page.get_by_test_id(f"durability-{self._invitation.durability}").check()
         await page.get_by_test_id("start").click()
         await page.wait_for_selector("html[data-raft=running]", state="attached")
-        self._session.key = page.url.partition("#")[2].partition("/")[0]
+        self._invitation.key = page.url.partition("#")[2].partition("/")[0]
 
     async def start(self) -> None:
         if self._page is None:
-            url = f"{self._url}#{self._session.key}/"
+            url = f"{self._url}#{self._invitation.key}/"
             try:
                 await self._open(url)
             except PlaywrightError as error:

@@ -24,7 +24,7 @@ from pyodide.ffi import create_once_callable, create_proxy, to_js
 from bench.load.runner import AlreadyRunning, Runner
 from bench.measurement.result import Environment, Result
 from bench.plan import InvalidPlan, parse_plan
-from wraft.core.errors import Stopped
+from wraft.core import Stopped
 
 PACKAGES: Final = (
     *(

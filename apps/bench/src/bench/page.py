@@ -1,4 +1,4 @@
-"""The bench as an app of wraft web: puts the parts of the page together and keeps them up to date.
+"""The bench as an app of wraft-web: puts the parts of the page together and keeps them up to date.
 
 Nothing is drawn while the window is hidden.
 """
@@ -17,20 +17,16 @@ from bench.load.runner import AlreadyRunning, Runner
 from bench.plan import Plan
 from bench.reporter import Reporter
 from bench.state import BenchState
-from bench.view.charts import ChartsView
+from bench.view.charts import ChartsView, RecentWritesView
 from bench.view.dom import Text
 from bench.view.faults import FaultsView
 from bench.view.form import FormView
-from bench.view.links import LinksView
 from bench.view.log import LogView
-from bench.view.members import MembersView
-from bench.view.raw_state import Downloads, RawStateView
-from bench.view.recent_writes import RecentWritesView
-from bench.view.results import ResultsView
+from bench.view.members import LinksView, MembersView
+from bench.view.results import Downloads, RawStateView, ResultsView
 from bench.view_models.charts import RecentWrites
-from bench.view_models.links import link_table
 from bench.view_models.log import log_model
-from bench.view_models.members import Card, cards, member_name, missing_members
+from bench.view_models.members import Card, cards, link_table, member_name, missing_members
 from bench.view_models.raw_state import raw_state, raw_state_json
 from bench.view_models.report_schedule import STALE_AFTER
 from bench.view_models.run import RunModel
@@ -91,7 +87,7 @@ class BenchPage:
         self._log = LogView(self._recent_writes_view.element)
         self._members, self._links = MembersView(), LinksView()
         self._faults = FaultsView(self._member.internals, self._name_of, self._on_leaving)
-        self._raw_state = RawStateView(lambda: raw_state(self._member.status, self._session()))
+        self._raw_state = RawStateView(lambda: raw_state(self._member.status, self._cluster_key()))
         self._downloads = Downloads(
             lambda: self._runner.result.to_json() if self._runner.result else "",
             lambda: self._runner.result.to_csv() if self._runner.result else "",
@@ -221,7 +217,7 @@ class BenchPage:
     def _name_of(self, member: str | None) -> str:
         return member_name(member, self._reporter.all)
 
-    def _session(self) -> str:
+    def _cluster_key(self) -> str:
         return self._member.link("/").removeprefix("#").removesuffix("/")
 
 

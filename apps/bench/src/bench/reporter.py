@@ -10,10 +10,10 @@ from js import document, location
 
 from bench import __version__
 from bench.member_reports import Report
-from bench.view_models.links import link_reports
+from bench.view_models.members import link_reports
 from bench.view_models.report_schedule import ReportAges, ReportSchedule, is_watched
 from bench.view_models.run import RunModel
-from wraft.core.errors import RaftError
+from wraft.core import RaftError
 
 if TYPE_CHECKING:
     from wraft.web.app import FullMember

@@ -1,19 +1,21 @@
-"""Edits an item in its row, after a double click or F2.
+"""Edits an item in its row, after a double click or F2, and shows which items others are editing.
 
 The text belongs to this window until it is saved. Changes by other windows do not end the editing.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from typing import Any
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Any
 
-from todo.composing import is_composing
-from todo.notice import Notice
+from todo.header import Notice, is_composing
 from todo.rows import Row, Rows, item_at
 from todo.state import MAX_TITLE_LENGTH, Outcome, TodoId, clean_title, title_fault
 from todo.writes import Writes
-from wraft.web.elements import listen
+from wraft.web.elements import listen, make
+
+if TYPE_CHECKING:
+    from wraft.web.app import Person
 
 
 class Editing:
@@ -130,3 +132,42 @@ class Editing:
     def _on_input(self, event: Any) -> None:
         if self.item is not None and event.target.matches(".edit"):
             self._clear_error(self._rows[self.item])
+
+
+class Editors:
+    """A frame at each edited row, with the names of the people there and the colour of the first.
+
+    It moves nothing.
+    """
+
+    def __init__(self, rows: Rows) -> None:
+        self._rows = rows
+        self._shown: list[tuple[Row, str, str]] = []
+        self._labels: list[Any] = []
+
+    def show(self, people: Sequence[Person]) -> None:
+        """Update the labels. A person's activity is the id of the item that the person edits."""
+        editing: dict[str, list[Person]] = {}
+        for person in people:
+            editing.setdefault(person.activity, []).append(person)
+        found = [(self._rows.find(item), persons) for item, persons in editing.items()]
+        shown = [
+            (row, _label([person.name for person in persons]), persons[0].colour)
+            for row, persons in found
+            if row is not None
+        ]
+        if shown == self._shown:
+            return
+        for label in self._labels:
+            label.remove()
+        self._shown, self._labels = shown, []
+        for row, text, colour in shown:
+            label = make("div", "editor", make("span", "", text), style=f"--colour: {colour}")
+            row.element.append(label)
+            self._labels.append(label)
+
+
+def _label(names: Sequence[str]) -> str:
+    """Say who edits: "Ada is editing", or "Ada, Ben and Cleo are editing"."""
+    *others, last = names
+    return f"{', '.join(others)} and {last} are editing" if others else f"{last} is editing"

@@ -1,8 +1,8 @@
 """The todo list as a page: creates its parts and updates them.
 
     main.todoapp
-        header.header       entry.py     the input for new items, with heading.py and notice.py
-        section.main        rows.py      the rows, with editing.py, editors.py and sorting.py
+        header.header       header.py    the name of the list, and the input for new items
+        section.main        rows.py      the rows, with editing.py and sorting.py
         footer.footer       footer.py    counter, filters, clear completed
     p.undo                  undo.py      restores what was removed last
     footer.info             footer.py    credits
@@ -17,13 +17,9 @@ from typing import TYPE_CHECKING, Any
 from js import requestAnimationFrame
 from pyodide.ffi import create_proxy
 
-from todo.editing import Editing
-from todo.editors import Editors
-from todo.entry import Entry
-from todo.filters import Filter
-from todo.footer import Footer, credits_
-from todo.heading import Heading
-from todo.notice import Notice
+from todo.editing import Editing, Editors
+from todo.footer import Filter, Footer, credits_
+from todo.header import Entry, Heading, Notice
 from todo.rows import Rows
 from todo.sorting import Sorting
 from todo.state import Command, Result, SetAllCompleted, TodoState

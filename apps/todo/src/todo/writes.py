@@ -28,7 +28,7 @@ from todo.state import (
     TodoId,
     TodoState,
 )
-from wraft.core.errors import CommandFailed, OutcomeUnknown, RaftError
+from wraft.core import CommandFailed, OutcomeUnknown, RaftError
 
 if TYPE_CHECKING:
     from wraft.web.app import Change, Member

@@ -15,7 +15,7 @@ def test_the_text_has_the_status_and_only_the_start_of_the_cluster_key() -> None
         "role": "leader",
         "leader": "a",
         "node id": "a",
-        "session": "5e55...",
+        "cluster key": "5e55...",
         "cluster size": "3 of 3",
         "peers": "b, c",
         "peers online": "b",

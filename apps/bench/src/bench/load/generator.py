@@ -18,15 +18,14 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 from random import Random
-from typing import Any, Final
+from typing import Any, Final, Protocol
 
 from bench.load.recorder import Phase, Recorder
-from bench.load.target import Scheduler, Target
 from bench.measurement.histogram import Histogram
 from bench.measurement.history import History, Outcome
 from bench.plan import MAX_OUTSTANDING, Plan
 from bench.state import KEYS, BenchState, Put, value_length
-from wraft.core.errors import (
+from wraft.core import (
     CommandFailed,
     InvariantBroken,
     NoLeader,
@@ -58,6 +57,26 @@ _FATAL: Final = (Stopped, StorageFailed, StateFailed, InvariantBroken)
 
 _OVER: Final = Phase.OVER
 """For the hot path: access to a member of an enum takes 70 ns in Python 3.11."""
+
+
+class Target(Protocol):
+    """Takes the operations. `wraft.core.Node` and `wraft.web.app.FullMember` do."""
+
+    def submit(
+        self, command: Any, done: Callable[[Any], None], *, timeout: float | None = None
+    ) -> None:
+        """Replicate `command`; call `done` with the result or the `RaftError`."""
+
+    def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
+        """Read linearizably; call `done` with the state or the `RaftError`."""
+
+
+class Scheduler(Protocol):
+    """The part of an event loop that a load uses."""
+
+    def time(self) -> float: ...
+    def call_soon(self, callback: Callable[[], None], /) -> object: ...
+    def call_later(self, delay: float, callback: Callable[[], None], /) -> object: ...
 
 
 class _Slot:

@@ -11,15 +11,14 @@ from typing import TYPE_CHECKING, Any, Protocol
 import msgspec
 from msgspec import Struct, field
 
-from bench.load.generator import Load
+from bench.load.generator import Load, Scheduler, Target
 from bench.load.recorder import Phase
-from bench.load.target import Scheduler, Target
 from bench.measurement.linearizability import check
 from bench.measurement.result import Environment, MemberState, Result, latency, summarize
 from bench.measurement.timeline import ELECTION, ERROR, HIDDEN, LEADER, VISIBLE
 from bench.plan import Plan
+from wraft.core import Role
 from wraft.core.observability.events import Event, Halted, LeaderChanged, RoleChanged
-from wraft.core.types import Role
 
 if TYPE_CHECKING:
     from wraft.core import Config, Status

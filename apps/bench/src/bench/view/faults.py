@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 
 from bench.view.dom import Text, button, panel
 from bench.view_models.form import read_freeze_seconds
-from wraft.core.errors import RaftError
+from wraft.core import RaftError
 from wraft.web.elements import make
 
 if TYPE_CHECKING:

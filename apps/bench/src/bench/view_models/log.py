@@ -10,7 +10,7 @@ from itertools import pairwise
 from typing import Final, NamedTuple
 
 from bench.view_models.formatting import ago, count
-from wraft.core.observability.status import Status
+from wraft.core import Status
 
 COLOURS: Final = 6
 """The number of colours for terms, used in turn."""

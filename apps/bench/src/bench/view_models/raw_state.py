@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import msgspec
 
-from wraft.core.observability.status import Status
+from wraft.core import Status
 
 _SHOWN_DIGITS = 4
 
 
-def raw_state(status: Status, session: str) -> str:
+def raw_state(status: Status, cluster_key: str) -> str:
     """Return one line for each fact.
 
     Users may send this text to others. So it has only the first digits of the cluster key, with
@@ -21,7 +21,7 @@ def raw_state(status: Status, session: str) -> str:
         ("role", status.role),
         ("leader", status.leader or "none"),
         ("node id", status.node_id),
-        ("session", f"{session[:_SHOWN_DIGITS]}..." if session else "none"),
+        ("cluster key", f"{cluster_key[:_SHOWN_DIGITS]}..." if cluster_key else "none"),
         ("cluster size", f"{len(status.voters)} of {status.target_size}"),
         ("peers", ", ".join(peers) or "none"),
         ("peers online", ", ".join(status.connected) or "none"),

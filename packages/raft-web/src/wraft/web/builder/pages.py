@@ -14,18 +14,15 @@ from wraft.web.builder.project import App
 
 PARTS = (
     "boot.mjs",
-    "broker_room.mjs",
     "check.css",
     "check.mjs",
     "connection_steps.mjs",
-    "dialogs.css",
     "icon-180.png",
     "icon-512.png",
     "icon.svg",
     "keep_site.mjs",
     "last_view.js",
     "member.css",
-    "presence.css",
     "python.mjs",
     "scan_code.mjs",
     "shell.css",

@@ -1,8 +1,6 @@
 // The steps on the way to other devices, for check.mjs. Each returns a sentence, or throws `Failed`,
 // or `{ missing }` with a sentence if this site has no such server.
 
-import { enterBroker, isBroker, openSocket, socketUrl } from "./broker_room.mjs";
-
 const TIMEOUT = 10_000; // milliseconds
 
 export class Failed extends Error {
@@ -42,6 +40,58 @@ async function getToken(url) {
   const response = await fetch(url, { cache: "no-store", credentials: "include" });
   return response.ok ? (await response.text()).trim() : "";
 }
+
+// --- an MQTT broker in place of an introducer; members use wraft/transport/webrtc/mqtt -----------
+
+function iceServer(scheme, server) {
+  const name = server.replace(new RegExp(`^${scheme}:`), ""); // it may be a whole URL
+  const [, username, credential, host] = /^(?:(.*?):(.*)@)?(.*)$/.exec(name);
+  return { urls: `${scheme}:${host}`, username, credential };
+}
+
+// Like `parse_broker_address` in wraft/transport/webrtc/signalling/broker_address.py.
+function parseAddress(address) {
+  const url = new URL(address.replace(/^mqtt/, "ws"));
+  const hasPath = /^\w+:\/\/[^/?]+\//.test(address);
+  return {
+    url: `${url.protocol}//${url.host}${hasPath ? url.pathname : "/mqtt"}`,
+    username: decodeURIComponent(url.username) || undefined,
+    password: decodeURIComponent(url.password) || undefined,
+    iceServers: ["stun", "turn", "turns"].flatMap((scheme) =>
+      url.searchParams.getAll(scheme).map((server) => iceServer(scheme, server)),
+    ),
+    prefix: url.searchParams.get("prefix") ?? "",
+  };
+}
+
+const isBroker = (address) => address.startsWith("mqtt");
+
+// The URL of the WebSocket that an address stands for.
+const socketUrl = (address) => parseAddress(address).url;
+
+// Resolves if the broker opens a WebSocket.
+function openSocket(address) {
+  const socket = new WebSocket(socketUrl(address), "mqtt");
+  return new Promise((resolve, reject) => {
+    socket.onopen = resolve;
+    socket.onerror = reject;
+  }).finally(() => socket.close());
+}
+
+// Enters a room like `enterRoom`. Fails with an `Error` of MQTT.js.
+async function enterBroker(address, room, member, receive) {
+  const { default: mqtt } = await import("mqtt");
+  const { url, username, password, iceServers, prefix } = parseAddress(address);
+  const options = { username, password, reconnectPeriod: 0 };
+  const client = await mqtt.connectAsync(url, options, false);
+  client.on("message", (_topic, body) => receive(JSON.parse(body)));
+  const topic = (name) => `${prefix}${room}/${name}`;
+  await client.subscribeAsync(topic(member));
+  const send = ({ to, body }) => client.publish(topic(to), JSON.stringify(body));
+  return { member, iceServers, send, close: () => client.end(true) };
+}
+
+// --- the steps -----------------------------------------------------------------------------------
 
 function checkBrowser() {
   if (typeof RTCPeerConnection === "function") return "It can connect to other devices.";
