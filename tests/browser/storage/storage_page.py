@@ -9,10 +9,10 @@ from unittest import SkipTest
 
 from js import deleteFiller, fill, localStorage
 
+from wraft.core import Journal
 from wraft.core.interfaces import Storage
 from wraft.storage.indexeddb import (
     IndexedDbStorage,
-    Journal,
     SyncedRecordStore,
     journal_name,
     synced_name,

@@ -3,7 +3,8 @@
 import asyncio
 from collections.abc import Callable
 
-from wraft.storage.indexeddb import IndexedDbStorage, Journal, journal_name, synced_name
+from wraft.core import Journal
+from wraft.storage.indexeddb import IndexedDbStorage, journal_name, synced_name
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage, FakeTransaction, fake_browser
 from wraft.storage.indexeddb.storage import SECOND_TRANSACTION
 from wraft.testing.conformance.waiting import turns

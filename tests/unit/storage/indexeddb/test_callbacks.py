@@ -1,6 +1,6 @@
 import asyncio
 
-from wraft.storage.indexeddb.callbacks import call_each
+from wraft.storage.indexeddb.storage import call_each
 
 
 async def test_an_exception_is_reported_and_the_others_are_called() -> None:

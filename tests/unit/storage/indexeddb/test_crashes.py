@@ -10,7 +10,8 @@ import pytest
 
 from tests.unit.recorded_writes import RecordedWrites, Write
 from tests.unit.storage.indexeddb.support import LARGE, NAME, settled
-from wraft.storage.indexeddb import IndexedDbStorage, Journal
+from wraft.core import Journal
+from wraft.storage.indexeddb import IndexedDbStorage
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, fake_browser
 
 HISTORIES = 200

@@ -19,9 +19,9 @@ from wraft.core import (
     WrongJournal,
 )
 from wraft.storage.indexeddb import IndexedDbStorage
+from wraft.storage.indexeddb.connection import PAGE
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage, FakeUint8Array
 from wraft.storage.indexeddb.journal import Records, encode_block
-from wraft.storage.indexeddb.reading import PAGE
 
 
 async def test_a_journal_of_several_pages_loads() -> None:

@@ -16,10 +16,9 @@ from tests.unit.storage.indexeddb.support import (
     opened,
 )
 from wraft.core import InvalidConfig, JournalDamaged, StorageError
-from wraft.storage.indexeddb import clear, clusters, find_member, journal_name, usage
+from wraft.storage.indexeddb import SYNCED, clear, clusters, find_member, journal_name, usage
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage, StoredDatabase
 from wraft.storage.indexeddb.journal import FORMAT, HEAD
-from wraft.storage.indexeddb.names import SYNCED
 
 OTHERS_NAME = journal_name(APP, OTHER_CLUSTER, OTHER_MEMBER)
 

@@ -3,8 +3,9 @@
 from collections.abc import Coroutine
 from typing import Any, TypeVar
 
+from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage import Journal, LocalStorage, journal_prefix
-from wraft.storage.localstorage.fake import FakeArea, FakeJsError
+from wraft.storage.localstorage.fake import FakeArea
 
 T = TypeVar("T")
 

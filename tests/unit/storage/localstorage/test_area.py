@@ -5,8 +5,9 @@ from typing import Any
 import pytest
 
 from wraft.core import StorageUnavailable
+from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage.area import code_units, keys_under, local_area
-from wraft.storage.localstorage.fake import FakeArea, FakeJsError, Missing
+from wraft.storage.localstorage.fake import FakeArea, Missing
 
 
 class Listing(FakeArea):

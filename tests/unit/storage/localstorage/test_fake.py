@@ -1,6 +1,7 @@
 import pytest
 
-from wraft.storage.localstorage.fake import FakeArea, FakeJsError
+from wraft.storage.indexeddb.fake import FakeJsError
+from wraft.storage.localstorage.fake import FakeArea
 
 
 def test_it_stores_and_removes_values() -> None:

@@ -4,14 +4,8 @@ import pytest
 
 from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER, PREFIX
 from wraft.core import InvalidConfig
-from wraft.storage.localstorage.keys import (
-    app_prefix,
-    check_journal_prefix,
-    cluster_prefix,
-    journal_prefix,
-    record_name,
-    sequence_of,
-)
+from wraft.storage.indexeddb import app_prefix, cluster_prefix, journal_prefix
+from wraft.storage.localstorage.journal import check_journal_prefix, record_name, sequence_of
 
 
 def test_each_prefix_starts_with_the_one_before() -> None:

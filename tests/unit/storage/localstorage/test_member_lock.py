@@ -10,7 +10,8 @@ import pytest
 
 from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER, OTHER_MEMBER, PREFIX
 from wraft.core import InvalidConfig, StorageError, StorageInUse
-from wraft.storage.localstorage.fake import FakeJsError, Missing
+from wraft.storage.indexeddb.fake import FakeJsError
+from wraft.storage.localstorage.fake import Missing
 from wraft.storage.localstorage.member_lock import lock_member
 
 

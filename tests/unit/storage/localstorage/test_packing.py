@@ -3,7 +3,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from wraft.storage.localstorage.area import code_units
-from wraft.storage.localstorage.packing import is_packed, pack, packed_units, unpack
+from wraft.storage.localstorage.journal import is_packed, pack, packed_units, unpack
 
 
 @given(st.binary())

@@ -3,8 +3,9 @@
 import pytest
 
 from tests.unit.storage.localstorage.support import PREFIX
-from wraft.storage.localstorage.fake import FakeArea, FakeJsError
-from wraft.storage.localstorage.keys import OWNER, record_name
+from wraft.storage.indexeddb.fake import FakeJsError
+from wraft.storage.localstorage.fake import FakeArea
+from wraft.storage.localstorage.journal import OWNER, record_name
 from wraft.storage.localstorage.records import Records, records_of
 
 

@@ -15,8 +15,9 @@ from tests.unit.storage.localstorage.support import (
 )
 from tests.unit.storage.refusals import is_refusal
 from wraft.core import InvalidConfig, JournalDamaged, StorageError, StorageFull
+from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage import LocalStorage
-from wraft.storage.localstorage.fake import FakeArea, FakeJsError, Missing
+from wraft.storage.localstorage.fake import FakeArea, Missing
 
 FIRST = f"{PREFIX}r000000000001"
 

@@ -17,7 +17,7 @@ from wraft.core import JournalDamaged, StorageFull
 from wraft.storage.localstorage import LocalStorage, journal_prefix
 from wraft.storage.localstorage.area import QUOTA
 from wraft.storage.localstorage.fake import FakeArea
-from wraft.storage.localstorage.packing import is_packed
+from wraft.storage.localstorage.journal import is_packed
 
 
 def full(records: int = 40, size: int = 100) -> tuple[FakeArea, LocalStorage]:

@@ -7,7 +7,8 @@ from collections.abc import AsyncIterator, Callable, Iterable
 from contextlib import asynccontextmanager
 from pathlib import Path
 
-from wraft.storage.sqlite import Journal, SqliteStorage
+from wraft.core import Journal
+from wraft.storage.sqlite import SqliteStorage
 
 CLUSTER = "0123456789abcdef"
 

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.support import files, flip, killed, loaded, size, written
-from wraft.core import JournalDamaged, StorageError, WrongJournal
-from wraft.storage.sqlite import Journal, journal
+from wraft.core import Journal, JournalDamaged, StorageError, WrongJournal
+from wraft.storage.sqlite import journal
 
 RECORDS = [f"record {number} ".encode() * (1 + number * 3) for number in range(30)]
 """The largest do not fit into one page."""

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from wraft.core import StorageInUse
-from wraft.storage.sqlite.file_lock import FileLock
+from wraft.storage.sqlite.locks import FileLock
 
 
 @pytest.fixture
@@ -26,7 +26,7 @@ def test_a_file_is_locked_once_until_it_is_released(path: Path) -> None:
 
 def test_the_lock_excludes_other_processes(path: Path) -> None:
     attempt = (
-        "import pathlib, sys; from wraft.storage.sqlite.file_lock import FileLock; "
+        "import pathlib, sys; from wraft.storage.sqlite.locks import FileLock; "
         "FileLock(pathlib.Path(sys.argv[1]))"
     )
     lock = FileLock(path)

@@ -6,7 +6,7 @@ import pytest
 from tests.unit.storage.sqlite.support import CLUSTER, files
 from wraft.core import JournalDamaged, StorageError, UnsupportedVersion, WrongJournal
 from wraft.storage.sqlite.database import Database
-from wraft.storage.sqlite.identity import APPLICATION
+from wraft.storage.sqlite.journal import APPLICATION
 
 
 @pytest.fixture

@@ -3,12 +3,12 @@ from collections.abc import Iterator
 
 import pytest
 
+from wraft.core import Journal
 from wraft.storage.sqlite import journal
 from wraft.storage.sqlite.error_mapping import DamageFound
 from wraft.storage.sqlite.journal import (
     ROWS,
     TABLES,
-    Journal,
     insert_records,
     read_journal,
     write_checkpoint,

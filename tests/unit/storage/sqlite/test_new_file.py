@@ -8,9 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.unit.storage.sqlite.support import CLUSTER, files, loaded
-from wraft.core import StorageError
-from wraft.storage.sqlite import Journal
-from wraft.storage.sqlite.new_file import create_journal
+from wraft.core import Journal, StorageError
+from wraft.storage.sqlite.journal import create_journal
 
 
 @pytest.fixture
@@ -31,11 +30,11 @@ def test_a_missing_directory_is_not_created(path: Path) -> None:
     assert list(path.parent.iterdir()) == []
 
 
-@pytest.mark.parametrize("step", ["new_file._fill", "os.link"])
+@pytest.mark.parametrize("step", ["journal._fill", "os.link"])
 def test_a_crash_during_creation_leaves_no_journal(path: Path, step: str) -> None:
     code = (
-        f"import os, pathlib, sys\nfrom wraft.storage.sqlite import new_file\n{step} = lambda *_: "
-        f"os._exit(3)\nnew_file.create_journal(pathlib.Path(sys.argv[1]), {CLUSTER!r}, 'anna')"
+        f"import os, pathlib, sys\nfrom wraft.storage.sqlite import journal\n{step} = lambda *_: "
+        f"os._exit(3)\njournal.create_journal(pathlib.Path(sys.argv[1]), {CLUSTER!r}, 'anna')"
     )
     ended = subprocess.run([sys.executable, "-c", code, path], check=False)
     assert ended.returncode == 3

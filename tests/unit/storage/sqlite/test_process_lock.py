@@ -3,7 +3,7 @@ from pathlib import Path
 
 import pytest
 
-from wraft.storage.sqlite.process_lock import ProcessLock
+from wraft.storage.sqlite.locks import ProcessLock
 
 
 def test_a_lock_is_held_once_until_it_is_released(tmp_path: Path) -> None:

@@ -22,7 +22,8 @@ import sys
 from collections.abc import Callable, Sequence
 from math import inf
 
-from wraft.storage.sqlite import Journal, SqliteStorage, database, journal, writer
+from wraft.core import Journal
+from wraft.storage.sqlite import SqliteStorage, database, journal, writer
 
 CLUSTER = "0123456789abcdef"
 OUTSTANDING = {"thread": 5, "loop": 1}

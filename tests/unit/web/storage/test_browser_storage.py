@@ -11,7 +11,7 @@ from tests.unit.web.storage.browser import NAMES, FakeBrowser
 from wraft.core import StorageError, StorageFull
 from wraft.core.interfaces import BoundedStorage
 from wraft.storage.indexeddb import SyncedRecordStore, synced_name
-from wraft.storage.indexeddb.fake.javascript import FakeJsError
+from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.testing.conformance.waiting import turns
 from wraft.web.storage.browser_storage import BrowserStorage, Loaded
 

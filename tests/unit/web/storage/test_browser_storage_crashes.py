@@ -13,7 +13,7 @@ import pytest
 
 from tests.unit.recorded_writes import RecordedWrites, Write
 from tests.unit.web.storage.browser import FakeBrowser
-from wraft.storage.indexeddb.fake.javascript import FakeJsError
+from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage import QUOTA
 from wraft.web.storage.browser_storage import BrowserStorage, Loaded
 

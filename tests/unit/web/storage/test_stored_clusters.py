@@ -2,8 +2,8 @@
 
 import pytest
 
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
-from wraft.storage.localstorage.fake import FakeArea, FakeJsError
+from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage
+from wraft.storage.localstorage.fake import FakeArea
 from wraft.testing.conformance.waiting import turns
 from wraft.transport.common.cluster_key import Durability, cluster_name, new_key
 from wraft.web.storage.cluster_store import (

@@ -1,6 +1,6 @@
 import pytest
 
-from wraft.storage.indexeddb.fake.javascript import (
+from wraft.storage.indexeddb.fake import (
     FakeJsError,
     FakeKeyRange,
     FakePromise,

@@ -20,7 +20,7 @@ import msgspec
 
 from wraft.core import NodeId
 from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
-from wraft.storage.sqlite.process_lock import ProcessLock
+from wraft.storage.sqlite import ProcessLock
 
 FORMAT: Final = 1
 JOURNAL: Final = "journal.sqlite"

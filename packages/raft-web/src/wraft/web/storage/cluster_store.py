@@ -21,10 +21,15 @@ import msgspec
 
 from wraft.core import StorageError
 from wraft.storage import indexeddb, localstorage
-from wraft.storage.indexeddb import Browser, IndexedDbStorage, SyncedRecordStore
-from wraft.storage.indexeddb.names import SYNCED
-from wraft.storage.localstorage import Area, LocalStorage, cluster_prefix, journal_prefix, usage
-from wraft.storage.localstorage.area import keys_under
+from wraft.storage.indexeddb import SYNCED, Browser, IndexedDbStorage, SyncedRecordStore
+from wraft.storage.localstorage import (
+    Area,
+    LocalStorage,
+    cluster_prefix,
+    journal_prefix,
+    keys_under,
+    usage,
+)
 from wraft.transport.common.cluster_key import Durability, cluster_name, durability_of
 from wraft.web.storage.browser_storage import BrowserStorage
 

@@ -4,25 +4,36 @@
 beside a journal elsewhere. `find_member`, `clusters`, `usage` and `clear` manage what is stored.
 """
 
-from wraft.storage.indexeddb.browser import Browser, this_browser
-from wraft.storage.indexeddb.callbacks import call_each
-from wraft.storage.indexeddb.journal import Journal
-from wraft.storage.indexeddb.names import journal_name, synced_name
-from wraft.storage.indexeddb.storage import IndexedDbStorage
+from wraft.storage.indexeddb.browser import Browser, storage_error, this_browser
+from wraft.storage.indexeddb.names import (
+    SYNCED,
+    app_prefix,
+    cluster_prefix,
+    journal_name,
+    journal_prefix,
+    only_member,
+    synced_name,
+)
+from wraft.storage.indexeddb.storage import IndexedDbStorage, call_each
 from wraft.storage.indexeddb.stored_clusters import clear, clusters, find_member, usage
 from wraft.storage.indexeddb.synced_record import SyncedData, SyncedRecordStore
 
 __all__ = [
+    "SYNCED",
     "Browser",
     "IndexedDbStorage",
-    "Journal",
     "SyncedData",
     "SyncedRecordStore",
+    "app_prefix",
     "call_each",
     "clear",
+    "cluster_prefix",
     "clusters",
     "find_member",
     "journal_name",
+    "journal_prefix",
+    "only_member",
+    "storage_error",
     "synced_name",
     "this_browser",
     "usage",

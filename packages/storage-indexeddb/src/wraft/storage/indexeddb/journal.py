@@ -14,13 +14,14 @@ A refused block can be in the database all the same, and must not be loaded:
   acknowledge everything before it, an earlier block of that writer was refused.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from typing import TypeAlias
 
 import msgspec
 from msgspec import Struct
 
-from wraft.storage.indexeddb.error_mapping import damaged
+from wraft.core import Journal
+from wraft.storage.indexeddb.browser import damaged
 
 FORMAT = "1"
 """The version of this layout."""
@@ -28,15 +29,6 @@ STORE = "journal"
 """The name of the only object store."""
 HEAD = 0
 """The key of a string: the version of the layout, a space, and the name of the database."""
-
-
-class Journal(Struct):
-    """What a member has stored: the newest checkpoint and all records after it, oldest first."""
-
-    records: Sequence[bytes]
-    checkpoint: bytes | None = None
-    may_tear: bool = False
-    """Always false: a transaction is stored as a whole or not at all."""
 
 
 class Records(Struct, frozen=True, array_like=True, tag=0, gc=False):

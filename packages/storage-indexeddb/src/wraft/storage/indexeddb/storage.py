@@ -13,20 +13,16 @@ would try next.
 import asyncio
 import secrets
 from collections import deque
-from collections.abc import Callable
-from typing import Any
+from collections.abc import Callable, Iterable
+from typing import Any, TypeVar
 
-from wraft.core import StorageError
-from wraft.storage.indexeddb.browser import Browser
-from wraft.storage.indexeddb.callbacks import call_each
+from wraft.core import Journal, StorageError
+from wraft.storage.indexeddb.browser import Browser, storage_error
 from wraft.storage.indexeddb.connection import DatabaseConnection, open_connection
-from wraft.storage.indexeddb.error_mapping import storage_error
-from wraft.storage.indexeddb.free_space import FreeSpace
 from wraft.storage.indexeddb.journal import (
     HEAD,
     STORE,
     Checkpoint,
-    Journal,
     Records,
     encode_block,
     read_blocks,
@@ -119,8 +115,9 @@ class IndexedDbStorage:
         """Read and check the whole journal.
 
         :raises JournalDamaged: data is missing or changed
-        :raises WrongJournal: the database belongs to another member, or has another format
-        :raises StorageUnavailable, StorageFull, StorageError: it cannot be read or created
+        :raises WrongJournal: the database belongs to another member
+        :raises UnsupportedVersion: it has another format
+        :raises StorageError: it cannot be read or created
         :raises RuntimeError: the storage was loaded or closed before
         """
         if not self._fresh:
@@ -314,3 +311,91 @@ class IndexedDbStorage:
 def _check_record(record: bytes) -> None:
     if not isinstance(record, bytes):
         raise TypeError(f"record must be bytes, not {type(record).__name__}")
+
+
+T = TypeVar("T")
+
+
+def call_each(callbacks: Iterable[Callable[[T], object]], argument: T) -> None:
+    """Call each callback. Report an exception to the event loop, and continue with the next.
+
+    The mistake of a caller must not stop the storage.
+    """
+    for callback in callbacks:
+        try:
+            callback(argument)
+        except Exception as error:  # noqa: BLE001  the others must still be called
+            asyncio.get_running_loop().call_exception_handler(
+                {"message": "the done callback of a write failed", "exception": error}
+            )
+
+
+ASK_EVERY = 1024 * 1024
+"""Bytes written between two requests to the browser. A request takes about a millisecond."""
+
+
+class FreeSpace:
+    """How much the browser still allows this site to store, without asking before every record.
+
+    It is the last answer of the browser, minus what was written since then. What other pages write
+    shows with the next answer.
+    """
+
+    def __init__(self, browser: Browser) -> None:
+        self._browser = browser
+        self._manager = browser.storage_manager
+        self._proxies: list[Any] = []
+        self.quota: int | None = None
+        """Bytes that this site may store in all. None: the browser does not say."""
+        self._free: int | None = None
+        self._written = 0
+        self._asking = False
+
+    async def ask(self) -> None:
+        """Wait for the first answer. Without an answer, free space and quota are unknown."""
+        if not hasattr(self._manager, "estimate"):
+            return
+        answered: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+
+        def settled() -> None:
+            self._asking = False
+            if not answered.done():
+                answered.set_result(None)
+
+        def estimated(estimate: Any) -> None:
+            # Browsers round these numbers, for privacy.
+            self.quota = int(estimate.quota)
+            self._free = max(self.quota - int(estimate.usage), 0)
+            self._written = 0
+            settled()
+
+        def failed(_error: Any) -> None:
+            settled()
+
+        self._proxies = [self._browser.proxy(estimated), self._browser.proxy(failed)]
+        self._start_request()
+        await answered
+
+    def subtract(self, size: int) -> None:
+        """Count `size` bytes that were written."""
+        self._written += size
+
+    def estimate(self) -> int | None:
+        """Return about how many bytes are free, or None if the browser does not say."""
+        if self._free is None:
+            return None
+        if self._written >= ASK_EVERY and not self._asking:
+            self._start_request()
+        return max(self._free - self._written, 0)
+
+    def close(self) -> None:
+        """Ask no more. Idempotent."""
+        if not self._asking:
+            for proxy in self._proxies:
+                proxy.destroy()
+            self._proxies = []
+        self._free = None
+
+    def _start_request(self) -> None:
+        self._asking = True
+        self._manager.estimate().then(*self._proxies)

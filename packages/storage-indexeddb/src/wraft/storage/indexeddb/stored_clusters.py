@@ -3,15 +3,15 @@
 import asyncio
 from typing import Any
 
-from wraft.core import JournalDamaged, StorageError
-from wraft.storage.indexeddb.browser import Browser
+from wraft.core import StorageError
+from wraft.storage.indexeddb.browser import Browser, storage_error
 from wraft.storage.indexeddb.connection import open_connection
-from wraft.storage.indexeddb.error_mapping import storage_error
 from wraft.storage.indexeddb.names import (
     JOURNAL,
     DatabaseName,
-    check_app,
-    check_cluster_name,
+    app_prefix,
+    cluster_prefix,
+    only_member,
     parse_name,
 )
 
@@ -22,10 +22,9 @@ async def clusters(browser: Browser, app: str, purpose: str = JOURNAL) -> dict[s
     :raises StorageError: the browser does not list its databases
     :raises InvalidConfig: as `journal_name`; also in the functions below
     """
-    check_app(app)
     found: dict[str, list[str]] = {}
-    for name in sorted(await _databases(browser)):
-        if name.app == app and name.purpose == purpose:
+    for name in sorted(await _databases(browser, app_prefix(app))):
+        if name.purpose == purpose:
             found.setdefault(name.cluster_name, []).append(name.member)
     return found
 
@@ -38,15 +37,8 @@ async def find_member(
     :raises JournalDamaged: there are several
     :raises StorageError: the browser does not list its databases
     """
-    check_cluster_name(cluster_name)
-    members = (await clusters(browser, app, purpose)).get(cluster_name, [])
-    if len(members) > 1:
-        raise JournalDamaged(
-            f"This browser stores {len(members)} members of one cluster of {app!r} "
-            f"({', '.join(members)}), but there can be only one. Clear this cluster's storage here "
-            "and join again as a new member."
-        )
-    return members[0] if members else None
+    names = await _databases(browser, cluster_prefix(app, cluster_name))
+    return only_member(app, sorted(name.member for name in names if name.purpose == purpose))
 
 
 async def usage(browser: Browser, app: str) -> dict[str, int]:
@@ -56,8 +48,7 @@ async def usage(browser: Browser, app: str) -> dict[str, int]:
 
     :raises StorageError: the browser does not list its databases
     """
-    check_app(app)
-    names = [name for name in await _databases(browser) if name.app == app]
+    names = await _databases(browser, app_prefix(app))
     sizes = await asyncio.gather(*(_size(browser, str(name)) for name in names))
     sums: dict[str, int] = {}
     for name, size in zip(names, sizes, strict=True):
@@ -70,14 +61,11 @@ async def clear(browser: Browser, app: str, cluster_name: str) -> None:
 
     A member that still runs on one of them is notified and stops.
 
-    :raises StorageError: another tab does not close a database. It is removed when the tab closes
-    :raises StorageError: the browser refuses it
+    :raises StorageError: the browser refuses it, or another tab does not close a database. That one
+        is removed when the tab closes
     """
-    check_app(app)
-    check_cluster_name(cluster_name)
-    for name in await _databases(browser):
-        if (name.app, name.cluster_name) == (app, cluster_name):
-            await _remove(browser, str(name))
+    for name in await _databases(browser, cluster_prefix(app, cluster_name)):
+        await _remove(browser, str(name))
 
 
 async def _size(browser: Browser, name: str) -> int:
@@ -98,7 +86,7 @@ async def _size(browser: Browser, name: str) -> int:
         return 0
 
 
-async def _databases(browser: Browser) -> list[DatabaseName]:
+async def _databases(browser: Browser, prefix: str) -> list[DatabaseName]:
     try:
         found = await browser.indexed_db.databases()
     except AttributeError as error:
@@ -108,7 +96,7 @@ async def _databases(browser: Browser) -> list[DatabaseName]:
         ) from error
     except Exception as error:  # JsException exists only inside Pyodide
         raise storage_error(error) from error
-    names = [parse_name(str(one.name)) for one in found]
+    names = [parse_name(str(one.name)) for one in found if str(one.name).startswith(prefix)]
     return [name for name in names if name is not None]
 
 

@@ -14,8 +14,7 @@ import msgspec
 from msgspec import Struct
 
 from wraft.core import StorageError
-from wraft.storage.indexeddb.browser import Browser
-from wraft.storage.indexeddb.error_mapping import damaged
+from wraft.storage.indexeddb.browser import Browser, damaged
 from wraft.storage.indexeddb.names import SYNCED
 from wraft.storage.indexeddb.storage import Done, IndexedDbStorage
 

@@ -4,9 +4,9 @@
 `find_member`, `clusters`, `usage`, `free_space` and `clear` manage what is stored.
 """
 
-from wraft.storage.localstorage.area import QUOTA, Area, local_area
+from wraft.storage.indexeddb import cluster_prefix, journal_prefix
+from wraft.storage.localstorage.area import QUOTA, Area, keys_under, local_area
 from wraft.storage.localstorage.journal import Journal
-from wraft.storage.localstorage.keys import cluster_prefix, journal_prefix
 from wraft.storage.localstorage.member_lock import MemberLock, lock_member
 from wraft.storage.localstorage.storage import LocalStorage
 from wraft.storage.localstorage.stored_clusters import (
@@ -30,6 +30,7 @@ __all__ = [
     "find_member",
     "free_space",
     "journal_prefix",
+    "keys_under",
     "local_area",
     "lock_member",
     "remove_remains",

@@ -4,6 +4,7 @@
 
 from collections.abc import Callable
 
+from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage.area import QUOTA, code_units
 
 
@@ -12,15 +13,6 @@ class Missing:
 
     def __bool__(self) -> bool:
         return False
-
-
-class FakeJsError(Exception):
-    """A JavaScript error with its name, as Pyodide's `JsException`."""
-
-    def __init__(self, name: str, message: str = "") -> None:
-        super().__init__(f"{name}: {message}")
-        self.name = name
-        self.message = message
 
 
 class FakeArea:

@@ -1,14 +1,20 @@
-"""Reads a journal and checks that it is complete. Writes nothing."""
+"""The format of a journal: its keys, their values, and the check that it is complete.
+
+All keys of a member start with `raft/<app>/<cluster name>/<member>/`:
+
+owner           the version of the format, and a token of the last window that loaded the journal
+checkpoint      the checkpoint, if there is one
+r000000000001   one record; the numbers have no gaps
+"""
 
 from collections.abc import Sequence
 from typing import Any
 
 from msgspec import Struct
 
-from wraft.core import JournalDamaged
+from wraft.core import InvalidConfig, JournalDamaged
+from wraft.storage.indexeddb import journal_prefix
 from wraft.storage.localstorage.area import Area, code_units, keys_under
-from wraft.storage.localstorage.keys import CHECKPOINT, DIGITS, OWNER, record_name, sequence_of
-from wraft.storage.localstorage.packing import is_packed, pack, unpack
 
 FORMAT = "1"
 """The version of this layout, the first word of the owner key's value."""
@@ -155,3 +161,78 @@ def _damaged(key: str, what: str) -> JournalDamaged:
         "Nothing was changed. If the cluster has other members, they have the data: clear this "
         "cluster's storage here and join again as a new member."
     )
+
+
+# --- keys ----------------------------------------------------------------------------------------
+
+OWNER = "owner"
+CHECKPOINT = "checkpoint"
+RECORD = "r"
+DIGITS = 12
+
+
+def check_journal_prefix(prefix: str) -> str:
+    """Return `prefix`, if `journal_prefix` could have returned it.
+
+    :raises InvalidConfig: it could not
+    """
+    parts = str(prefix).split("/")
+    if len(parts) != 5 or parts[0] != "raft" or parts[4] != "":
+        raise InvalidConfig(f"{prefix!r} is not the prefix of a journal: use journal_prefix()")
+    return journal_prefix(*parts[1:4])
+
+
+def record_name(sequence: int) -> str:
+    """Return the last part of a record's key. Records are numbered from 1."""
+    return f"{RECORD}{sequence:0{DIGITS}d}"
+
+
+def sequence_of(name: str) -> int:
+    """Return the number of a record from the last part of its key. 0: it is no record's key."""
+    digits = name[len(RECORD) :]
+    if name[: len(RECORD)] != RECORD or len(digits) != DIGITS or not digits.isascii():
+        return 0
+    return int(digits) if digits.isdigit() else 0
+
+
+# --- bytes as JavaScript strings -----------------------------------------------------------------
+# A text is plain with one byte a code unit, or packed with two. A packed text starts with a code
+# unit that no byte has, so that a reader can tell the two apart. Packing halves the size, but is
+# several times slower in Python. So records are plain, and only a checkpoint is packed, or records
+# that leave it too little space.
+
+_EVEN = "\u0100"
+_ODD = "\u0101"
+"""The last code unit has only one byte."""
+
+
+def pack(data: bytes) -> str:
+    """Return `data` with two bytes a code unit. Browsers store lone surrogates correctly."""
+    if len(data) % 2:
+        return _ODD + (data + b"\0").decode("utf-16-le", "surrogatepass")
+    return _EVEN + data.decode("utf-16-le", "surrogatepass")
+
+
+def packed_units(size: int) -> int:
+    """Return the code units that `pack` needs for `size` bytes."""
+    return 1 + (size + 1) // 2
+
+
+def is_packed(text: str) -> bool:
+    """Whether `pack` made this text."""
+    return text[:1] in {_EVEN, _ODD}
+
+
+def unpack(text: str) -> bytes:
+    """Return the bytes of a plain or packed text.
+
+    :raises ValueError: it is neither
+    """
+    if not is_packed(text):
+        return text.encode("latin-1")
+    data = text[1:].encode("utf-16-le", "surrogatepass")
+    if text[0] == _EVEN:
+        return data
+    if data[-1:] != b"\0":
+        raise ValueError("a packed text of an odd number of bytes must end with a zero byte")
+    return data[:-1]

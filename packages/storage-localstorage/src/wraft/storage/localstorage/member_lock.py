@@ -5,7 +5,7 @@ from collections.abc import Callable
 from typing import Any
 
 from wraft.core import StorageError, StorageInUse
-from wraft.storage.localstorage.keys import journal_prefix
+from wraft.storage.indexeddb import journal_prefix
 
 
 class MemberLock:

@@ -9,7 +9,7 @@ microseconds instead of 10, and to remove one 5 instead of 10.
 from typing import Any, Final
 
 from wraft.storage.localstorage.area import Area
-from wraft.storage.localstorage.keys import DIGITS, OWNER, RECORD, record_name
+from wraft.storage.localstorage.journal import DIGITS, OWNER, RECORD, record_name
 
 BUFFER_SIZE: Final = 2**16
 """The most bytes of a record that JavaScript reads from Python's memory. Few are larger."""

@@ -16,25 +16,25 @@ The newest records can still be removed by hand without anybody noticing.
 import secrets
 from collections.abc import Callable
 
-from wraft.core import StorageError
+from wraft.core import StorageError, StorageFull
+from wraft.storage.indexeddb import storage_error
 from wraft.storage.localstorage.area import QUOTA, Area
-from wraft.storage.localstorage.error_mapping import is_quota_error, storage_error
 from wraft.storage.localstorage.journal import (
-    FORMAT,
-    Journal,
-    decode_record,
-    encode_checkpoint,
-    read_journal,
-    stopped_owner,
-)
-from wraft.storage.localstorage.keys import (
     CHECKPOINT,
     DIGITS,
+    FORMAT,
     OWNER,
+    Journal,
     check_journal_prefix,
+    decode_record,
+    encode_checkpoint,
+    is_packed,
+    pack,
+    packed_units,
+    read_journal,
     record_name,
+    stopped_owner,
 )
-from wraft.storage.localstorage.packing import is_packed, pack, packed_units
 from wraft.storage.localstorage.records import Records, records_of
 from wraft.storage.localstorage.stored_clusters import units_of_others
 
@@ -233,7 +233,7 @@ class LocalStorage:
         try:
             self._set(key, value)
         except Exception as error:
-            if not is_quota_error(error):
+            if not isinstance(storage_error(error), StorageFull):
                 raise
             self._pack_records(units - self._checkpoint_units)
             self._set(key, value)

@@ -5,16 +5,9 @@ Each function reads all keys of the origin, about 3 microseconds a key.
 
 from collections.abc import Iterable
 
-from wraft.core import JournalDamaged
+from wraft.storage.indexeddb import app_prefix, cluster_prefix, only_member
 from wraft.storage.localstorage.area import QUOTA, Area, code_units, keys_under
-from wraft.storage.localstorage.keys import (
-    CHECKPOINT,
-    OWNER,
-    app_prefix,
-    cluster_prefix,
-    record_name,
-    sequence_of,
-)
+from wraft.storage.localstorage.journal import CHECKPOINT, OWNER, record_name, sequence_of
 
 
 def usage(area: Area, prefix: str) -> int:
@@ -51,14 +44,8 @@ def find_member(area: Area, app: str, cluster_name: str) -> str | None:
 
     :raises JournalDamaged: there are several
     """
-    members = _members(keys_under(area, cluster_prefix(app, cluster_name))).get(cluster_name, ())
-    if len(members) > 1:
-        raise JournalDamaged(
-            f"This browser stores {len(members)} members of one cluster of {app!r} "
-            f"({', '.join(members)}), but there can be only one. Clear this cluster's storage here "
-            "and join again as a new member."
-        )
-    return members[0] if members else None
+    found = _members(keys_under(area, cluster_prefix(app, cluster_name)))
+    return only_member(app, found.get(cluster_name, ()))
 
 
 def clusters(area: Area, app: str) -> dict[str, tuple[str, ...]]:

@@ -11,18 +11,18 @@ from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
 
-from wraft.core import StorageError
+from wraft.core import Journal, StorageError
 from wraft.storage.sqlite.error_mapping import DamageFound, translated
-from wraft.storage.sqlite.file_lock import FileLock
-from wraft.storage.sqlite.identity import check_header, read_member
 from wraft.storage.sqlite.journal import (
     ROWS,
-    Journal,
+    check_header,
+    create_journal,
     insert_records,
     read_journal,
+    read_member,
     write_checkpoint,
 )
-from wraft.storage.sqlite.new_file import create_journal
+from wraft.storage.sqlite.locks import FileLock
 from wraft.storage.sqlite.write_ahead_log import check_log
 
 _LOG_LIMIT = 4 * 1024 * 1024

@@ -1,4 +1,4 @@
-"""Turns errors of SQLite and of the operating system into errors of this package."""
+"""Turns errors of SQLite and of the operating system into a `StorageError`."""
 
 import sqlite3
 from pathlib import Path
@@ -27,7 +27,7 @@ class translated:  # noqa: N801  it reads as a statement
 
 
 def storage_error(error: Exception, path: Path) -> StorageError:
-    """Return the error of this package for an error of SQLite or of the system."""
+    """Return the `StorageError` for an error of SQLite or of the system."""
     if isinstance(error, StorageError):
         return error
     found: StorageError

@@ -1,16 +1,20 @@
-"""The tables of a journal, with a checksum for each row.
+"""The format of a journal file: its tables, its checksums, and the member that it belongs to.
 
 Each record is a row of `journal`. A checkpoint has one row of `checkpoint` for each megabyte.
 Records and parts are numbered without gaps, so missing rows are found as well as changed ones.
+The column `session` of `member` has the cluster name.
 """
 
+import os
+import secrets
 import sqlite3
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import closing, suppress
+from pathlib import Path
 from struct import pack
 from zlib import crc32
 
-from msgspec import Struct
-
+from wraft.core import Journal, StorageError, UnsupportedVersion, WrongJournal
 from wraft.storage.sqlite.error_mapping import DamageFound
 
 TABLES = """
@@ -31,15 +35,6 @@ PART = 1024 * 1024
 
 ROWS = 100
 """The most records that one statement inserts."""
-
-
-class Journal(Struct):
-    """What a member has stored: the newest checkpoint and all records after it, oldest first."""
-
-    records: Sequence[bytes]
-    checkpoint: bytes | None = None
-    may_tear: bool = False
-    """Always false: SQLite stores a record as a whole or not at all."""
 
 
 def insert_records(connection: sqlite3.Connection, first: int, records: Sequence[bytes]) -> None:
@@ -124,3 +119,127 @@ def _record_checksum(sequence: int, record: bytes) -> int:
 def _part_checksum(part: int, parts: int, covers: int, content: bytes | memoryview) -> int:
     head = pack(">QQQ", *(number & 0xFFFFFFFFFFFFFFFF for number in (part, parts, covers)))
     return crc32(content, crc32(head))
+
+
+# --- whose file it is ----------------------------------------------------------------------------
+
+APPLICATION = 0x57526166
+"""SQLite's `application_id` of our files, "WRaf"."""
+FORMAT = 1
+"""The version of the tables, stored as SQLite's `user_version`."""
+
+_MAGIC = b"SQLite format 3\0"
+
+
+def check_header(path: Path, file: int) -> None:
+    """Check the first 100 bytes of a file, before SQLite opens it and may change it.
+
+    :param file: the descriptor of the open file
+    :raises WrongJournal: it is no journal of this package
+    :raises UnsupportedVersion: another version of this package wrote it
+    """
+    head = os.pread(file, 100, 0)
+    application = int.from_bytes(head[68:72], "big")
+    version = int.from_bytes(head[60:64], "big")
+    if head[:16] != _MAGIC or len(head) < 100 or application != APPLICATION:
+        raise WrongJournal(
+            f"{path} is no journal. Nothing was changed. Use another file. If this file was a "
+            "journal, it is damaged: move it away and start again as a new member."
+        )
+    if version != FORMAT:
+        raise UnsupportedVersion(
+            f"The journal {path} has format {version}, but this program reads format {FORMAT}. "
+            "Nothing was changed. Use the version of wraft-storage-sqlite that wrote it."
+        )
+
+
+def write_member(connection: sqlite3.Connection, cluster_name: str, node_id: str) -> None:
+    """Store the cluster and the member in a new file."""
+    names = cluster_name.encode(), node_id.encode()
+    connection.execute("INSERT INTO member VALUES (?, ?, ?)", (*names, _checksum(*names)))
+
+
+def read_member(
+    connection: sqlite3.Connection, path: Path, cluster_name: str, node_id: str | None
+) -> str:
+    """Return the id of the member that the file belongs to.
+
+    :param cluster_name: the expected cluster
+    :param node_id: the expected member, or None for any
+    :raises DamageFound: the file does not name one member
+    :raises WrongJournal: the journal belongs to another cluster or member
+    """
+    rows = connection.execute("SELECT session, node_id, checksum FROM member").fetchall()
+    if len(rows) != 1:
+        raise DamageFound(f"it names {len(rows)} members, not 1")
+    ((stored_name, stored_id, checksum),) = rows
+    if (
+        not isinstance(stored_name, bytes)
+        or not isinstance(stored_id, bytes)
+        or checksum != _checksum(stored_name, stored_id)
+    ):
+        raise DamageFound("the name of its member has a wrong checksum")
+    if stored_name != cluster_name.encode():
+        raise WrongJournal(
+            f"The journal {path} belongs to cluster {stored_name.decode()!r}, not to "
+            f"{cluster_name!r}. Nothing was changed. Use the other cluster, or another file."
+        )
+    if node_id is not None and stored_id != node_id.encode():
+        raise WrongJournal(
+            f"The journal {path} belongs to member {stored_id.decode()!r}, not to {node_id!r}. "
+            "Nothing was changed. Start that member, or use another file."
+        )
+    return stored_id.decode()
+
+
+def _checksum(cluster_name: bytes, node_id: bytes) -> int:
+    return crc32(node_id, crc32(cluster_name + b"\0"))
+
+
+# --- a new file ----------------------------------------------------------------------------------
+
+
+def create_journal(path: Path, cluster_name: str, node_id: str) -> None:
+    """Create an empty journal, whole or not at all, unless another process has just done so.
+
+    The directory must exist: a missing one is often a disk that is not mounted.
+
+    :raises StorageError: the directory does not exist
+    :raises OSError, sqlite3.Error: the file cannot be written
+    """
+    if not path.parent.is_dir():
+        raise StorageError(
+            f"The directory {path.parent} of the journal {path.name} does not exist. Create it, or "
+            "check that its disk is mounted."
+        )
+    draft = path.with_name(f"{path.name}-new-{secrets.token_hex(4)}")
+    file = os.open(draft, os.O_CREAT | os.O_EXCL | os.O_RDWR | os.O_CLOEXEC, 0o600)
+    try:
+        _fill(draft, cluster_name, node_id)
+        os.fsync(file)
+        # A link, unlike a renaming, does not replace a file that another process has just created.
+        with suppress(FileExistsError):
+            os.link(draft, path)
+    finally:
+        os.close(file)
+        draft.unlink()
+    _sync_directory(path.parent)
+
+
+def _fill(draft: Path, cluster_name: str, node_id: str) -> None:
+    with closing(sqlite3.connect(draft, isolation_level=None)) as connection:
+        # The caller synchronizes the file once, at the end.
+        connection.executescript(
+            f"PRAGMA synchronous = OFF; PRAGMA application_id = {APPLICATION};"
+            f"PRAGMA user_version = {FORMAT}; BEGIN; {TABLES} COMMIT;"
+        )
+        write_member(connection, cluster_name, node_id)
+        connection.execute("PRAGMA journal_mode = WAL")
+
+
+def _sync_directory(directory: Path) -> None:
+    file = os.open(directory, os.O_RDONLY | os.O_CLOEXEC)
+    try:
+        os.fsync(file)
+    finally:
+        os.close(file)

@@ -5,9 +5,8 @@ import os
 import warnings
 from pathlib import Path
 
-from wraft.core import InvalidConfig, StorageError
+from wraft.core import InvalidConfig, Journal, StorageError
 from wraft.storage.sqlite.database import Database
-from wraft.storage.sqlite.journal import Journal
 from wraft.storage.sqlite.writer import Done, Job, Writer
 
 _LONGEST_NAME = 200
@@ -28,7 +27,8 @@ class SqliteStorage:
     :param node_id: the member's id, 1 to 200 printable characters. None: the stored id, or a random
         one in a new file
     :raises StorageInUse: the file is open already
-    :raises WrongJournal: the file is no journal, or belongs to another cluster, member or version
+    :raises WrongJournal: the file is no journal, or belongs to another cluster or member
+    :raises UnsupportedVersion: another version of this package wrote it
     :raises JournalDamaged: data is missing or changed
     :raises StorageFull: the disk is too full to create the file
     :raises StorageError: the file cannot be opened, or its directory does not exist

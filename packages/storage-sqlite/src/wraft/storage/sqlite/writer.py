@@ -20,10 +20,9 @@ from typing import TypeVar
 
 from msgspec import Struct
 
-from wraft.core import StorageError
+from wraft.core import Journal, StorageError
 from wraft.storage.sqlite.database import Database
 from wraft.storage.sqlite.error_mapping import storage_error
-from wraft.storage.sqlite.journal import Journal
 
 Done = Callable[[Exception | None], None]
 _T = TypeVar("_T")

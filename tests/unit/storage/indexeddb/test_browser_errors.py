@@ -1,7 +1,7 @@
 import pytest
 
 from wraft.core import StorageError, StorageFull, UnsupportedVersion
-from wraft.storage.indexeddb.error_mapping import storage_error
+from wraft.storage.indexeddb.browser import storage_error
 from wraft.storage.indexeddb.fake import FakeJsError
 
 
@@ -27,3 +27,8 @@ def test_an_error_of_the_browser_becomes_one_of_ours(name: str, kind: type[Stora
 def test_the_reason_of_an_abort_can_be_null() -> None:
     assert "no reason" in str(storage_error(None))
     assert storage_error(None).__cause__ is None
+
+
+@pytest.mark.parametrize("error", [FakeJsError("SecurityError", "a reason"), OSError("a reason")])
+def test_a_refusal_has_the_reason_of_the_browser(error: Exception) -> None:
+    assert "a reason" in str(storage_error(error))
