@@ -20,7 +20,7 @@ from benchmarks.introducer.returning_clients import Member
 from benchmarks.servers.system import free_addresses
 from tools.harness.options import whole_number
 from tools.harness.processes import kill_tree
-from wraft.introducer.open_files import raise_file_limit
+from wraft.introducer.process import raise_file_limit
 
 _DRAIN_SECONDS: Final = 30
 _OUTAGE: Final = 20

@@ -17,12 +17,12 @@ from benchmarks.introducer.dialects import Introducer as Dialect
 from benchmarks.introducer.report import KIB
 from benchmarks.introducer.servers import Process
 from wraft.introducer.limits import Limits
-from wraft.introducer.monitoring.status_pages import StatusPages
 from wraft.introducer.network.clients import Clients
 from wraft.introducer.network.handshake import Handshake
 from wraft.introducer.network.websocket import WebSocket
 from wraft.introducer.room_rules import Introducer
 from wraft.introducer.settings import Settings
+from wraft.introducer.status_pages import StatusPages
 
 STEPS: Final = (1_000, 10_000, 50_000, 100_000)
 """So many clients are there at each measurement."""

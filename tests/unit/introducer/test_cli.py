@@ -86,7 +86,7 @@ async def test_options_reach_the_server(tmp_path: Path) -> None:
     secret = tmp_path / "secret"
     secret.write_text("north\n")
     async with running(
-        *("--log-level", "warning", "--message-bytes", "2000", "--origin", "https://one.example"),
+        *("--log-level", "warning", "--room-members", "20", "--origin", "https://one.example"),
         *("--turn-url", "turn:turn.example.org", "--turn-secret-file", str(secret)),
         *("--stun-url", "stun:stun.example.org"),
     ) as (process, url):
@@ -95,7 +95,7 @@ async def test_options_reach_the_server(tmp_path: Path) -> None:
             with anyio.fail_after(TIMEOUT):
                 welcome = json.loads(await websocket.recv())
         _, errors = await stop(process)
-    assert welcome["limits"]["message_bytes"] == 2000
+    assert welcome["limits"]["room_members"] == 20
     stun, turn = welcome["ice_servers"]
     assert stun == {"urls": ["stun:stun.example.org"]}
     assert turn["credential"] == turn_password("north", turn["username"])

@@ -4,10 +4,8 @@ from collections import Counter
 from random import Random
 
 from tests.unit.introducer.simulated_server import SMALL, SimulatedServer, refusal
-from wraft.introducer.admission.address_limits import AddressLimits, AddressUse
-from wraft.introducer.connection import Connection
-from wraft.introducer.connections import Connections
-from wraft.introducer.limits import Limits
+from wraft.introducer.connection import Connection, Connections
+from wraft.introducer.limits import AddressLimits, AddressUse, Limits
 
 LIMITS = Limits()
 

@@ -13,7 +13,7 @@ from tests.unit.introducer.clients import TIMEOUT, Client, join_both
 from tests.unit.introducer.hostile_clients import ATTACKS, Attack
 from tests.unit.introducer.simulated_server import ANN, BOB, signal
 from wraft import introducer
-from wraft.introducer.monitoring.metrics import Counts
+from wraft.introducer.metrics import Counts
 
 ATTEMPTS = 5
 

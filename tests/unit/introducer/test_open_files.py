@@ -2,7 +2,7 @@ import resource
 
 import pytest
 
-from wraft.introducer.open_files import raise_file_limit
+from wraft.introducer.process import raise_file_limit
 
 INFINITE = resource.RLIM_INFINITY
 

@@ -19,7 +19,6 @@ def test_defaults() -> None:
         ("--origin one.example", "--origin: 'one.example' is not an origin"),
         ("--rooms 0", "--rooms is 0, but must be int >= 1"),
         ("--rate inf", "--rate is inf, but must be float <= 1000000"),
-        ("--queue-bytes 40000", "--queue-bytes is 40000, but must be at least twice"),
         ("--turn-url turn:x", "--turn-secret is missing"),
         ("--turn-secret north", "--turn-url is missing"),
         ("--stun-url x", "--stun-url has 'x'"),

@@ -175,7 +175,7 @@ async def test_the_log_does_not_say_who_connects(caplog: pytest.LogCaptureFixtur
 async def test_the_log_has_more_about_clients_if_the_operator_wants_it(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    caplog.set_level(logging.INFO, "introducer")
+    caplog.set_level(logging.INFO, "wraft.introducer")
     headers = {"X-Forwarded-For": "192.0.2.1"}
     async with (
         introducer.serve(log_clients=True) as server,

@@ -10,7 +10,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.introducer.admission.access_tokens import AccessTokens, token_of
+from wraft.introducer.access_tokens import AccessTokens, token_of
 
 SECRET = "north" * 7
 TOKENS = AccessTokens(SECRET)

@@ -1,5 +1,4 @@
-from wraft.introducer.admission.address_limits import AddressLimits
-from wraft.introducer.limits import Limits
+from wraft.introducer.limits import AddressLimits, Limits
 
 
 def test_an_address_is_forgotten_when_it_could_do_no_more_than_a_new_one() -> None:

@@ -2,7 +2,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.introducer.admission.client_address import ClientAddresses, TrustedProxies
+from wraft.introducer.client_address import ClientAddresses, TrustedProxies
 
 BEHIND_PROXIES = TrustedProxies(networks=("10.0.0.0/8", "2001:db8:f::/48"))
 

@@ -1,8 +1,8 @@
 import json
 
 from wraft.introducer.limits import Limits
-from wraft.introducer.monitoring.status_pages import Page, StatusPages
 from wraft.introducer.room_rules import Introducer
+from wraft.introducer.status_pages import Page, StatusPages
 
 
 def find(pages: StatusPages, path: str) -> Page:

@@ -10,10 +10,10 @@ from websockets.http11 import Request
 from tests.unit.introducer.clients import Client, join_both, request
 from wraft import introducer
 from wraft.introducer.limits import Limits
-from wraft.introducer.monitoring.status_pages import Page, StatusPages
 from wraft.introducer.network.handshake import Handshake, Visitor, parse_origin
 from wraft.introducer.room_rules import Introducer
 from wraft.introducer.settings import Settings
+from wraft.introducer.status_pages import Page, StatusPages
 
 UPGRADE = (
     "Connection: Upgrade",

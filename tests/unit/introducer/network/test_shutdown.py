@@ -2,7 +2,7 @@
 
 import asyncio
 
-from wraft.introducer.network.shutdown import Shutdown
+from wraft.introducer.process import Shutdown
 
 
 class Server:

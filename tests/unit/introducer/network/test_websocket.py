@@ -4,6 +4,7 @@ import gc
 from unittest.mock import Mock
 
 from websockets.frames import Frame
+from websockets.protocol import State
 from websockets.server import ServerProtocol
 
 from wraft.introducer.network.websocket import BUFFER_BYTES, WebSocket
@@ -32,7 +33,7 @@ def test_a_client_that_fills_the_buffer_waits_for_its_turn() -> None:
     texts = [b"%0100d" % number for number in range(100)]
     owner, transport = Mock(buffer=memoryview(bytearray(BUFFER_BYTES))), Mock()
     transport.is_closing.return_value = False
-    websocket = WebSocket(owner, Mock())
+    websocket = WebSocket(owner, ServerProtocol(state=State.OPEN))
     websocket.connection_made(transport)
     websocket.is_opened = True
 
@@ -49,7 +50,7 @@ def test_a_client_that_fills_the_buffer_waits_for_its_turn() -> None:
 
 def test_an_endless_message_of_empty_fragments_takes_no_memory() -> None:
     owner, transport = Mock(buffer=memoryview(bytearray(BUFFER_BYTES))), Mock()
-    websocket = WebSocket(owner, lambda state: ServerProtocol(state=state))
+    websocket = WebSocket(owner, ServerProtocol(state=State.OPEN))
     websocket.connection_made(transport)
     websocket.is_opened = True
 

@@ -8,7 +8,7 @@ not need it.
 docs/reference/introducer.md has the protocol.
 """
 
-from wraft.introducer.admission.client_address import TrustedProxies
+from wraft.introducer.client_address import TrustedProxies
 from wraft.introducer.frames import PROTOCOL
 from wraft.introducer.ice_servers import IceServers
 from wraft.introducer.limits import Limits

@@ -8,13 +8,9 @@ import socket
 import sys
 from collections.abc import Sequence
 
-from wraft.introducer.garbage_collection import collect_in_larger_steps
-from wraft.introducer.monitoring.log import write_log
-from wraft.introducer.monitoring.page_server import MetricsAddressError
-from wraft.introducer.monitoring.status_pages import HEALTH_PATH
-from wraft.introducer.network.shutdown import Shutdown
-from wraft.introducer.open_files import OpenFileReports, raise_file_limit
 from wraft.introducer.options import Options, parse
+from wraft.introducer.process import OpenFileReports, Shutdown, raise_file_limit, write_log
+from wraft.introducer.status_pages import HEALTH_PATH, MetricsAddressError
 from wraft.introducer.websocket_server import BACKLOG, Server
 from wraft.introducer.workers.parent import Parent
 
@@ -26,7 +22,6 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Run an introducer until SIGINT or SIGTERM. Return 0, or 1 if it cannot listen."""
     options = parse(arguments)
     write_log(options.log_level)
-    collect_in_larger_steps()
     _allow_connections(options.settings.limits.connections)  # workers inherit the limit
     try:
         asyncio.run(_run(options))

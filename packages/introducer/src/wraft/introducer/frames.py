@@ -11,8 +11,7 @@ import msgspec
 from msgspec import Raw, Struct
 
 from wraft.introducer.ice_servers import IceServer
-from wraft.introducer.incarnation import Incarnation
-from wraft.introducer.refusals import Code, RefusalError
+from wraft.introducer.refusals import Code, Incarnation, RefusalError
 
 PROTOCOL = 1
 """The version of the protocol."""

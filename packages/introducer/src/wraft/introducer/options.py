@@ -10,8 +10,8 @@ from pathlib import Path
 
 import msgspec
 
-from wraft.introducer.admission.access_tokens import check_secret
-from wraft.introducer.admission.client_address import TrustedProxies, parse_network
+from wraft.introducer.access_tokens import check_secret
+from wraft.introducer.client_address import TrustedProxies, parse_network
 from wraft.introducer.ice_servers import IceServers
 from wraft.introducer.limits import Limits
 from wraft.introducer.network.handshake import parse_origin
@@ -22,7 +22,6 @@ _MAX_DRAIN_SECONDS = 3600
 _MAX_WORKERS = 256
 
 _LIMITS = {
-    "message_bytes": "largest frame of a client",
     "room_members": "members in a room",
     "rooms": "rooms at a time",
     "connections": "connections at a time",
@@ -32,14 +31,8 @@ _LIMITS = {
     "burst": "frames that a client can save up and send at once",
     "address_rate": "like --rate, for all connections of one client address together",
     "room_rate": "like --rate, for all members of a room together",
-    "queue_frames": "frames that can wait for a slow client",
-    "queue_bytes": "bytes that can wait for a slow client",
     "join_seconds": "time for the first frame of a client",
-    "ping_seconds": "time between pings",
-    "pong_seconds": "time for the answer to a ping",
     "check_seconds": "time between checks whether the load balancer has moved a room",
-    "resume_seconds": "time for a member to connect again when asked to",
-    "close_seconds": "time for a client's last frames and the closing handshake",
 }
 
 
@@ -66,7 +59,6 @@ def parse(arguments: Sequence[str] | None) -> Options:
             stun_urls=tuple(given.stun_url),
             turn_urls=tuple(given.turn_url),
             turn_secret=_turn_secret(given),
-            turn_seconds=given.turn_seconds,
         )
         proxies = TrustedProxies(
             networks=tuple(given.trusted_proxy or TrustedProxies().networks),
@@ -135,13 +127,15 @@ def _make_parser() -> argparse.ArgumentParser:
     _add_admission(parser.add_argument_group("who may connect"))
     _add_ice_servers(parser.add_argument_group("STUN and TURN servers for members"))
     group = parser.add_argument_group("limits")
-    for field in msgspec.structs.fields(Limits):
+    defaults = Limits()
+    for name, meaning in _LIMITS.items():
+        default = getattr(defaults, name)
         group.add_argument(
-            f"--{field.name.replace('_', '-')}",
-            type=type(field.default),
-            default=field.default,
+            f"--{name.replace('_', '-')}",
+            type=type(default),
+            default=default,
             metavar="N",
-            help=f"{_LIMITS[field.name]} (%(default)s)",
+            help=f"{meaning} (%(default)s)",
         )
     return parser
 
@@ -223,13 +217,6 @@ def _add_ice_servers(group: argparse._ArgumentGroup) -> None:
         type=Path,
         metavar="FILE",
         help="a file with the secret; alternatively, set INTRODUCER_TURN_SECRET",
-    )
-    group.add_argument(
-        "--turn-seconds",
-        type=float,
-        default=IceServers().turn_seconds,
-        metavar="N",
-        help="time until TURN credentials expire (%(default)s)",
     )
 
 

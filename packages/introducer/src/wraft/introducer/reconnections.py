@@ -15,8 +15,8 @@ from msgspec import Struct
 
 from wraft.introducer.connection import Connection, Room
 from wraft.introducer.frames import Reconnect, encode
-from wraft.introducer.incarnation import Incarnation
 from wraft.introducer.limits import Limits
+from wraft.introducer.refusals import Incarnation
 
 _RECONNECT = encode(Reconnect())
 _GROUPS = 256

@@ -2,7 +2,7 @@
 
 from msgspec import Struct
 
-from wraft.introducer.admission.client_address import TrustedProxies
+from wraft.introducer.client_address import TrustedProxies
 from wraft.introducer.ice_servers import IceServers
 from wraft.introducer.limits import Limits
 

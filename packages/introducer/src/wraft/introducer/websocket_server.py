@@ -7,21 +7,18 @@ import socket
 import time
 from collections.abc import Iterable
 from types import TracebackType
-from typing import Self
+from typing import Final, Self
 
-from wraft.introducer.admission.access_tokens import check_secret
-from wraft.introducer.admission.client_address import TrustedProxies
+from wraft.introducer.access_tokens import check_secret
+from wraft.introducer.client_address import TrustedProxies
 from wraft.introducer.ice_servers import IceServer, IceServers
 from wraft.introducer.limits import Limits
-from wraft.introducer.monitoring.metrics import Counts, Metrics
-from wraft.introducer.monitoring.page_server import serve_pages
-from wraft.introducer.monitoring.status_pages import StatusPages
+from wraft.introducer.metrics import Counts, Metrics
 from wraft.introducer.network.clients import Clients
-from wraft.introducer.network.handshake import Handshake, parse_origin
-from wraft.introducer.network.own_address import address_of, url_of
-from wraft.introducer.network.send_buffers import limit_send_buffers
+from wraft.introducer.network.handshake import WEBSOCKET_PATH, Handshake, parse_origin
 from wraft.introducer.room_rules import Introducer
 from wraft.introducer.settings import Settings
+from wraft.introducer.status_pages import StatusPages, serve_pages
 
 BACKLOG = 1000
 """Clients that can connect at the same moment. After a restart all of them do."""
@@ -177,3 +174,35 @@ def serve(
         log_clients=log_clients,
     )
     return Server((host, port), settings)
+
+
+# --- the listening sockets -----------------------------------------------------------------------
+
+
+def address_of(listener: asyncio.Server | None) -> tuple[str, int]:
+    """Return the host and port; the first ones if there are several.
+
+    :raises RuntimeError: the server does not listen.
+    """
+    if listener is None or not listener.sockets:
+        raise RuntimeError("the introducer does not listen")
+    host, port = listener.sockets[0].getsockname()[:2]
+    return host, port
+
+
+def url_of(listener: asyncio.Server | None) -> str:
+    """Return the URL for clients on this machine. See `address_of`."""
+    host, port = address_of(listener)
+    host = {"0.0.0.0": "127.0.0.1", "::": "::1"}.get(host, host)  # noqa: S104  this binds nothing
+    return f"ws://{f'[{host}]' if ':' in host else host}:{port}{WEBSOCKET_PATH}"
+
+
+_SEND_BUFFER_BYTES: Final = 32_768
+"""Enough for 160 KB a second to the other side of the world. By itself, Linux keeps up to 4 MB for
+each connection. Then a few hundred hostile clients take the memory that it has for all."""
+
+
+def limit_send_buffers(listener: asyncio.Server) -> None:
+    """Limit the buffers of all connections that a server will accept."""
+    for listening in listener.sockets:
+        listening.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, _SEND_BUFFER_BYTES)

@@ -16,27 +16,21 @@ import asyncio
 import logging
 from collections import deque
 from collections.abc import Iterable
-from functools import partial
 
 from websockets.frames import Opcode
 from websockets.http11 import Request, Response
-from websockets.protocol import State
-from websockets.server import ServerProtocol
 
 from wraft.introducer.connection import Connection
 from wraft.introducer.network.handshake import Handshake, Visitor
 from wraft.introducer.network.timeouts import Timeouts
 from wraft.introducer.network.websocket import BUFFER_BYTES, WebSocket
-from wraft.introducer.network.websocket_upgrade import Upgrade
 from wraft.introducer.refusals import INTERNAL_ERROR
 from wraft.introducer.room_rules import Introducer
 from wraft.introducer.settings import Settings
+from wraft.introducer.status_pages import make_parser
 
 logger = logging.getLogger("wraft.introducer")
 
-# At level DEBUG the library logs every frame, and the content of signals must not get into a log.
-_websockets_logger = logging.getLogger("wraft.introducer.websockets")
-_websockets_logger.setLevel(logging.WARNING)
 
 _READ_FACTOR = 4
 """Frames of up to this many times `Limits.message_bytes` are read, so that the client gets the
@@ -45,10 +39,6 @@ refusal `too_large`. At a larger one the library closes the connection with code
 
 _CLOCK_SECONDS = 1.0
 """Between two calls of `Introducer.on_time`."""
-
-
-def _make_library(max_size: int, state: State) -> ServerProtocol:
-    return ServerProtocol(state=state, max_size=max_size, logger=_websockets_logger)
 
 
 class Clients:
@@ -61,7 +51,7 @@ class Clients:
         self._with_details = settings.log_clients
         # Two lines cost as much time as all else that a client needs to join.
         self._level = logging.INFO if settings.log_clients else logging.DEBUG
-        self._make_library = partial(_make_library, _READ_FACTOR * limits.message_bytes)
+        self._largest_frame = _READ_FACTOR * limits.message_bytes
         self._loop = asyncio.get_running_loop()
         self._websockets: set[WebSocket] = set()
         """All of them, also those that are not open yet."""
@@ -82,7 +72,7 @@ class Clients:
 
     def make_websocket(self) -> WebSocket:
         """Return the `asyncio.Protocol` for a new TCP connection."""
-        return WebSocket(self, self._make_library)
+        return WebSocket(self, make_parser(self._largest_frame))
 
     def send(self, ready: Iterable[Connection]) -> None:
         """Send what waits for these connections, and close those that are due."""
@@ -124,16 +114,12 @@ class Clients:
         if is_stopping or not self._handshake.may_connect(websocket.address, self._loop.time()):
             websocket.abort()
 
-    def on_request(self, websocket: WebSocket, request: Request | Upgrade) -> Response | None:
+    def on_request(self, websocket: WebSocket, request: Request) -> Response | None:
         answer = self._handshake.answer(websocket.address, request, self._loop.time())
         if isinstance(answer, Visitor):
             websocket.visitor = answer
             return None
-        response = websocket.respond(answer.status, answer.body)
-        for name, value in answer.headers.items():
-            response.headers.pop(name, None)
-            response.headers[name] = value
-        return response
+        return answer.response()
 
     def on_opened(self, websocket: WebSocket) -> None:
         websocket.opened_at = self._loop.time()

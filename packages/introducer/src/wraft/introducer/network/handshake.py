@@ -8,13 +8,12 @@ from typing import Final
 from msgspec import Struct
 from websockets.http11 import Request
 
-from wraft.introducer.admission.access_tokens import AccessTokens, token_of
-from wraft.introducer.admission.client_address import ClientAddresses
-from wraft.introducer.monitoring.status_pages import HEALTH_PATH, METRICS_PATH, Page, StatusPages
-from wraft.introducer.network.websocket_upgrade import Upgrade
+from wraft.introducer.access_tokens import AccessTokens, token_of
+from wraft.introducer.client_address import ClientAddresses
 from wraft.introducer.refusals import Code, RefusalError
 from wraft.introducer.room_rules import Introducer
 from wraft.introducer.settings import Settings
+from wraft.introducer.status_pages import HEALTH_PATH, METRICS_PATH, Page, StatusPages
 
 logger = logging.getLogger("wraft.introducer")
 
@@ -74,7 +73,7 @@ class Handshake:
             return True  # the request tells whose connection it is
         return self._introducer.may_connect(self._addresses.find(peer, ()), now)
 
-    def answer(self, peer: str, request: Request | Upgrade, now: float) -> Page | Visitor:
+    def answer(self, peer: str, request: Request, now: float) -> Page | Visitor:
         """Return a page, or the visitor for whom a WebSocket is to open. See `may_connect`."""
         forwarded = request.headers.get_all(self._addresses.header)
         address = self._addresses.find(peer, forwarded)

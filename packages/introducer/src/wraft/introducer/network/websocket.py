@@ -1,14 +1,12 @@
 """The WebSocket of one client: the HTTP request that opens it, its frames, and its end.
 
-Requests and frames as almost all clients send them are handled here, in a few steps. For all others
-there is the library `websockets`, which parses, checks and answers them: `_library`. Only its part
-without I/O is used. With its servers, each connection would have tasks, which cost more memory and
-time than all else.
+The library `websockets` parses, checks and encodes all of it. Only its Sans-I/O protocol is used:
+with its servers, each connection would have tasks, which cost more memory and time than all else.
 """
 
 import asyncio
 import contextlib
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Protocol, cast
 
 from websockets.exceptions import InvalidMessage
@@ -19,27 +17,16 @@ from websockets.server import ServerProtocol
 
 from wraft.introducer.connection import Connection
 from wraft.introducer.network.handshake import Visitor
-from wraft.introducer.network.text_frames import (
-    PING,
-    PONG,
-    PONG_SIZE,
-    encode_text,
-    find_text,
-    unmask,
-)
 from wraft.introducer.network.timeouts import Timeouts
-from wraft.introducer.network.websocket_upgrade import Upgrade, parse_upgrade
 from wraft.introducer.refusals import Closing
 
-BUFFER_BYTES = 65_536 + 8
-"""Enough for the largest text frame that is handled here."""
-_USUAL_BYTES = 4096
+BUFFER_BYTES = 4096
 """So much is read at once. A client can send hundreds of small frames together, and others need not
 wait until all of them are handled."""
-_LIBRARY_BYTES = 512
+_SMALL_BYTES = 512
+"""So much is read at once from a client that has sent pings or fragments, which can be empty."""
 _MOST_AFTER_CLOSE = 16_384
 """Bytes that a client may send after the introducer's close frame. They were on their way."""
-_BAD_REQUEST = b"HTTP/1.1 400 Bad Request\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
 _UNKNOWN = Visitor()
 
 
@@ -52,8 +39,8 @@ class Owner(Protocol):
     def on_connected(self, websocket: "WebSocket") -> None:
         """A client has connected, but has sent no request yet."""
 
-    def on_request(self, websocket: "WebSocket", request: Request | Upgrade) -> Response | None:
-        """Answer an HTTP request: see `WebSocket.respond`. With None the WebSocket may open."""
+    def on_request(self, websocket: "WebSocket", request: Request) -> Response | None:
+        """Answer an HTTP request: return a response, or None if the WebSocket may open."""
 
     def on_opened(self, websocket: "WebSocket") -> None:
         """The WebSocket is open."""
@@ -83,17 +70,16 @@ class Owner(Protocol):
 class WebSocket(asyncio.BufferedProtocol):
     """One client, from its TCP connection to its end.
 
-    :param make_library: makes the protocol of `websockets`, in this state
+    :param library: a new protocol of `websockets`
     """
 
     __slots__ = (
         "_after_close",
         "_fragments",
+        "_is_refused",
         "_library",
-        "_make_library",
-        "_missing",
         "_owner",
-        "_rest",
+        "_read_size",
         "_transport",
         "connection",
         "frames",
@@ -106,16 +92,13 @@ class WebSocket(asyncio.BufferedProtocol):
         "visitor",
     )
 
-    def __init__(self, owner: Owner, make_library: Callable[[State], ServerProtocol]) -> None:
+    def __init__(self, owner: Owner, library: ServerProtocol) -> None:
         self._owner = owner
-        self._make_library = make_library
+        self._library = library
         self._transport: asyncio.Transport
-        self._library: ServerProtocol | None = None
-        """None as long as the client sends only what is handled here."""
-        self._rest = bytearray()
-        """The beginning of a text frame; always empty if there is a `_library`."""
-        self._missing = 0
-        """How many bytes of that frame are missing."""
+        self._read_size = BUFFER_BYTES
+        self._is_refused = False
+        """Whether the request was answered without a WebSocket. Nothing more is parsed then."""
         self._after_close = 0
         """How much has arrived since the introducer closed the WebSocket."""
         self._fragments: tuple[Opcode, bytearray] | None = None
@@ -147,31 +130,29 @@ class WebSocket(asyncio.BufferedProtocol):
     @property
     def close_code(self) -> int | None:
         """The close code that the client has sent; 1006 if it sent none, None if it is open."""
-        return CloseCode.ABNORMAL_CLOSURE if self._library is None else self._library.close_code
+        return self._library.close_code
 
     @property
     def _is_open(self) -> bool:
-        return self._library is None or self._library.state is State.OPEN
-
-    def respond(self, status: int, text: str) -> Response:
-        """Return a response with plain text, after which the connection ends."""
-        return self._use_library().reject(status, text)
+        return self._library.state is State.OPEN
 
     def send(self, text: bytes) -> None:
         """Send a text frame, unless the WebSocket is closing."""
         if self._is_open:
-            self._write(encode_text(text))
+            self._library.send_text(text)
+            self._write_answers()
 
     def ping(self) -> None:
         """Send a ping, unless the WebSocket is closing. The pong is reported as another frame."""
         if self._is_open:
             self.ping_waits = not self.is_writable
-            self._write(PING)
+            self._library.send_ping(b"")
+            self._write_answers()
 
     def close(self, closing: Closing) -> None:
         """Send a close frame, unless the WebSocket is closing already."""
         if self._is_open:
-            self._use_library().send_close(closing.code, closing.reason)
+            self._library.send_close(closing.code, closing.reason)
             self._write_answers()
 
     def abort(self) -> None:
@@ -185,41 +166,31 @@ class WebSocket(asyncio.BufferedProtocol):
         self._owner.on_connected(self)
 
     def get_buffer(self, sizehint: int) -> memoryview:  # noqa: ARG002  asyncio's name
-        # The library takes long for each frame, and those that it gets are small, such as pings.
-        size = max(_USUAL_BYTES, self._missing) if self._library is None else _LIBRARY_BYTES
-        return self._owner.buffer[:size]
+        return self._owner.buffer[: self._read_size]
 
     def buffer_updated(self, nbytes: int) -> None:
-        is_full = nbytes == len(self.get_buffer(-1))
-        self._read(bytes(self._owner.buffer[:nbytes]))
+        is_full = nbytes == self._read_size
+        try:
+            self._read(bytes(self._owner.buffer[:nbytes]))
+        except Exception as error:  # noqa: BLE001  it ends only this connection, and is logged
+            self._owner.on_failed(self, error)
         if not is_full:
+            return
+        self._transport.pause_reading()
+        if self._is_refused:
+            # The rest of the request does not matter. The client reads the answer only if the
+            # connection stays open.
             return
         if self.is_opened and not self._is_open:
             self._after_close += nbytes
             if self._after_close > _MOST_AFTER_CLOSE:
-                self._use_library().fail(CloseCode.POLICY_VIOLATION)  # so it parses nothing more
+                self._library.fail(CloseCode.POLICY_VIOLATION)  # so it parses nothing more
                 self._write_answers()
-        elif not self.is_opened and self._use_library().eof_sent:
-            # This was no request, and the rest of it does not matter. The client reads the answer
-            # only if the connection stays open.
-            self._transport.pause_reading()
-            return
-        self._transport.pause_reading()
         self._owner.on_waiting(self)
 
     def read_on(self) -> None:
         """Read more: see `Owner.on_waiting`."""
         self._transport.resume_reading()
-
-    def _read(self, data: bytes) -> None:
-        try:
-            others: bytes | bytearray = data
-            if self._library is None:
-                others = self._read_texts(data) if self.is_opened else self._read_request(data)
-            if others:
-                self._read_others(others)
-        except Exception as error:  # noqa: BLE001  it ends only this connection, and is logged
-            self._owner.on_failed(self, error)
 
     def eof_received(self) -> None:
         # No WebSocket client closes only one direction: nobody reads what still waits here.
@@ -234,101 +205,52 @@ class WebSocket(asyncio.BufferedProtocol):
         self._owner.on_writable(self)
 
     def connection_lost(self, exc: Exception | None) -> None:  # noqa: ARG002  asyncio's name
-        if self._library is not None:
-            self._library.receive_eof()
+        self._library.receive_eof()
         self._owner.on_closed(self)
 
     # ------------------------------------------------------------------------ what the client sends
 
-    def _read_request(self, data: bytes) -> bytes:
-        """Answer a usual request. Return what is none."""
-        upgrade = parse_upgrade(data)
-        if upgrade is None:
-            return data
-        response = self._owner.on_request(self, upgrade)
-        if response is None:
-            self._write(upgrade.response)
-            self._open()
-        else:
-            self._respond(response)
-        return b""
-
-    def _respond(self, response: Response) -> None:
-        library = self._use_library()
-        library.send_response(response)
-        self._write_answers()
-        if library.state is State.OPEN:
-            self._library = None
-            self._open()
-        else:
-            self._owner.on_closing(self)
-
-    def _refuse_request(self) -> None:
-        """Answer a request that is invalid or has a body, or whose client did not wait.
-
-        Without an answer, a web server takes the introducer for dead, and sends nobody there for
-        some seconds.
-        """
-        library = self._use_library()
-        library.fail(CloseCode.PROTOCOL_ERROR)  # so it parses nothing more
-        library.handshake_exc = None
-        library.data_to_send()
-        self._write(_BAD_REQUEST)
-        self._write_eof()
-        self._owner.on_closing(self)
-
-    def _open(self) -> None:
-        self.is_opened = True
-        self._owner.on_opened(self)
-
-    def _read_texts(self, data: bytes | bytearray) -> bytes | bytearray:
-        """Report text frames and pongs. Return what begins with another frame."""
-        if self._rest:
-            self._rest += data
-            data = self._rest
-        start = self._missing = 0
-        while start < len(data) and self._library is None:
-            place = find_text(data, start)
-            if place is not None:
-                begin, end = place
-                if end > len(data):
-                    self._missing = end - len(data)
-                    break
-                start = end
-                self._on_text(unmask(data, begin, end))
-            elif data.startswith(PONG, start) and len(data) >= start + PONG_SIZE:
-                start += PONG_SIZE
-                self._owner.on_other_frame(self, Opcode.PONG)
-            else:
-                self._use_library()
-        if self._library is None:
-            if start or data is not self._rest:
-                self._rest = bytearray(data[start:])
-            return b""
-        self._rest = bytearray()
-        return data[start:]
-
-    def _read_others(self, data: bytes | bytearray) -> None:
-        library = self._use_library()
+    def _read(self, data: bytes) -> None:
+        if self._is_refused:
+            return
+        library = self._library
         library.receive_data(data)
-        events = library.events_received()
         if self.is_opened:
-            self._on_frames(events)
-        elif len(events) == 1 and isinstance(events[0], Request) and not library.eof_sent:
-            self._respond(self._owner.on_request(self, events[0]) or library.accept(events[0]))
-            return
-        elif events or isinstance(library.handshake_exc, InvalidMessage):
-            self._refuse_request()
-            return
+            self._on_frames(library.events_received())
+        else:
+            self._on_handshake(library.events_received())
         self._write_answers()
         if library.close_expected():
+            self._is_refused = not self.is_opened
             self._owner.on_closing(self)
+
+    def _on_handshake(self, events: list[Event]) -> None:
+        library = self._library
+        if len(events) == 1 and isinstance(events[0], Request) and not library.close_expected():
+            request = events[0]
+            library.send_response(self._owner.on_request(self, request) or library.accept(request))
+            # The library keeps the request as long as the connection, and it can have a megabyte.
+            request.headers.clear()
+            request.path = ""
+            if self._is_open:
+                self.is_opened = True
+                self._owner.on_opened(self)
+        elif events or isinstance(library.handshake_exc, InvalidMessage):
+            # The request is invalid or has a body, or the client did not wait. The library has no
+            # answer to that. But without one, a web server takes the introducer for dead, and sends
+            # nobody there for some seconds.
+            self._write(library.reject(400, "This is no valid request.\n").serialize())
+            library.data_to_send()  # answers to frames that came too early
+            self._write_eof()
+            library.fail(CloseCode.PROTOCOL_ERROR)
 
     def _on_frames(self, events: Iterable[Event]) -> None:
         for frame in events:
             if not isinstance(frame, Frame) or frame.opcode is Opcode.CLOSE:
                 continue
-            if frame.opcode in _CONTROL:
+            if frame.opcode is not Opcode.PONG and not (frame.opcode is Opcode.TEXT and frame.fin):
+                self._read_size = _SMALL_BYTES
+            if frame.opcode in {Opcode.PING, Opcode.PONG}:
                 self._owner.on_other_frame(self, frame.opcode)
             elif not frame.fin:
                 self._add_fragment(frame)
@@ -359,23 +281,16 @@ class WebSocket(asyncio.BufferedProtocol):
         try:
             text = data.decode()
         except UnicodeDecodeError as error:
-            self._use_library().fail(CloseCode.INVALID_DATA, error.reason)
-            self._write_answers()
-            self._owner.on_closing(self)
+            self._library.fail(CloseCode.INVALID_DATA, error.reason)
             return False
         self._owner.on_frame(self, text)
         return True
 
-    # ---------------------------------------------------------------------------------- the library
-
-    def _use_library(self) -> ServerProtocol:
-        if self._library is None:
-            self._library = self._make_library(State.OPEN if self.is_opened else State.CONNECTING)
-        return self._library
+    # ------------------------------------------------------------------------- what the client gets
 
     def _write_answers(self) -> None:
         """Write what the library has prepared."""
-        for data in self._use_library().data_to_send():
+        for data in self._library.data_to_send():
             if data:
                 self._write(data)
             else:  # the library's sign for the end of the stream
@@ -389,6 +304,3 @@ class WebSocket(asyncio.BufferedProtocol):
     def _write(self, data: bytes) -> None:
         if not self._transport.is_closing():
             self._transport.write(data)
-
-
-_CONTROL = (Opcode.PING, Opcode.PONG)

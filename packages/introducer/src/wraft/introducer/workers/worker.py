@@ -8,15 +8,30 @@ import asyncio
 import signal
 import socket
 import sys
+from typing import Final
 
 import msgspec
+from msgspec import Struct
 
-from wraft.introducer.garbage_collection import collect_in_larger_steps
-from wraft.introducer.monitoring.log import write_log
-from wraft.introducer.network.shutdown import Shutdown
+from wraft.introducer.metrics import Counts, Metrics
 from wraft.introducer.options import Options
+from wraft.introducer.process import Shutdown, write_log
 from wraft.introducer.websocket_server import Server
-from wraft.introducer.workers.channel import CONNECTION, Report
+
+# Parent and worker talk over a pair of Unix sockets. The parent sends one byte at a time, and
+# `CONNECTION` comes with a file descriptor. The worker sends lines with a `Report` as JSON.
+CONNECTION: Final = b"c"
+"""Serve this connection."""
+STOP: Final = b"s"
+"""Stop, as after a signal: see `Shutdown.request`."""
+
+
+class Report(Struct, frozen=True):
+    """What a worker has counted."""
+
+    counts: Counts
+    metrics: Metrics
+
 
 _REPORT_SECONDS = 1.0
 
@@ -27,7 +42,6 @@ def main() -> None:
         signal.signal(number, signal.SIG_IGN)
     options = msgspec.json.decode(sys.stdin.buffer.read(), type=Options)
     write_log(options.log_level)
-    collect_in_larger_steps()
     with socket.socket(fileno=int(sys.argv[1])) as channel:
         asyncio.run(_Worker(channel, options).run())
 

@@ -1,1 +1,0 @@
-"""Monitoring: what operators and their programs learn about a running introducer."""
