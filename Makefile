@@ -10,6 +10,7 @@ PROJECTS := $(patsubst %/pyproject.toml,%,$(wildcard packages/*/pyproject.toml a
 # The visualization is a page of its own, see tools/visualization.py.
 # In the order of the site's front page.
 APPS := apps/todo apps/booking $(filter-out apps/todo apps/booking apps/visualization,$(filter apps/%,$(PROJECTS)))
+PAGES := $(APPS) $(patsubst %/pyproject.toml,%,$(wildcard examples/*/pyproject.toml)) tests/browser/shell/counter tests/chaos/app
 CHECKED := $(wildcard packages apps examples tests tools benchmarks)
 PORT ?=
 # Tests that need no browser often wait, for processes or for a network: twice as many as processors.
@@ -151,16 +152,20 @@ mutants: python ## insert each known bug into wraft.core, and show what detects 
 	@$(BIN)/python -u -m tests.simulation.mutants
 
 .PHONY: lock
-lock: ## compile requirements/dev.in into the lock, with uv; npm's lock follows package.json
-	@command -v uv >/dev/null || { echo "!! uv is needed: python3 -m pip install --user uv" >&2; exit 1; }
+lock: python ## renew the locks: of requirements/dev.in, of npm, and of each page
 	@echo "== Locking the Python packages"
-	@uv pip compile --quiet --upgrade requirements/dev.in --output-file requirements/dev.txt \
+	@$(BIN)/uv pip compile --quiet --upgrade requirements/dev.in --output-file requirements/dev.txt \
 	    --universal --python-version 3.11 --generate-hashes --no-emit-index-url --no-annotate \
 	    --custom-compile-command "make lock"
 	@echo "== Locking the npm packages"
 	@npm install --package-lock-only
 	@cd packages/raft-web/src/wraft/web/builder/npm && \
 	    npm install --package-lock-only --omit-lockfile-registry-resolved
+	@echo "== Locking the packages of the pages, at the versions that the tests run"
+	@$(MAKE) python npm
+	@rm -f $(PAGES:%=%/wraft.lock) apps/visualization/wraft.lock
+	@$(BIN)/wraft web build $(PAGES) --out build/all-pages
+	@$(BIN)/python -m tools.visualization build/visualization
 
 .PHONY: dist
 dist: python npm ## build all packages into build/dist, and try them on each Python that is found

@@ -15,10 +15,9 @@ import zipfile
 from collections.abc import Sequence
 from pathlib import Path
 
-from wraft.web.builder.errors import BuildError
-from wraft.web.builder.npm_packages import get_pyodide
-from wraft.web.builder.target import read_target
-from wraft.web.builder.wheels import Wheelhouse, exclusive
+from wraft.web.builder import BuildError
+from wraft.web.builder.pyodide import open_pyodide
+from wraft.web.builder.wheels import Wheelhouse
 
 ROOT = Path(__file__).resolve().parent.parent
 CACHE = ROOT / "build" / "wraft-web"
@@ -32,10 +31,10 @@ def unpack_wheels(names: Sequence[str]) -> Path:
 
     :raises BuildError: a wheel cannot be downloaded
     """
-    with exclusive(CACHE):
-        target = read_target(get_pyodide(ROOT, CACHE, print))
-        house = Wheelhouse(target, CACHE, sources={}, say=print)
-        wheels = house.collect(names)
+    with open_pyodide(ROOT, CACHE, print) as pyodide:
+        # A new lock file after each `make lock`: it gets the versions that are installed here.
+        key = hashlib.sha256((ROOT / "requirements/dev.txt").read_bytes() + str(names).encode())
+        wheels = Wheelhouse(pyodide, {}).collect({CACHE / f"{key.hexdigest()[:16]}.lock": names})
         digest = hashlib.sha256("\n".join(wheel.name for wheel in wheels).encode())
         site = ROOT / "build" / "pyodide-sites" / digest.hexdigest()[:16]
         if not site.is_dir():

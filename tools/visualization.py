@@ -10,7 +10,7 @@ import hashlib
 import json
 import sys
 from base64 import b64encode
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from html import escape
 from importlib import resources
 from pathlib import Path
@@ -20,39 +20,35 @@ from visualization.drawing.logs import logs
 from visualization.lessons.catalogue import LESSONS
 from visualization.lessons.lesson import Course
 from visualization.story.words import KINDS
-from wraft.web.builder.errors import BuildError
-from wraft.web.builder.nodejs import Runtime
-from wraft.web.builder.npm_packages import get_pyodide
+from wraft.web.builder import BuildError, Say
 from wraft.web.builder.pages import preload, static_part
 from wraft.web.builder.project import sources
+from wraft.web.builder.pyodide import open_pyodide
 from wraft.web.builder.site import write_python
 from wraft.web.builder.site_folder import SiteFolder
-from wraft.web.builder.target import read_target
-from wraft.web.builder.wheels import Wheelhouse, exclusive
+from wraft.web.builder.wheels import LOCK, Wheelhouse
 
 ROOT = Path(__file__).resolve().parent.parent
 STATIC = resources.files("visualization") / "static"
 TYPES = {".mjs": "text/javascript", ".wasm": "application/wasm"}
 
 
-def build(folder: Path, say: Callable[[str], None], root: Path = ROOT) -> None:
+def build(folder: Path, say: Say, root: Path = ROOT) -> None:
     """Write the page into `folder`. Any web server can serve it, and browsers open it from disk.
 
     :raises BuildError: it cannot be built
     """
     cache = root / "build" / "wraft-web"
-    with exclusive(cache):
-        pyodide = get_pyodide(root, cache, say)
-        target = read_target(pyodide)
-        house = Wheelhouse(target, cache, sources=sources(root), say=say)
-        wheels = house.collect(["visualization"])
+    with open_pyodide(root, cache, say) as pyodide:
+        house = Wheelhouse(pyodide, sources(root))
+        wheels = house.collect({root / "apps/visualization" / LOCK: ["wraft-visualization"]})
         out = SiteFolder(folder.resolve())
         # A cache of its own: the other one has the snapshot of the apps.
-        runtime = Runtime(pyodide, target, cache / "visualization", say)
-        runtime.cache.mkdir(exist_ok=True)
-        files = write_python(out, runtime, wheels, wheels, "visualization.preloaded")
+        own = pyodide._replace(cache=cache / "visualization")
+        own.cache.mkdir(exist_ok=True)
+        files = write_python(out, own, wheels, wheels, "visualization.preloaded")
     static = write_static(out)
-    python = {"abi": target.abi, "script": f"{static}python.mjs", **files.places}
+    python = {"abi": pyodide.abi, "script": f"{static}python.mjs", **files.places}
     preloads = [preload(one) for one in (python["script"], *files.sizes)]
     html = page(
         static=static,

@@ -63,8 +63,7 @@ def test_the_lock_has_what_a_package_declares(project: Path) -> None:
         requirements += extra
     for requirement in map(Requirement, requirements):
         name = canonicalize_name(requirement.name)
-        # pip comes with every virtual environment
-        if name not in ours | {"pip"}:
+        if name not in ours:
             assert name in locked(), f"add {name} to requirements/dev.in and run `make lock`"
             assert locked()[name] in requirement.specifier
 

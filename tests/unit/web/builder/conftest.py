@@ -5,9 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from wraft.web.builder.nodejs import Runtime
-from wraft.web.builder.npm_packages import get_pyodide
-from wraft.web.builder.target import read_target
+from wraft.web.builder.pyodide import Pyodide, open_pyodide
 
 REPOSITORY = Path(__file__).parents[4]
 
@@ -53,8 +51,7 @@ def make_app(tmp_path: Path) -> MakeApp:
 
 
 @pytest.fixture(scope="session")
-def runtime() -> Runtime:
+def pyodide() -> Pyodide:
     """The repository's Pyodide and cache: its content takes seconds to make."""
-    cache = REPOSITORY / "build/wraft-web"
-    pyodide = get_pyodide(REPOSITORY, cache, print)
-    return Runtime(pyodide, read_target(pyodide), cache, print)
+    with open_pyodide(REPOSITORY, REPOSITORY / "build/wraft-web", print) as opened:
+        return opened

@@ -1,4 +1,4 @@
-"""Which files of the wheels are in which archive."""
+"""Bytecode, archives and the snapshot. tests/browser/shell/test_snapshot.py loads it in a page."""
 
 import io
 import json
@@ -9,9 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from wraft.web.builder.archives import pack
-from wraft.web.builder.nodejs import Runtime
+from tests.unit.web.builder.conftest import REPOSITORY
+from wraft.web.builder.archives import STDLIB, compiled_stdlib, make_snapshot, pack
+from wraft.web.builder.project import sources
+from wraft.web.builder.pyodide import Pyodide, open_pyodide
+from wraft.web.builder.wheels import Wheelhouse
 
+UNCHECKED_HASH = (1).to_bytes(4, "little")
 BUILDER = "wraft/web/builder/site.py"
 
 
@@ -25,7 +29,7 @@ def make_wheel(folder: Path, name: str, *files: str) -> Path:
 
 @pytest.mark.slow
 def test_wheels_of_modules_are_zipped_and_the_others_go_into_site_packages(
-    runtime: Runtime, tmp_path: Path
+    pyodide: Pyodide, tmp_path: Path
 ) -> None:
     shell = [
         make_wheel(tmp_path, "plain", "plain/__init__.py", "plain/py.typed"),
@@ -33,8 +37,8 @@ def test_wheels_of_modules_are_zipped_and_the_others_go_into_site_packages(
         make_wheel(tmp_path, "wraft.web", "wraft/web/app.py", "wraft/web/static/boot.mjs", BUILDER),
     ]
     apps = [make_wheel(tmp_path, "drawn", "drawn/__init__.py", "drawn/picture.svg")]
-    runtime = runtime._replace(cache=tmp_path / "cache")
-    packed = pack(runtime, shell, apps)
+    pyodide = pyodide._replace(cache=tmp_path / "cache")
+    packed = pack(pyodide, shell, apps)
     modules = {"plain/__init__.py", "plain/py.typed", "wraft/web/app.py", "wraft/web/app.pyc"}
     assert zipped(packed.modules) == modules
     assert zipped(packed.ahead) == modules | {"plain/__init__.pyc"}
@@ -44,7 +48,7 @@ def test_wheels_of_modules_are_zipped_and_the_others_go_into_site_packages(
     drawn = {"drawn/__init__.py", "drawn/__pycache__/__init__.cpython-314.pyc"}
     drawn |= {"drawn/picture.svg"}
     assert concatenated(packed.files) == (shared | drawn, ["native/_core.so"])
-    assert pack(runtime, shell, apps) == packed, "equal wheels make equal bytes"
+    assert pack(pyodide, shell, apps) == packed, "equal wheels make equal bytes"
 
 
 def zipped(archive: bytes) -> set[str]:
@@ -60,4 +64,49 @@ def concatenated(files: bytes) -> tuple[set[str], list[str]]:
 
 
 def packages(names: Iterable[str]) -> set[str]:
-    return {name for name in names if ".dist-info/" not in name}
+    return {name for name in names if ".dist-info/" not in name and not name.endswith("/")}
+
+
+def test_the_standard_library_is_compiled_for_its_path_in_the_page(
+    pyodide: Pyodide,
+) -> None:
+    with open_pyodide(REPOSITORY, pyodide.cache, print):
+        path = compiled_stdlib(pyodide)
+        assert compiled_stdlib(pyodide._replace(say=pytest.fail)) == path, "it is cached"
+    with zipfile.ZipFile(pyodide.folder / STDLIB) as library:
+        names = {f"{name}c" if name.endswith(".py") else name for name in library.namelist()}
+    with zipfile.ZipFile(path) as library:
+        assert set(library.namelist()) == names
+        modules = {name: library.read(name) for name in names if name.endswith(".pyc")}
+    assert {data[4:8] for data in modules.values()} == {UNCHECKED_HASH}
+    assert len({data[:4] for data in modules.values()}) == 1, "one Python made them"
+    for name, data in modules.items():
+        place = f"/lib/python314.zip/{name.removesuffix('c')}"
+        assert place.encode() in data
+
+
+@pytest.mark.slow
+def test_a_module_that_cannot_be_compiled_stays_as_it_is(pyodide: Pyodide, tmp_path: Path) -> None:
+    pyodide = pyodide._replace(cache=tmp_path / "cache")
+    wheel = make_wheel(tmp_path, "tiny", "alone.py")
+    pack(pyodide, [], [wheel])
+    with zipfile.ZipFile(wheel, "a") as archive:
+        archive.writestr("old.py", "print 'of another Python'")
+    files, _ = concatenated(pack(pyodide, [], [wheel]).files)
+    assert files == {"alone.py", "__pycache__/alone.cpython-314.pyc", "old.py"}
+    assert len([*pyodide.cache.rglob("tiny-*.zip")]) == 1, "earlier results are removed"
+
+
+def test_a_snapshot_has_the_imported_modules_and_is_made_once(
+    pyodide: Pyodide, tmp_path: Path
+) -> None:
+    with open_pyodide(REPOSITORY, pyodide.cache, print):
+        lock = tmp_path / "shell.lock"
+        lock.write_text((REPOSITORY / "apps/todo/wraft.lock").read_text())
+        wheels = Wheelhouse(pyodide, sources(REPOSITORY)).collect({lock: ["wraft-web"]})
+        made_of = (compiled_stdlib(pyodide), pack(pyodide, wheels, []), "wraft.web.preloaded")
+        path = make_snapshot(pyodide, *made_of)
+        assert make_snapshot(pyodide._replace(say=pytest.fail), *made_of) == path
+        memory = zlib.decompress(path.read_bytes())
+    assert len(memory) > 20_000_000
+    assert b"/lib/site-modules.zip/wraft/core/consensus/raft.py" in memory

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.web.builder.conftest import PYPROJECT, REPOSITORY, TABLE, MakeApp
-from wraft.web.builder.errors import BuildError
+from wraft.web.builder import BuildError
 from wraft.web.builder.project import (
     default_cache,
     files_of,
@@ -103,7 +103,7 @@ def test_source_packages_have_normalised_names(tmp_path: Path) -> None:
     project.mkdir(parents=True)
     (project / "pyproject.toml").write_text('[project]\nname = "Some_Thing"\n')
     assert sources(tmp_path) == {"some-thing": project}
-    assert {"wraft-core", "wraft-web", "todo"} <= sources(REPOSITORY).keys()
+    assert {"wraft-core", "wraft-web", "wraft-todo"} <= sources(REPOSITORY).keys()
 
 
 def test_only_packaged_files_belong_to_a_wheel(make_app: MakeApp) -> None:

@@ -16,7 +16,7 @@ import pytest
 from tests.unit.web.builder.conftest import REPOSITORY, TABLE, MakeApp
 from tests.unit.web.builder.test_pages import Reader
 from wraft.web import __version__
-from wraft.web.builder.errors import BuildError
+from wraft.web.builder import BuildError
 from wraft.web.builder.pages import front_page
 from wraft.web.builder.site import Options, build
 from wraft.web.builder.site_folder import MANIFEST
@@ -102,10 +102,12 @@ def check_packages(site: dict[str, bytes]) -> None:
     files += json.loads(zlib.decompress(site[rest]).partition(b"\n")[0])["sizes"]
     names = {name.partition("/")[0] for name in files}
     distributions = {name.partition("-")[0] for name in names if name.endswith(".dist-info")}
-    ours = {"tiny", "wraft.web", "wraft.core", "wraft.transport.common", "wraft.transport.webrtc"}
-    ours |= {"wraft.storage.localstorage", "wraft.storage.indexeddb"}
-    assert distributions == {*ours, "msgspec", "anyio", "idna", "segno", "typing_extensions"}
-    assert distributions - {"typing_extensions"} <= names
+    ours = {"cli", "core", "web", "transport_common", "transport_webrtc"}
+    ours |= {"storage_localstorage", "storage_indexeddb"}
+    others = {"tiny", "msgspec", "anyio", "idna", "segno"}
+    assert distributions == {*(f"wraft_{name}" for name in ours), *others, "typing_extensions"}
+    assert others <= names
+    assert {f"wraft/{name.replace('_', '/')}/__init__.py" for name in ours} <= set(files)
 
 
 def check_compressed(site: dict[str, bytes]) -> None:
@@ -163,7 +165,7 @@ def test_a_folder_of_another_program_is_not_changed(
     out = tmp_path / "site"
     out.mkdir()
     (out / content).write_text("mine")
-    with pytest.raises(BuildError, match="was not made by wraft-web"):
+    with pytest.raises(BuildError, match="was not made by wraft web"):
         build(options(make_app(), out), print)
     assert files(out) == {content: b"mine"}
 

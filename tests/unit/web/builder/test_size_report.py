@@ -2,7 +2,7 @@
 
 from pathlib import Path
 
-from wraft.web.builder.size_report import size_report
+from wraft.web.builder.site import size_report
 
 
 def test_each_part_has_its_compressed_size(tmp_path: Path) -> None:

@@ -1,102 +1,182 @@
-"""Collecting the wheels of the page."""
+"""Collecting the wheels of a page, and its lock file."""
 
+import shutil
+import tomllib
 import zipfile
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from tests.unit.web.builder.conftest import PYPROJECT, MakeApp
-from wraft.web.builder.errors import BuildError
-from wraft.web.builder.target import Target
-from wraft.web.builder.wheels import Wheelhouse, exclusive
+from tests.unit.web.builder.conftest import PYPROJECT, REPOSITORY, MakeApp
+from tests.unit.web.builder.index import Index, make_wheel, serve_index
+from wraft.web.builder import BuildError
+from wraft.web.builder.project import sources
+from wraft.web.builder.pyodide import Pyodide, open_pyodide
+from wraft.web.builder.wheels import LOCK, Wheelhouse
 
-TARGET = Target("314.0.7", "3.14.2", "2026_0", "wasm32")
 ALONE = PYPROJECT.replace('dependencies = ["wraft-web"]\n', "")
 
 
-def make_wheel(folder: Path, name: str, *requires: str) -> Path:
-    path = folder / f"{name}-1.0-py3-none-any.whl"
-    with zipfile.ZipFile(path, "w") as archive:
-        lines = [f"Name: {name}", "Version: 1.0", "Metadata-Version: 2.1"]
-        lines += [f"Requires-Dist: {one}" for one in requires]
-        archive.writestr(f"{name}-1.0.dist-info/METADATA", "\n".join(lines))
-    return path
+class Build:
+    """Collects wheels with an empty cache."""
+
+    def __init__(self, folder: Path, pyodide: Pyodide) -> None:
+        self.said: list[str] = []
+        self.lock = folder / LOCK
+        self.pyodide = pyodide._replace(cache=folder / "cache", say=self.said.append)
+
+    def collect(self, *wanted: str, **folders: Path) -> list[Path]:
+        return Wheelhouse(self.pyodide, folders).collect({self.lock: wanted})
+
+    def versions(self, *wanted: str) -> list[str]:
+        return versions(self.collect(*wanted))
+
+
+def versions(wheels: list[Path]) -> list[str]:
+    return [wheel.name.removesuffix("-py3-none-any.whl") for wheel in wheels]
 
 
 @pytest.fixture
-def said() -> list[str]:
-    return []
+def build(tmp_path: Path, pyodide: Pyodide) -> Build:
+    return Build(tmp_path, pyodide)
 
 
-def house(cache: Path, said: list[str], **options: object) -> Wheelhouse:
-    defaults: dict[str, object] = {"sources": {}, "given": []}
-    return Wheelhouse(TARGET, cache, say=said.append, **{**defaults, **options})  # type: ignore[arg-type]
+@pytest.fixture
+def index(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Index]:
+    with serve_index(tmp_path / "index") as served:
+        monkeypatch.setenv("UV_DEFAULT_INDEX", served.url)
+        monkeypatch.setenv("UV_NO_CACHE", "1")
+        served.add("lib", "1", 'helper; extra == "more"', 'never; sys_platform != "emscripten"')
+        served.add("helper", "1")
+        yield served
 
 
-def test_dependencies_are_collected(tmp_path: Path, said: list[str]) -> None:
-    given = [
-        make_wheel(tmp_path, "app", "lib[fast]>=0.5", 'never; sys_platform == "win32"'),
-        make_wheel(tmp_path, "lib", 'quick; extra == "fast"', 'slow; extra == "slow"', "app"),
-        make_wheel(tmp_path, "quick"),
-        make_wheel(tmp_path, "unused"),
-    ]
-    wheels = house(tmp_path / "cache", said, given=given).collect(["app"])
-    assert [wheel.name.partition("-")[0] for wheel in wheels] == ["app", "lib", "quick"]
-    assert said == []
+def test_an_extra_that_only_a_dependency_needs_is_in_the_page(build: Build, index: Index) -> None:
+    index.add("mid", "1", "lib[more]")
+    assert build.versions("lib", "mid") == ["helper-1", "lib-1", "mid-1"]
 
 
-def test_the_extras_that_several_wheels_need_are_combined(tmp_path: Path, said: list[str]) -> None:
-    given = [
-        make_wheel(tmp_path, "app", "lib", "other"),
-        make_wheel(tmp_path, "tool", "lib[fast]"),
-        make_wheel(tmp_path, "lib", 'quick; extra == "fast"'),
-        make_wheel(tmp_path, "other"),
-        make_wheel(tmp_path, "quick"),
-    ]
-    wheels = house(tmp_path / "cache", said, given=given).collect(["app", "tool"])
-    names = [wheel.name.partition("-")[0] for wheel in wheels]
-    assert names == ["app", "lib", "other", "quick", "tool"]
+def test_a_version_must_fit_what_a_dependency_needs(build: Build, index: Index) -> None:
+    assert build.versions("lib") == ["lib-1"]
+    index.add("mid", "1", "lib>=2")
+    with pytest.raises(BuildError, match=r"(?s)No packages fit lib, mid.*lib>=2"):
+        build.collect("lib", "mid")
+    index.add("lib", "2")
+    assert build.versions("lib", "mid") == ["lib-2", "mid-1"]
 
 
-def test_a_wheel_is_built_again_only_if_its_source_changed(
-    tmp_path: Path, make_app: MakeApp, said: list[str]
+def test_a_lock_keeps_its_versions_and_follows_the_requirements(build: Build, index: Index) -> None:
+    build.collect("lib")
+    first = build.lock.read_text()
+    assert "lib==1 \\\n    --hash=sha256:" in first
+    assert "/" not in first, "no address and no path"
+    index.add("lib", "2")
+    assert build.versions("lib", "helper") == ["helper-1", "lib-1"]
+    index.asked.clear()
+    assert build.versions("lib", "helper") == ["helper-1", "lib-1"]
+    assert build.versions("lib") == ["lib-1"]
+    assert build.lock.read_text() == first
+    assert index.asked == []
+
+
+def test_a_download_must_have_the_hash_in_the_lock(build: Build, index: Index) -> None:
+    build.collect("lib")
+    locked = build.lock.read_text()
+    shutil.rmtree(build.pyodide.cache)
+    index.add("lib", "1", code="changed = True")
+    with pytest.raises(BuildError, match=r"(?s)cannot be downloaded.*Hash mismatch"):
+        build.collect("lib")
+    assert build.lock.read_text() == locked
+
+
+def test_the_apps_of_a_site_get_a_version_that_fits_all(build: Build, index: Index) -> None:
+    index.add("lib", "2")
+    house, other = Wheelhouse(build.pyodide, {}), build.lock.with_name("other.lock")
+    assert versions(house.collect({build.lock: ["lib"], other: ["lib<2"]})) == ["lib-1"]
+    with pytest.raises(BuildError, match="No packages fit lib>=2, lib<2"):
+        house.collect({build.lock: ["lib>=2"], other: ["lib<2"]})
+
+
+def test_the_installed_version_is_preferred(build: Build, index: Index) -> None:
+    index.add("pytest", pytest.__version__)
+    index.add("pytest", "999")
+    assert build.versions("pytest") == [f"pytest-{pytest.__version__}"]
+
+
+def test_no_name_of_ours_comes_from_an_index(build: Build, index: Index) -> None:
+    index.add("wraft-other", "1")
+    index.add("mid", "1", "wraft-other")
+    with pytest.raises(BuildError, match="wraft-other, which must not come from an index"):
+        build.collect("mid")
+    assert not build.lock.exists()
+
+
+def test_given_and_installed_packages_are_not_looked_up(
+    build: Build, index: Index, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    with zipfile.ZipFile(make_wheel(tmp_path, "wraft-other", "1", "lib", code="OURS = 1")) as wheel:
+        wheel.extractall(tmp_path / "site-packages")
+    monkeypatch.syspath_prepend(tmp_path / "site-packages")
+    index.add("wraft-other", "2")
+    index.add("mid", "1", "wraft-other")
+    house = Wheelhouse(build.pyodide, {}, [make_wheel(tmp_path, "lib", "0.5")])
+    wheels = house.collect({build.lock: ["mid"]})
+    assert versions(wheels) == ["lib-0.5", "mid-1", "wraft_other-1"]
+    assert set(index.asked) == {"mid"}
+    with zipfile.ZipFile(wheels[-1]) as wheel:
+        assert wheel.read("wraft_other.py") == b"OURS = 1"
+
+
+def test_an_index_that_only_pip_has_gets_a_hint(
+    build: Build, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("PIP_INDEX_URL", "https://index.example/simple")
+    monkeypatch.setenv("UV_OFFLINE", "1")
+    for name in ("UV_DEFAULT_INDEX", "UV_INDEX", "UV_INDEX_URL", "UV_EXTRA_INDEX_URL"):
+        monkeypatch.delenv(name, raising=False)
+    with pytest.raises(BuildError):
+        build.collect("only-in-that-index")
+    assert "set UV_DEFAULT_INDEX" in build.said[-1]
+
+
+def test_the_committed_locks_fit_their_apps(pyodide: Pyodide, tmp_path: Path) -> None:
+    """If this fails, run `make lock`. Else each build changes a committed file."""
+    places = ("apps/*", "examples/*", "tests/browser/shell/counter", "tests/chaos/app")
+    for path in (one for place in places for one in REPOSITORY.glob(f"{place}/pyproject.toml")):
+        name = tomllib.loads(path.read_text())["project"]["name"]
+        lock = Path(shutil.copy(path.with_name(LOCK), tmp_path))
+        with open_pyodide(REPOSITORY, pyodide.cache, print):
+            house = Wheelhouse(pyodide, {**sources(REPOSITORY), name: path.parent})
+            house._lock(lock, [name, "wraft-web"])
+        assert lock.read_text() == path.with_name(LOCK).read_text()
+
+
+def test_a_wheel_is_built_again_only_if_its_source_changed(build: Build, make_app: MakeApp) -> None:
     folder = make_app(pyproject=ALONE)
-    cache = tmp_path / "cache"
-
-    def collect() -> Path:
-        (wheel,) = house(cache, said, sources={"tiny": folder}).collect(["tiny"])
-        return wheel
-
-    first = collect()
+    (first,) = build.collect("tiny", tiny=folder)
     assert first.name == "tiny-0.1.0-py3-none-any.whl"
-    assert collect() == first
-    assert said == ["building the wheel of tiny"]
+    assert build.collect("tiny", tiny=folder) == [first]
+    assert build.said == ["building the wheel of tiny"]
 
     (folder / "src/tiny/page.py").write_text("class TinyPage:\n    name = 'changed'\n")
-    second = collect()
-    assert second != first
+    (second,) = build.collect("tiny", tiny=folder)
     assert not first.exists(), "the old wheel is removed"
     with zipfile.ZipFile(second) as archive:
         assert b"changed" in archive.read("tiny/page.py")
-    assert len(said) == 2
 
 
-def test_a_failed_build_is_reported_and_leaves_no_wheel(
-    tmp_path: Path, make_app: MakeApp, said: list[str]
-) -> None:
-    folder = make_app(pyproject=ALONE.replace('version = "0.1.0"', 'version = "none"'))
-    wheelhouse = house(tmp_path / "cache", said, sources={"tiny": folder})
+def test_the_build_backend_may_compute_the_version(build: Build, make_app: MakeApp) -> None:
+    pyproject = ALONE.replace('version = "0.1.0"', 'dynamic = ["version"]')
+    folder = make_app('[tool.hatch.version]\npath = "src/tiny/version.py"\n', pyproject)
+    (folder / "src/tiny/version.py").write_text('__version__ = "3"\n')
+    assert versions(build.collect("tiny", tiny=folder)) == ["tiny-3"]
+
+
+def test_a_failed_build_is_reported_and_leaves_no_wheel(build: Build, make_app: MakeApp) -> None:
+    folder = make_app(pyproject=ALONE.replace("[project]", '[project]\nreadme = "none.md"'))
     with pytest.raises(
         BuildError, match=r"(?s)wheel of tiny .* cannot be built with hatchling.build:.*none"
     ):
-        wheelhouse.collect(["tiny"])
-    assert list((tmp_path / "cache").rglob("*.whl")) == []
-
-
-def test_builds_with_one_cache_exclude_each_other(tmp_path: Path) -> None:
-    fcntl = pytest.importorskip("fcntl", reason="there are no such locks on this system")
-    with exclusive(tmp_path), (tmp_path / "lock").open("w") as file, pytest.raises(BlockingIOError):
-        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    with (tmp_path / "lock").open("w") as file:
-        fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        build.collect("tiny", tiny=folder)
+    assert list(build.pyodide.cache.rglob("tiny*.whl")) == []

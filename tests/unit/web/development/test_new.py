@@ -8,9 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from wraft.web.builder import BuildError
 from wraft.web.builder.project import read_app
 from wraft.web.cli import main
-from wraft.web.development.new import CannotCreate, check_name, create_app
+from wraft.web.development.new import check_name, create_app
 
 
 @pytest.fixture
@@ -53,11 +54,11 @@ def test_its_name_is_everywhere(app: Path) -> None:
         ("class", "has another meaning"),
         ("static", "has another meaning"),
         ("json", "There is a Python package json already"),
-        ("wraft-web", "There is a Python package wraft.web already"),
+        ("wraft", "There is a Python package wraft already"),
     ],
 )
 def test_a_name_that_would_fail_later_is_refused(name: str, sentence: str) -> None:
-    with pytest.raises(CannotCreate) as caught:
+    with pytest.raises(BuildError) as caught:
         check_name(name)
     assert sentence in str(caught.value)
 

@@ -8,116 +8,91 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
+from wraft.web.builder import BuildError
 from wraft.web.builder.serve import SiteServer
-from wraft.web.development.new import CannotCreate, create_app
+from wraft.web.development.new import create_app
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command; return its exit status."""
     options = _parser().parse_args(arguments)
     run = {"new": _new, "dev": _dev, "build": _build, "serve": _serve}[options.command]
-    return int(run(options))
-
-
-def _new(options: argparse.Namespace) -> int:
     try:
-        create_app(options.folder)
-    except CannotCreate as error:
-        print(f"wraft web: {error}", file=sys.stderr)
-        return 1
-    print(
-        f"wraft web: {options.folder} has a small app that works. Next:\n\n"
-        f"    cd {options.folder}\n    wraft web dev\n"
-    )
-    return 0
-
-
-def _dev(options: argparse.Namespace) -> int:
-    try:
-        from wraft.web.builder.errors import BuildError  # noqa: PLC0415  (see the error)
-        from wraft.web.development.dev_server import serve_app  # noqa: PLC0415  (likewise)
-    except ModuleNotFoundError as error:
-        return _report_missing(error)
-    try:
-        asyncio.run(serve_app(options.folder, options.port, _say, open_browser=options.open))
+        run(options)
     except BuildError as error:
-        print(f"wraft web: {error}", file=sys.stderr)
-        return 1
-    except KeyboardInterrupt:  # during the build, or on Windows
-        print()
-    return 0
+        problem = str(error)
+    except ModuleNotFoundError as error:
+        problem = (
+            f"the package {error.name} is missing. In the folder from which you installed WRaft, "
+            'run: pip install -c wraft-packages.txt "wraft-web[dev]"'
+        )
+    else:
+        return 0
+    print(f"wraft web: {problem}", file=sys.stderr)
+    return 1
 
 
 def _say(line: str) -> None:
     print(f"wraft web: {line}", flush=True)
 
 
-def _report_missing(error: ModuleNotFoundError) -> int:
-    print(
-        f"wraft web: the package {error.name} is missing: run pip install 'wraft-web[dev]'",
-        file=sys.stderr,
+def _new(options: argparse.Namespace) -> None:
+    create_app(options.folder)
+    _say(
+        f"{options.folder} has a small app that works. Next:\n\n"
+        f"    cd {options.folder}\n    wraft web dev\n"
     )
-    return 1
 
 
-def _build(options: argparse.Namespace) -> int:
+def _dev(options: argparse.Namespace) -> None:
+    from wraft.web.development.dev_server import serve_app  # noqa: PLC0415  (it needs an extra)
+
     try:
-        from wraft.web.builder.errors import BuildError  # noqa: PLC0415  (see the error)
-        from wraft.web.builder.site import Options, build  # noqa: PLC0415  (likewise)
-    except ModuleNotFoundError as error:
-        return _report_missing(error)
-    try:
-        sizes = build(
-            Options(
-                apps=tuple(options.apps),
-                out=options.out,
-                root=options.root,
-                cache=options.cache,
-                wheels=tuple(options.wheels),
-                introducer=tuple(options.introducer or ["/v1"]),
-                hosts=tuple(options.hosts),
-                target_size=options.target_size,
-                token_url=options.token_url,
-            ),
-            _say,
-        )
-    except BuildError as error:
-        print(f"wraft web: {error}", file=sys.stderr)
-        return 1
+        asyncio.run(serve_app(options.folder, options.port, _say, open_browser=options.open))
+    except KeyboardInterrupt:  # during the build, or on Windows
+        print()
+
+
+def _build(options: argparse.Namespace) -> None:
+    from wraft.web.builder.site import Options, build  # noqa: PLC0415  (it needs an extra)
+
+    what = Options(
+        apps=tuple(options.apps),
+        out=options.out,
+        root=options.root,
+        cache=options.cache,
+        wheels=tuple(options.wheels),
+        introducer=tuple(options.introducer or ["/v1"]),
+        hosts=tuple(options.hosts),
+        target_size=options.target_size,
+        token_url=options.token_url,
+    )
+    sizes = build(what, _say)
     print("\nThe first visit downloads:\n", *sizes, sep="\n")
     print(
         f"\nTo try it, run `wraft web serve {options.out}`. To publish it, copy the folder to any\n"
-        "web space with HTTPS."
+        "static host with HTTPS."
     )
     if not options.introducer:
         print("Devices find each other at an introducer or MQTT broker: name one in its site.json.")
-    return 0
 
 
-def _serve(options: argparse.Namespace) -> int:
+def _serve(options: argparse.Namespace) -> None:
     try:
         server = SiteServer(options.folder, options.host, options.port)
     except FileNotFoundError as error:
-        print(f"wraft web: {error}", file=sys.stderr)
-        return 1
+        raise BuildError(str(error)) from None
     except OSError as error:
-        reason = error.strerror or error
-        print(
-            f"wraft web: cannot listen on {options.host} port {options.port} ({reason}): "
-            "choose another port with --port",
-            file=sys.stderr,
-        )
-        return 1
-    print(
-        f"wraft web: serving {options.folder} at http://localhost:{server.port}/; Ctrl-C stops it"
-    )
-    sys.stdout.flush()
+        raise BuildError(
+            f"cannot listen on {options.host} port {options.port} ({error.strerror or error}): "
+            "choose another port with --port"
+        ) from None
+    _say(f"serving {options.folder} at http://localhost:{server.port}/; Ctrl-C stops it")
     with server:
         try:
             server.serve_forever()
         except KeyboardInterrupt:
             print()
-    return 0
 
 
 def _parser() -> argparse.ArgumentParser:

@@ -1,7 +1,7 @@
 """Imports all modules that a page needs and that need no JavaScript.
 
 The builder imports this module in Node.js and saves the memory of that Python, see
-`builder.pyodide_snapshot`. Pages start from there. So no module imported here may use JavaScript's
+`builder.archives`. Pages start from there. So no module imported here may use JavaScript's
 objects, draw a random number, read the clock or open a file at import time. A page imports all
 other modules as it starts.
 """

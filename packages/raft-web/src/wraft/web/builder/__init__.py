@@ -2,3 +2,12 @@
 
 Needs the extra `wraft-web[build]`. Imports `page.settings`.
 """
+
+from collections.abc import Callable
+
+Say = Callable[[str], None]
+"""Gets a line for each step that takes time."""
+
+
+class BuildError(Exception):
+    """An app or a site cannot be made or served. The message says why, and what to do."""

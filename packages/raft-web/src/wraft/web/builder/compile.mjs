@@ -1,5 +1,5 @@
 // Compiles Python modules with the Python that runs in pages: node compile.mjs PYODIDE < JOBS
-// bytecode.py has the format of JOBS.
+// archives.py has the format of JOBS.
 import { readFile, writeFile } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 

@@ -14,7 +14,7 @@ import msgspec
 from packaging.utils import canonicalize_name
 
 from wraft.transport.common.cluster_key import Durability
-from wraft.web.builder.errors import BuildError
+from wraft.web.builder import BuildError
 
 _NAME: Final = re.compile(r"[a-z0-9][a-z0-9_-]{0,31}")
 _RESERVED: Final = frozenset({"check", "packages", "pyodide", "static"})

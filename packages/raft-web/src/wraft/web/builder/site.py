@@ -4,19 +4,16 @@ from __future__ import annotations
 
 import hashlib
 import time
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Final, NamedTuple
 
 import msgspec
 
 from wraft.transport.webrtc.signalling import is_broker_address
-from wraft.web.builder.archives import pack
-from wraft.web.builder.bytecode import compiled_stdlib
-from wraft.web.builder.errors import BuildError
+from wraft.web.builder import BuildError, Say
+from wraft.web.builder.archives import compiled_stdlib, make_snapshot, pack
 from wraft.web.builder.licences import licences_text, npm_package_of, npm_part, wheel_part
-from wraft.web.builder.nodejs import Runtime
-from wraft.web.builder.npm_packages import get_mqtt_client, get_pyodide, get_qr_reader
 from wraft.web.builder.pages import (
     PARTS,
     app_manifest,
@@ -27,16 +24,24 @@ from wraft.web.builder.pages import (
     static_part,
 )
 from wraft.web.builder.project import App, default_cache, find_app, find_root, read_app, sources
-from wraft.web.builder.pyodide_snapshot import make_snapshot
+from wraft.web.builder.pyodide import Pyodide, npm_package, open_pyodide
 from wraft.web.builder.site_folder import SiteFolder
-from wraft.web.builder.size_report import size_report
-from wraft.web.builder.target import read_target
-from wraft.web.builder.wheels import Wheelhouse, exclusive
+from wraft.web.builder.wheels import LOCK, Wheelhouse
 from wraft.web.page.settings import site_json
 
 _PYODIDE_FILES: Final = ("pyodide.asm.wasm", "pyodide.mjs", "pyodide.asm.mjs")
 _QR_FILES: Final = ("decode.js", "index.js")
 """What reads QR codes where the browser cannot. `scan_code.mjs` loads it when it is needed."""
+
+_SIZES: Final = (
+    ("Python for browsers (Pyodide)", lambda name: name.startswith("pyodide/")),
+    ("its standard library, after the page has opened", lambda name: "_stdlib" in name),
+    ("Python's memory, from which pages start quickly", lambda name: name.endswith(".snapshot")),
+    ("wraft-web, and what it needs", lambda name: name.endswith("/modules.zip")),
+    ("your code, and other packages", lambda name: name.endswith("/packages.bin")),
+    ("pages, styles, scripts and pictures", lambda _name: True),
+)
+"""What a part has, and whether a file belongs to it. The first part that fits gets the file."""
 
 
 class Options(msgspec.Struct, frozen=True, kw_only=True):
@@ -60,10 +65,9 @@ class PythonFiles(NamedTuple):
     sizes: dict[str, int]  # of those that a page fetches at once, by place
 
 
-def build(options: Options, say: Callable[[str], None]) -> list[str]:
+def build(options: Options, say: Say) -> list[str]:
     """Build the site.
 
-    :param say: gets a line for each step that takes time
     :returns: a line for each part of the site, with its size
     :raises BuildError: the site cannot be built
     """
@@ -78,34 +82,25 @@ def build(options: Options, say: Callable[[str], None]) -> list[str]:
     if len(set(names)) != len(names):
         raise BuildError(f"Two apps have the same name: {', '.join(sorted(names))}")
     cache = (options.cache or default_cache(root)).resolve()
-    with exclusive(cache):
-        pyodide = get_pyodide(root, cache, say)
-        target = read_target(pyodide)
-        runtime = Runtime(pyodide, target, cache, say)
+    with open_pyodide(root, cache, say) as pyodide:
         out = SiteFolder(options.out.resolve())
-        house = Wheelhouse(
-            target,
-            cache,
-            sources={**sources(root), **{app.distribution: app.folder for app in apps}},
-            given=_given_wheels(options.wheels),
-            say=say,
-        )
-        shell = house.collect(["wraft-web"])
-        wheels = house.collect(["wraft-web", *(app.distribution for app in apps)])
-        say(f"Pyodide {target.pyodide} (Python {target.python}), {len(wheels)} wheels")
-        python = write_python(out, runtime, shell, wheels)
-        client = get_mqtt_client(root, cache, say)
+        projects = {**sources(root), **{app.distribution: app.folder for app in apps}}
+        house = Wheelhouse(pyodide, projects, _given_wheels(options.wheels))
+        wheels = house.collect({app.folder / LOCK: [app.distribution, "wraft-web"] for app in apps})
+        say(f"Pyodide {pyodide.version} (Python {pyodide.python}), {len(wheels)} wheels")
+        python = write_python(out, pyodide, house.select(["wraft-web"], wheels), wheels)
+        client = npm_package("mqtt", root, cache, say) / "dist/mqtt.esm.js"
         script = client.read_bytes()
         mqtt = f"packages/{_digest(script)}/mqtt.mjs"
         if _uses_broker(options):
             out.write(mqtt, script)
-        qr_reader = get_qr_reader(root, cache, say)
+        qr_reader = npm_package("qr", root, cache, say)
         static = _write_static(out, qr_reader)
-        _write_pages(out, apps, target.abi, python, mqtt=mqtt, static=static)
+        _write_pages(out, apps, pyodide.abi, python, mqtt=mqtt, static=static)
         visited = [*out.versioned_files(), "index.html"]
         # Pages do not keep what is written after them. But `site.json` may name a broker later.
         out.write(mqtt, script)
-        out.write("licences.txt", _licences([pyodide, client, qr_reader], wheels, apps))
+        out.write("licences.txt", _licences([pyodide.folder, client, qr_reader], wheels, apps))
         out.write("site.json", site)
         out.finish()
     seconds = time.monotonic() - start
@@ -129,7 +124,7 @@ def _site_json(options: Options) -> str:
 
 def write_python(
     out: SiteFolder,
-    runtime: Runtime,
+    pyodide: Pyodide,
     shell: Sequence[Path],
     wheels: Sequence[Path],
     preloaded: str = "wraft.web.preloaded",
@@ -140,20 +135,20 @@ def write_python(
     :param wheels: all wheels
     :param preloaded: the module that the snapshot has imported
     """
-    version = runtime.target.pyodide
+    version = pyodide.version
     places = {"pyodide": f"pyodide/{version}/"}
     sizes: dict[str, int] = {}
     for file in _PYODIDE_FILES:
         name = places["pyodide"] + file
-        compressed = runtime.cache / f"compressed-{version}" / f"{file}.gz"
-        sizes[name] = out.copy(name, runtime.pyodide / file, compressed)
+        compressed = pyodide.cache / f"compressed-{version}" / f"{file}.gz"
+        sizes[name] = out.copy(name, pyodide.folder / file, compressed)
     # The compiled library is not beside Pyodide's own files, which have the version in their path:
     # the snapshot fits only this one. Pages fetch it later, so it is not in `sizes`.
-    stdlib = compiled_stdlib(runtime)
+    stdlib = compiled_stdlib(pyodide)
     places["library"] = f"packages/{_digest(stdlib.read_bytes())}/{stdlib.name}"
     out.copy(places["library"], stdlib)
-    packed = pack(runtime, shell, [wheel for wheel in wheels if wheel not in shell])
-    snapshot = make_snapshot(runtime, stdlib, packed, preloaded)
+    packed = pack(pyodide, shell, [wheel for wheel in wheels if wheel not in shell])
+    snapshot = make_snapshot(pyodide, stdlib, packed, preloaded)
     places["snapshot"] = f"packages/{_digest(snapshot.read_bytes())}/{snapshot.name}"
     sizes[places["snapshot"]] = out.copy(places["snapshot"], snapshot)
     for kind, file, content in (
@@ -261,6 +256,25 @@ def _given_wheels(given: Sequence[Path]) -> list[Path]:
         else:
             raise BuildError(f"--wheels {path}: neither a wheel nor a folder of wheels")
     return found
+
+
+def size_report(folder: Path, names: Iterable[str]) -> list[str]:
+    """Return a line for each part of a site, and one for the sum.
+
+    :param names: the files of the site that pages use
+    """
+    sizes = dict.fromkeys((title for title, _ in _SIZES), 0)
+    for name in names:
+        title = next(title for title, fits in _SIZES if fits(name))
+        sizes[title] += _transferred(folder / name)
+    lines = [f"{size / 1e6:6.1f} MB  {title}" for title, size in sizes.items()]
+    return [*lines, f"{sum(sizes.values()) / 1e6:6.1f} MB  in all, compressed; later visits: none"]
+
+
+def _transferred(file: Path) -> int:
+    """The size of the compressed copy, if there is one."""
+    compressed = file.with_name(f"{file.name}.gz")
+    return (compressed if compressed.is_file() else file).stat().st_size
 
 
 def _digest(*contents: bytes) -> str:

@@ -8,7 +8,7 @@ import shutil
 from pathlib import Path
 from typing import Final
 
-from wraft.web.builder.errors import BuildError
+from wraft.web.builder import BuildError
 
 MANIFEST: Final = ".wraft-web.json"
 """The list of the files that the builder wrote. It never removes any other file."""

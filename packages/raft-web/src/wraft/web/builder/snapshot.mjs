@@ -1,5 +1,5 @@
 // Saves the memory of a Python that has imported a module:
-// node snapshot.mjs PYODIDE < { abi, stdlib, folder, preloaded }. See pyodide_snapshot.py.
+// node snapshot.mjs PYODIDE < { abi, stdlib, folder, preloaded }. See archives.py.
 import { readFile, writeFile } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 import { deflateSync, inflateSync } from "node:zlib";

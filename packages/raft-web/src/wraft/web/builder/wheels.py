@@ -1,12 +1,15 @@
-"""Collects the wheels of the page, and caches them.
+"""Collects the wheels of a page. uv chooses their versions, and a lock file keeps them.
 
-It builds those whose source is here, packs what is installed here, and downloads the others.
+A *local* package is on this machine: as a project's folder, as a wheel, or installed from one of
+them. uv is told where each one is, so it never asks an index for these names. All other packages
+come from an index. The lock file has their versions and hashes.
 """
 
 from __future__ import annotations
 
 import hashlib
-import importlib.metadata
+import json
+import os
 import re
 import shutil
 import subprocess
@@ -14,220 +17,307 @@ import sys
 import tempfile
 import tomllib
 import zipfile
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from importlib.metadata import Distribution, distributions
 from pathlib import Path
 from typing import Final
+from urllib.parse import urlsplit
+from urllib.request import url2pathname
 
-from packaging.metadata import Metadata
-from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name, parse_wheel_filename
+from uv import find_uv_bin
 
-from wraft.web.builder.errors import BuildError
-from wraft.web.builder.installed import editable_source, read_installed
+from wraft.web.builder import BuildError
 from wraft.web.builder.project import files_of
-from wraft.web.builder.target import Target
+from wraft.web.builder.pyodide import Pyodide
 
-try:
-    import fcntl
-except ImportError:  # on Windows, where two builds at once may disturb each other
-    fcntl = None  # type: ignore[assignment]  # checked before use
+LOCK: Final = "wraft.lock"
+"""The name of an app's lock file. Its format is that of `requirements.txt`."""
 
-Say = Callable[[str], None]
+_HEADER: Final = """\
+# The packages that the page takes from an index. `wraft web` writes this file: commit it.
+# Delete it to get the versions that are installed here, or else the newest ones.
+"""
+_ENTRY: Final = re.compile(r"^([\w.-]+)(?:==| @ )(?:.*\\\n)*.*\n?", re.MULTILINE)
+"""A package in uv's output and in a lock file: its name, its version or address, its hashes."""
+
+_OURS: Final = re.compile(r"wraft(-.*)?")
+"""Names that are always local. In an index, a stranger may own them."""
+
+_OF_THE_INSTALLER: Final = re.compile(
+    r"\.dist-info/(INSTALLER|RECORD|REQUESTED|direct_url\.json|uv_\w+\.json)$"
+)
 
 
 class Wheelhouse:
-    """Gets wheels for the page.
+    """Gets wheels for the page, and caches them.
 
     :param sources: project folders to build wheels from, by normalised name
     :param given: wheels to use before all others
-    :param say: gets a line for each step that takes time
     """
 
     def __init__(
-        self,
-        target: Target,
-        cache: Path,
-        *,
-        sources: Mapping[str, Path],
-        given: Sequence[Path] = (),
-        say: Say,
+        self, pyodide: Pyodide, sources: Mapping[str, Path], given: Iterable[Path] = ()
     ) -> None:
-        self._target = target
-        self._built = cache / "wheels"
-        self._downloads = cache / f"downloads-{target.platform}-{target.short}"
-        self._sources = sources
-        self._given = {str(parse_wheel_filename(path.name)[0]): path for path in given}
-        self._say = say
+        self._pyodide = pyodide
+        self._local = {**sources, **{_name(wheel): wheel.resolve() for wheel in given}}
+        """The folder or the wheel of each local package."""
+        self._installed: dict[str, str] = {}
+        """The version of each other package that is installed here."""
+        for found in distributions():
+            self._add_installed(found)
 
-    def collect(self, names: Iterable[str]) -> list[Path]:
-        """Return the wheels of these distributions and of all their dependencies, sorted by name.
+    def collect(self, needs: Mapping[Path, Sequence[str]]) -> list[Path]:
+        """Return the wheels that fulfil all requirements, with their dependencies, sorted by name.
 
-        :raises BuildError: one of them cannot be built or downloaded
+        Writes each lock file that is missing or no longer fits. If they have different versions of
+        a package, the page gets the newest one that fits all requirements.
+
+        :param needs: requirements, by their lock file
+        :raises BuildError: they contradict each other, or a wheel cannot be built or downloaded
         """
-        found: dict[str, Path] = {}
-        wanted = [Requirement(name) for name in names]
-        while wanted:
-            new: dict[str, Requirement] = {}
-            for one in wanted:
-                name = str(canonicalize_name(one.name))
-                if name not in found:
-                    new.setdefault(name, one).extras |= one.extras
-            wheels = self._get(new)
-            found.update(wheels)
-            wanted = [
-                requirement
-                for name, wheel in wheels.items()
-                for requirement in self._requirements(wheel, new[name].extras)
-            ]
-        return [found[name] for name in sorted(found)]
+        locked = [wheel for lock, wanted in needs.items() for wheel in self._lock(lock, wanted)]
+        return self.select([one for wanted in needs.values() for one in wanted], locked)
 
-    def _get(self, wanted: Mapping[str, Requirement]) -> dict[str, Path]:
-        got = {name: self._given[name] for name in wanted if name in self._given}
-        build = {name: folder for name in wanted.keys() - got if (folder := self._source(name))}
-        got.update(self._build(build))
-        got.update(self._pack([one for name, one in wanted.items() if name not in got]))
-        got.update(self._download([one for name, one in wanted.items() if name not in got]))
-        return got
-
-    def _requirements(self, wheel: Path, extras: set[str]) -> list[Requirement]:
-        environments = [{**self._target.markers(), "extra": extra} for extra in ("", *extras)]
+    def select(self, wanted: Sequence[str], among: Sequence[Path]) -> list[Path]:
+        """Like `collect`, but from these wheels and the local packages alone."""
+        chosen = self._resolve_offline(wanted, among)
+        by_pin = {f"{_name(one)}=={parse_wheel_filename(one.name)[1]}": one for one in among}
         return [
-            one
-            for one in _metadata(wheel).requires_dist or ()
-            if one.marker is None or any(one.marker.evaluate(where) for where in environments)
+            self._local_wheel(name) if name in self._local else by_pin[chosen[name].strip()]
+            for name in sorted(chosen)
         ]
 
-    def _source(self, name: str) -> Path | None:
-        return self._sources.get(name) or editable_source(name)
+    # --- the lock file --------------------------------------------------------------------------
 
-    # --- from source ----------------------------------------------------------------------------
-
-    def _build(self, folders: Mapping[str, Path]) -> dict[str, Path]:
-        """Build the wheels whose sources have changed since the last build."""
-        places = {
-            name: self._built / f"{name}-{_fingerprint(folder)}" for name, folder in folders.items()
+    def _lock(self, lock: Path, wanted: Sequence[str]) -> list[Path]:
+        """Make the lock file fit the requirements; return its wheels."""
+        old = _entries(lock.read_text(encoding="utf-8")) if lock.is_file() else {}
+        old = {name: entry for name, entry in old.items() if name not in self._local}
+        wheels = self._download(old, lock)
+        try:
+            new = self._resolve_offline(wanted, wheels)
+        except BuildError:
+            new = self._resolve_in_index(wanted, old, lock)
+        # A version that stays keeps its hashes, whatever the index says now.
+        kept = {entry.split()[0]: entry for entry in old.values()}
+        new = {
+            name: kept.get(entry.split()[0], entry)
+            for name, entry in new.items()
+            if name not in self._local
         }
-        for name, folder in folders.items():
-            if not places[name].is_dir():
-                self._say(f"building the wheel of {name}")
-                self._built.mkdir(parents=True, exist_ok=True)
-                with tempfile.TemporaryDirectory(dir=self._built) as scratch:
-                    self._store(_build_wheel(name, folder, Path(scratch)), places[name])
-        return {name: next(place.glob("*.whl")) for name, place in places.items()}
+        wheels = self._download(new, lock)
+        if new != old:
+            self._pyodide.say(f"writing {lock}")
+            lock.write_text(_HEADER + "".join(new.values()), encoding="utf-8")
+        return wheels
 
-    def _store(self, wheel: Path, place: Path) -> None:
-        """Move a wheel into the cache atomically, and remove earlier ones of its project."""
-        name = place.name.rpartition("-")[0]
-        for old in self._built.glob(f"{name}-{'?' * 16}"):
-            shutil.rmtree(old)
-        partial = wheel.parent / place.name
+    def _resolve_offline(self, wanted: Sequence[str], wheels: Sequence[Path]) -> dict[str, str]:
+        options = ["--offline", "--no-index", "--no-config", "--prerelease=allow"]
+        options += [f"--find-links={wheel.parent.as_uri()}" for wheel in wheels]
+        return self._resolve(wanted, options)
+
+    def _resolve_in_index(
+        self, wanted: Sequence[str], old: Mapping[str, str], lock: Path
+    ) -> dict[str, str]:
+        """Prefer the locked versions, then the installed ones: the page runs what the tests ran."""
+        self._pyodide.say(f"choosing versions for {', '.join(wanted)}")
+        preferred = {name: f"{name}=={version}\n" for name, version in self._installed.items()}
+        return self._resolve(wanted, ["--generate-hashes"], {**preferred, **old}.values(), lock)
+
+    def _resolve(
+        self,
+        wanted: Sequence[str],
+        options: Sequence[str],
+        preferred: Iterable[str] = (),
+        lock: Path | None = None,
+    ) -> dict[str, str]:
+        """Let uv choose versions; return an entry for each package."""
+        places = [f"{name} @ {place.resolve().as_uri()}\n" for name, place in self._local.items()]
+        with tempfile.TemporaryDirectory() as scratch:
+            constraints, output = Path(scratch, "local.txt"), Path(scratch, "chosen.txt")
+            constraints.write_text("".join(places), encoding="utf-8")
+            output.write_text("".join(preferred), encoding="utf-8")  # uv keeps what it can of it
+            command = ["compile", "-", f"--constraints={constraints.as_uri()}", *options]
+            command += [f"--output-file={output}", "--no-annotate", "--no-sources"]
+            # Only the folders here may run code, for metadata that their build backend computes.
+            command += [f"--no-binary={name}" for name, at in self._local.items() if at.is_dir()]
+            command += ["--no-build-isolation"]
+            self._uv(command, wanted, f"No packages fit {', '.join(wanted)} in a page.", lock)
+            return _entries(output.read_text(encoding="utf-8"))
+
+    def _download(self, entries: Mapping[str, str], lock: Path) -> list[Path]:
+        """Return the wheels of a lock file's entries. uv checks each download against its hashes.
+
+        uv has no command that only downloads. So it installs them, and we pack them again.
+        """
+        for name, entry in entries.items():
+            if _OURS.fullmatch(name) or not entry.startswith(f"{name}=="):
+                raise BuildError(
+                    f"The page needs {name}, which must not come from an index: install it here, "
+                    "or give its wheel with --wheels"
+                )
+        cache = self._pyodide.cache / f"downloads-{self._pyodide.version}"
+        places = {
+            name: cache / f"{name}-{_digest({name: entries[name].encode()})}" for name in entries
+        }
+        missing = [entries[name] for name, place in places.items() if not place.is_dir()]
+        if missing:
+            self._pyodide.say(f"downloading {', '.join(entry.split()[0] for entry in missing)}")
+            with tempfile.TemporaryDirectory() as prefix:
+                command = [
+                    "install",
+                    "-r",
+                    "-",
+                    "--require-hashes",
+                    "--no-deps",
+                    "--prefix",
+                    prefix,
+                ]
+                self._uv(command, missing, f"The packages of {lock} cannot be downloaded.", lock)
+                site_packages = min(Path(prefix).rglob("*.dist-info"), key=lambda at: len(at.parts))
+                for found in distributions(path=[str(site_packages.parent)]):
+                    _store(places[canonicalize_name(found.name)], _packer(found, _files(found)))
+        return [next(place.glob("*.whl")) for place in places.values()]
+
+    def _uv(
+        self, arguments: Sequence[str], lines: Iterable[str], failure: str, lock: Path | None
+    ) -> None:
+        """Run `uv pip` for the page's Python, with `lines` as its input.
+
+        :param lock: the lock file, beside which uv looks for its settings; None without an index
+        """
+        command = [find_uv_bin(), "pip", *arguments, "--quiet", "--only-binary=:all:"]
+        command += [f"--python-platform=wasm32-pyemscripten_{self._pyodide.abi}"]
+        command += [f"--python-version={self._pyodide.python}"]
+        command += [f"--python={sys.executable}", "--no-python-downloads"]
+        if lock is None:
+            environment = {name: text for name, text in os.environ.items() if name[:3] != "UV_"}
+            advice = ""
+        else:
+            environment = dict(os.environ)
+            advice = (
+                "\nA package that is in no index must be installed here from its folder or wheel, "
+                "or be in --wheels. One that is not pure Python needs a wheel for "
+                f"pyemscripten_{self._pyodide.abi}_wasm32."
+            )
+            if _only_pip_has_an_index():
+                self._pyodide.say(
+                    "uv does not use the index that is set for pip: set UV_DEFAULT_INDEX to it"
+                )
+        done = subprocess.run(  # noqa: S603  (uv, with the arguments above)
+            command,
+            input="\n".join(lines),
+            cwd=lock and lock.parent,
+            env=environment,
+            capture_output=True,
+            encoding="utf-8",
+            check=False,
+        )
+        if done.returncode != 0:
+            raise BuildError(f"{failure} uv says:\n{done.stderr.rstrip()}{advice}")
+
+    # --- local packages -------------------------------------------------------------------------
+
+    def _add_installed(self, found: Distribution) -> None:
+        name = canonicalize_name(found.name or "")
+        if not name or name in self._local or name in self._installed:
+            return
+        origin = json.loads(found.read_text("direct_url.json") or "{}")
+        if origin.get("dir_info", {}).get("editable"):
+            self._local[name] = Path(url2pathname(urlsplit(origin["url"]).path))
+        elif (origin or _OURS.fullmatch(name)) and _tag(found).endswith("-any") and found.files:
+            files = _files(found)
+            self._local[name] = self._cached(name, _digest(files), _packer(found, files))
+        else:
+            self._installed[name] = found.version
+
+    def _local_wheel(self, name: str) -> Path:
+        """Return the wheel of a local package. Builds it if its sources have changed."""
+        place = self._local[name]
+        if not place.is_dir():
+            return place
+
+        def build(into: Path) -> None:
+            self._pyodide.say(f"building the wheel of {name}")
+            _build_wheel(name, place, into)
+
+        files = {path.relative_to(place).as_posix(): path.read_bytes() for path in files_of(place)}
+        return self._cached(name, _digest(files), build)
+
+    def _cached(self, name: str, digest: str, write: Callable[[Path], None]) -> Path:
+        """Return a local package's wheel from the cache, where it replaces the earlier one."""
+        place = self._pyodide.cache / "wheels" / f"{name}-{digest}"
+        if not place.is_dir():
+            for earlier in place.parent.glob(f"{name}-{'[0-9a-f]' * len(digest)}"):
+                shutil.rmtree(earlier)
+            _store(place, write)
+        return next(place.glob("*.whl"))
+
+
+def _name(wheel: Path) -> str:
+    return parse_wheel_filename(wheel.name)[0]
+
+
+def _entries(text: str) -> dict[str, str]:
+    return {entry[1]: entry[0].rstrip() + "\n" for entry in _ENTRY.finditer(text)}
+
+
+def _only_pip_has_an_index() -> bool:
+    """Whether pip has an index of its own, and no variable gives one to uv."""
+    if any(re.fullmatch(r"UV_\w*INDEX(_URL)?", name) for name in os.environ):
+        return False
+    command = [sys.executable, "-m", "pip", "config", "list"]
+    settings = subprocess.run(command, capture_output=True, check=False)  # noqa: S603  (pip)
+    return b"index-url" in settings.stdout
+
+
+def _digest(files: Mapping[str, bytes]) -> str:
+    digest = hashlib.sha256()
+    for name, content in files.items():
+        digest.update(f"{name}\0{len(content)}\0".encode() + content)
+    return digest.hexdigest()[:16]
+
+
+def _store(place: Path, write: Callable[[Path], None]) -> None:
+    """Make a folder of the cache atomically; `write` puts a wheel into the folder that it gets."""
+    place.parent.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory(dir=place.parent) as scratch:
+        partial = Path(scratch, place.name)
         partial.mkdir()
-        wheel.rename(partial / wheel.name)
+        write(partial)
         partial.rename(place)
 
-    # --- from what is installed here ------------------------------------------------------------
 
-    def _pack(self, wanted: Iterable[Requirement]) -> dict[str, Path]:
-        """Pack the distributions that are installed here and run on any Python."""
-        got: dict[str, Path] = {}
-        for requirement in wanted:
-            name = str(canonicalize_name(requirement.name))
-            if (installed := read_installed(name)) is None or not _is_installed(requirement):
-                continue
-            place = self._built / f"{name}-{installed.fingerprint}"
-            if not place.is_dir():
-                self._built.mkdir(parents=True, exist_ok=True)
-                with tempfile.TemporaryDirectory(dir=self._built) as scratch:
-                    self._store(installed.write(Path(scratch)), place)
-            got[name] = next(place.glob("*.whl"))
-        return got
-
-    # --- from the package index -----------------------------------------------------------------
-
-    def _download(self, wanted: Sequence[Requirement]) -> dict[str, Path]:
-        got: dict[str, Path] = {}
-        missing: dict[str, str] = {}
-        for requirement in wanted:
-            name = str(canonicalize_name(requirement.name))
-            pin = _pin(requirement)
-            cached = self._cached(name, pin)
-            if cached is not None:
-                got[name] = cached
-            else:
-                missing[name] = pin
-        if not missing:
-            return got
-        self._say(f"downloading {', '.join(sorted(missing.values()))}")
-        self._downloads.mkdir(parents=True, exist_ok=True)
-        command = ["download", "--no-deps", "--only-binary=:all:"]
-        command += ["--platform", f"{self._target.platform}_{self._target.arch}"]
-        command += ["--python-version", self._target.short, "--implementation", "cp"]
-        command += ["--abi", f"cp{self._target.short}", "--dest", str(self._downloads)]
-        _pip(
-            [*command, *missing.values()],
-            f"The download of {', '.join(missing.values())} for Python {self._target.python} in "
-            "the browser",
-            "Is there a network? A package that is in no index must be installed here, or in "
-            "--wheels. A package that is not pure Python needs a "
-            f"wheel for {self._target.platform}_{self._target.arch}.",
-        )
-        for name, pin in missing.items():
-            wheel = self._cached(name, pin)
-            if wheel is None:
-                raise BuildError(f"pip downloaded {pin}, but {self._downloads} has no such wheel")
-            got[name] = wheel
-        return got
-
-    def _cached(self, name: str, pin: str) -> Path | None:
-        specifier = Requirement(pin).specifier
-        candidates = []
-        for path in self._downloads.glob("*.whl"):
-            wheel_name, version, *_ = parse_wheel_filename(path.name)
-            if wheel_name == name and specifier.contains(version, prereleases=True):
-                candidates.append((version, path))
-        return max(candidates)[1] if candidates else None
+def _files(found: Distribution) -> dict[str, bytes]:
+    """The files that an installed distribution had in its wheel, without commands."""
+    return {
+        path.as_posix(): path.read_binary()
+        for path in sorted(found.files or ())
+        if not {"..", "__pycache__"} & set(path.parts)
+        and not _OF_THE_INSTALLER.search(path.as_posix())
+    }
 
 
-@contextmanager
-def exclusive(cache: Path) -> Iterator[None]:
-    """Lock the cache: each build removes outdated files, which another one may still need."""
-    cache.mkdir(parents=True, exist_ok=True)
-    with (cache / "lock").open("w") as file:
-        if fcntl is not None:
-            fcntl.flock(file, fcntl.LOCK_EX)
-        yield
+def _tag(found: Distribution) -> str:
+    """The end of the name of an installed distribution's wheel: "py2.py3-none-any"."""
+    tags = re.findall(r"^Tag: (\S+)-(\S+)-(\S+)", found.read_text("WHEEL") or "", re.MULTILINE)
+    return "-".join(".".join(sorted(set(parts))) for parts in zip(*tags, strict=True))
 
 
-def _metadata(wheel: Path) -> Metadata:
-    with zipfile.ZipFile(wheel) as archive:
-        name = next(one for one in archive.namelist() if one.endswith(".dist-info/METADATA"))
-        return Metadata.from_email(archive.read(name), validate=False)
+def _packer(found: Distribution, files: Mapping[str, bytes]) -> Callable[[Path], None]:
+    """Return what writes the wheel of an installed distribution. Equal files make equal wheels."""
+    metadata = next(path for path in files if re.fullmatch(r"[^/]+\.dist-info/METADATA", path))
+    record = metadata.removesuffix("METADATA") + "RECORD"
+    listed = "".join(f'"{path}",,\n' for path in (*files, record))
 
+    def write(into: Path) -> None:
+        name = canonicalize_name(found.name).replace("-", "_")
+        with zipfile.ZipFile(into / f"{name}-{found.version}-{_tag(found)}.whl", "w") as wheel:
+            for path, content in {**files, record: listed.encode()}.items():
+                wheel.writestr(zipfile.ZipInfo(path), content, zipfile.ZIP_DEFLATED)
 
-def _pin(requirement: Requirement) -> str:
-    """Pin the version that is installed here, so that the page runs what the tests ran."""
-    if _is_installed(requirement):
-        return f"{requirement.name}=={importlib.metadata.version(requirement.name)}"
-    return f"{requirement.name}{requirement.specifier}"
-
-
-def _is_installed(requirement: Requirement) -> bool:
-    """Whether a version is installed here that satisfies the requirement."""
-    try:
-        version = importlib.metadata.version(requirement.name)
-    except importlib.metadata.PackageNotFoundError:
-        return False
-    return requirement.specifier.contains(version, prereleases=True)
-
-
-def _fingerprint(folder: Path) -> str:
-    """A digest of all files that the wheel is made of."""
-    digest = hashlib.sha256()
-    for path in files_of(folder):
-        digest.update(f"{path.relative_to(folder)}\0{path.stat().st_size}\0".encode())
-        digest.update(path.read_bytes())
-    return digest.hexdigest()[:16]
+    return write
 
 
 _BUILD: Final = """
@@ -239,7 +329,7 @@ backend.build_wheel(sys.argv[2])
 """
 
 
-def _build_wheel(name: str, folder: Path, into: Path) -> Path:
+def _build_wheel(name: str, folder: Path, into: Path) -> None:
     """Call the project's build backend (PEP 517) as it is installed here, without isolation."""
     pyproject = tomllib.loads((folder / "pyproject.toml").read_text(encoding="utf-8"))
     backend = pyproject.get("build-system", {}).get("build-backend", "setuptools.build_meta")
@@ -255,18 +345,4 @@ def _build_wheel(name: str, folder: Path, into: Path) -> Path:
         raise BuildError(
             f"The wheel of {name} ({folder}) cannot be built with {backend}:\n  "
             + "\n  ".join(lines[-3:])
-        )
-    return next(into.glob("*.whl"))
-
-
-def _pip(arguments: Sequence[str], what: str, hint: str) -> None:
-    command = [sys.executable, "-m", "pip", "--disable-pip-version-check", "--quiet", "--no-input"]
-    done = subprocess.run(  # noqa: S603  (pip, with the arguments above)
-        [*command, *arguments], capture_output=True, text=True, check=False
-    )
-    if done.returncode != 0:
-        output = (done.stderr or done.stdout).strip().splitlines()
-        errors = [line for line in output if re.search(r"ERROR:|\w(Error|Exception): ", line)]
-        raise BuildError(
-            f"{what} failed. {hint}\npip says:\n  " + "\n  ".join((errors or output)[-6:])
         )

@@ -14,7 +14,7 @@ from typing import ClassVar, Final
 
 import msgspec
 
-from wraft.web.builder.errors import BuildError
+from wraft.web.builder import BuildError
 from wraft.web.builder.serve import SiteHandler, SiteServer
 from wraft.web.development.dev_site import DevSite, Problem, Revision
 from wraft.web.development.local_cluster import HOST, LocalCluster, serve_cluster

@@ -10,6 +10,8 @@ from importlib import resources
 from pathlib import Path
 from typing import Final
 
+from wraft.web.builder import BuildError
+
 _NAME: Final = re.compile(r"[a-z][a-z0-9]*(-[a-z0-9]+)*")
 _MAX_LENGTH: Final = 32
 _RESERVED: Final = frozenset(
@@ -27,19 +29,15 @@ _PLACES: Final = {
 }
 
 
-class CannotCreate(Exception):
-    """The project was not made. The message says why, and what to do."""
-
-
 def create_app(folder: Path) -> None:
     """Make `folder`, with an app of the same name.
 
-    :raises CannotCreate: the name is not allowed, or the folder exists
+    :raises BuildError: the name is not allowed, or the folder exists
     """
     name = folder.name
     check_name(name)
     if folder.exists():
-        raise CannotCreate(f"{folder} exists already: choose another name, or remove it")
+        raise BuildError(f"{folder} exists already: choose another name, or remove it")
     module = name.replace("-", "_")
     title = name.replace("-", " ").capitalize()
     for source, place in _PLACES.items():
@@ -59,15 +57,15 @@ def create_app(folder: Path) -> None:
 def check_name(name: str) -> None:
     """Check the name of an app, which is also that of its Python package and in its URL.
 
-    :raises CannotCreate: it is not allowed
+    :raises BuildError: it is not allowed
     """
     module = name.replace("-", "_")
     if not _NAME.fullmatch(name) or len(name) > _MAX_LENGTH:
-        raise CannotCreate(
+        raise BuildError(
             f"The name {name!r} is not allowed. Use at most {_MAX_LENGTH} of a-z, 0-9 and '-', "
             "with a letter first: my-app"
         )
     if keyword.iskeyword(module) or name in _RESERVED:
-        raise CannotCreate(f"The name {name!r} has another meaning: choose another one")
+        raise BuildError(f"The name {name!r} has another meaning: choose another one")
     if module in sys.stdlib_module_names or importlib.util.find_spec(module) is not None:
-        raise CannotCreate(f"There is a Python package {module} already: choose another name")
+        raise BuildError(f"There is a Python package {module} already: choose another name")

@@ -1,0 +1,80 @@
+"""Finding or installing the npm packages of the pages, and running Pyodide in Node.js."""
+
+import json
+import os
+from pathlib import Path
+
+import pytest
+
+from tests.unit.web.builder.conftest import REPOSITORY
+from wraft.web.builder import BuildError
+from wraft.web.builder.pyodide import Pyodide, npm_package, open_pyodide
+
+FAKE_NPM = """#!/bin/sh
+mkdir -p node_modules/pyodide
+cp package-lock.json node_modules/pyodide/
+echo "$@" > node_modules/pyodide/arguments
+"""
+
+
+@pytest.fixture
+def npm(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A program `npm` that can be replaced."""
+    program = tmp_path / "bin" / "npm"
+    program.parent.mkdir()
+    program.write_text(FAKE_NPM)
+    program.chmod(0o755)
+    monkeypatch.setenv("PATH", f"{program.parent}{os.pathsep}/usr/bin{os.pathsep}/bin")
+    return program
+
+
+def test_the_projects_own_pyodide_is_preferred(tmp_path: Path) -> None:
+    inner = REPOSITORY / "packages" / "raft-web"
+    assert npm_package("pyodide", inner, tmp_path, print) == REPOSITORY / "node_modules" / "pyodide"
+    client = npm_package("mqtt", inner, tmp_path, print)
+    assert client == REPOSITORY / "node_modules" / "mqtt"
+
+
+def test_without_one_npm_installs_the_pinned_version_once(npm: Path, tmp_path: Path) -> None:
+    said: list[str] = []
+    found = npm_package("pyodide", tmp_path, tmp_path, said.append)
+    assert (found / "arguments").read_text().startswith("ci --ignore-scripts")
+    lock = json.loads((found / "package-lock.json").read_text())
+    assert lock["packages"]["node_modules/pyodide"]["integrity"]
+    assert npm_package("mqtt", tmp_path, tmp_path, said.append).is_relative_to(
+        found.parent / "mqtt"
+    )
+    assert len(said) == 1
+    npm.write_text("#!/bin/sh\nexit 1\n")
+    assert npm_package("pyodide", tmp_path, tmp_path, said.append) == found
+
+
+def test_the_errors_of_npm_are_shown(
+    npm: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    npm.write_text("#!/bin/sh\necho 'npm error network' >&2\nexit 1\n")
+    with pytest.raises(BuildError, match=r"(?s)Is there a network\?.*npm error network"):
+        npm_package("pyodide", tmp_path, tmp_path, print)
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(BuildError, match=r"npm was not found: install Node\.js 18"):
+        npm_package("pyodide", tmp_path, tmp_path, print)
+
+
+def test_a_missing_node_js_is_reported(
+    pyodide: Pyodide, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+    with pytest.raises(BuildError, match=r"Node\.js was not found: install it"):
+        pyodide.run("compile.mjs", [])
+
+
+def test_a_pyodide_that_does_not_run_is_reported(pyodide: Pyodide, tmp_path: Path) -> None:
+    with pytest.raises(BuildError, match=r"(?s)nowhere does not run in Node\.js.*pyodide\.mjs"):
+        pyodide._replace(folder=tmp_path / "nowhere").run("compile.mjs", [])
+
+
+def test_a_folder_that_is_not_pyodide_is_reported(tmp_path: Path) -> None:
+    (tmp_path / "node_modules/pyodide").mkdir(parents=True)
+    (tmp_path / "node_modules/pyodide/pyodide.mjs").touch()
+    with pytest.raises(BuildError, match="npm ci"), open_pyodide(tmp_path, tmp_path, print):
+        pass
