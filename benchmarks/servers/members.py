@@ -67,7 +67,7 @@ class Members:
 
 
 @asynccontextmanager
-async def _start(name: str, module: str, setups: list[wire.Setup]) -> AsyncIterator[Members]:
+async def start_members(name: str, module: str, setups: list[wire.Setup]) -> AsyncIterator[Members]:
     """Run a process for each setup during the block."""
     async with AsyncExitStack() as stack:
         processes = [await stack.enter_async_context(_process(module, setup)) for setup in setups]
@@ -100,7 +100,7 @@ async def wraft(journal: Path | None, *, patient: bool = True) -> AsyncIterator[
     folder = "" if journal is None else str(journal)
     addresses = free_addresses(3)
     setups = [wire.Setup(position, addresses, session, folder, patient) for position in range(3)]
-    async with _start("ours", "benchmarks.servers.wraft_member", setups) as members:
+    async with start_members("ours", "benchmarks.servers.wraft_member", setups) as members:
         yield members
 
 
@@ -112,5 +112,5 @@ async def pysyncobj(journal: Path | None, *, encrypted: bool = False) -> AsyncIt
     password = "secret" if encrypted else ""
     setups = [wire.Setup(position, addresses, password, folder) for position in range(3)]
     name = "PySyncObj, encrypted" if encrypted else "PySyncObj"
-    async with _start(name, "benchmarks.servers.pysyncobj_member", setups) as members:
+    async with start_members(name, "benchmarks.servers.pysyncobj_member", setups) as members:
         yield members

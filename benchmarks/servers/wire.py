@@ -19,6 +19,8 @@ class Setup(Struct, frozen=True):
     """The folder for its journal; "" keeps the data in memory."""
     patient: bool = True
     """Whether to start an election only after seconds, so that a busy machine causes none."""
+    fast_path: bool = True
+    """Whether a member that connects over WebRTC uses the fast path of SCTP."""
 
 
 class GetStatus(Struct, frozen=True, tag=True):
@@ -32,6 +34,8 @@ class Load(Struct, frozen=True, tag=True):
     """How many requests wait for an answer at any time."""
     seconds: float
     reads: bool = False
+    large: int = 0
+    """Bytes of each value, which all go to one key; 0: the values of `closed_loop.item`."""
 
 
 class Stop(Struct, frozen=True, tag=True):

@@ -9,7 +9,7 @@ import uvloop
 from benchmarks.cluster import CONFIG, IDS, TIMEOUT, Member
 from benchmarks.servers import wire
 from benchmarks.servers.closed_loop import ClosedLoop, Done, item
-from wraft.core import Config, Node, RaftError, Role
+from wraft.core import Config, Node, RaftError, Role, Transport
 from wraft.core.interfaces import Storage
 from wraft.core.memory import MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue, Put
@@ -35,12 +35,13 @@ def status(node: Member) -> wire.Status:
 async def run_load(node: Member, load: wire.Load) -> wire.LoadResult | wire.Failed:
     """Run a closed loop with `Node.submit` or `Node.submit_read`."""
     ended: asyncio.Future[wire.LoadResult | wire.Failed] = asyncio.Future()
+    large = Put("large", "x" * load.large) if load.large else None
 
     def write(number: int, done: Done) -> None:
         def answer(result: str | RaftError | None) -> None:
             done(result if isinstance(result, RaftError) else None)
 
-        node.submit(Put(*item(number)), answer, timeout=TIMEOUT)
+        node.submit(large or Put(*item(number)), answer, timeout=TIMEOUT)
 
     def read(number: int, done: Done) -> None:
         key, _ = item(number)
@@ -58,14 +59,13 @@ async def run_load(node: Member, load: wire.Load) -> wire.LoadResult | wire.Fail
     return await ended
 
 
-async def main(setup: wire.Setup) -> None:
+async def run_member(setup: wire.Setup, transport: Transport) -> None:
     """Run the member and handle requests until the coordinator stops it."""
-    address = setup.addresses[setup.position]
     async with Node(
         KeyValue(),
         node_id=IDS[setup.position],
         storage=make_storage(setup),
-        transport=TcpTransport(setup.session, listen=address, join=setup.addresses),
+        transport=transport,
         config=CONFIG if setup.patient else Config(),
         bootstrap=setup.position == 0,
     ) as node:
@@ -77,6 +77,12 @@ async def main(setup: wire.Setup) -> None:
                     wire.reply(await run_load(node, load))
                 case wire.Stop():
                     return
+
+
+async def main(setup: wire.Setup) -> None:
+    """Run a member that connects over TCP."""
+    address = setup.addresses[setup.position]
+    await run_member(setup, TcpTransport(setup.session, listen=address, join=setup.addresses))
 
 
 if __name__ == "__main__":

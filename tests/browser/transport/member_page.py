@@ -104,7 +104,7 @@ class Member:
     def peering(self, peer: str) -> Peering:
         mesh = self.transport._mesh
         assert mesh is not None
-        return mesh._links._peerings[peer]
+        return mesh._links.current[peer]
 
     def signal(self, peer: str, body: Body) -> None:
         """Send a signal with a valid MAC."""

@@ -11,6 +11,7 @@ from wraft.transport.webrtc import MeshSettings, TransportEvent
 from wraft.transport.webrtc.mesh.backend import Peering
 from wraft.transport.webrtc.mesh.peer_negotiation import SendBody
 from wraft.transport.webrtc.native.connection import NativeConnection
+from wraft.transport.webrtc.native.sctp import FastAssociation
 from wraft.transport.webrtc.native.transport import NativeTransport
 from wraft.transport.webrtc.signalling.signals import Body
 
@@ -65,7 +66,7 @@ class Member:
     def peering(self, peer: "Member") -> Peering:
         mesh = self.transport._mesh
         assert mesh is not None
-        return mesh._links._peerings[peer.node_id]
+        return mesh._links.current[peer.node_id]
 
     def connection(self, peer: "Member") -> NativeConnection:
         connection = self.peering(peer).connection
@@ -80,6 +81,7 @@ class Member:
     def filter_packets(self, peer: "Member", passes: Callable[[bytes], bool]) -> Callable[[], None]:
         """Lose SCTP packets to a peer. Returns a function that ends this."""
         association = self.connection(peer)._association
+        assert isinstance(association, FastAssociation)
         dtls, packets = association.transport, association.sender
         send_data, put = dtls._send_data, packets.put
 

@@ -10,7 +10,7 @@ from tests.headless.transport.members import check_messages, connected, digest, 
 from tests.unit.transport.common.leftovers import Leftovers
 from wraft.transport.common import LinkSettings
 from wraft.transport.webrtc import MeshSettings
-from wraft.transport.webrtc.native.sctp_state import MAX_IN_FLIGHT
+from wraft.transport.webrtc.native.corrections.association import MAX_IN_FLIGHT
 
 SIZES = [0, 1, 100, 65_534, 65_535, 65_536, 200_000, 262_144, 7, 1_000_000, 0, 3]
 IN_ORDER = MeshSettings(link=LinkSettings(overtake_after=3600))

@@ -93,7 +93,7 @@ class SimulatedMember:
         return [(event.peer, event.reason) for event in self.events_of(PeerLost)]
 
     def peering(self, peer: str) -> Peering:
-        return self.mesh._links._peerings[peer]
+        return self.mesh._links.current[peer]
 
     @property
     def socket(self) -> SimulatedSocket:

@@ -13,7 +13,7 @@ import hmac
 import logging
 import secrets
 
-import anyio._backends._asyncio
+import anyio
 
 import wraft.core.journal.recovery
 import wraft.core.observability.fault_tolerance
@@ -30,3 +30,5 @@ import wraft.web.services
 import wraft.web.shell.code_dialog
 import wraft.web.shell.member_runner
 import wraft.web.shell.overview
+
+anyio.get_available_backends()  # imports the backend for asyncio, which is a private module

@@ -84,7 +84,7 @@ class Found:
         self.addresses = addresses
 
 
-async def test_members_of_one_session_find_each_other_until_they_leave() -> None:
+async def test_members_of_one_cluster_find_each_other_until_they_leave() -> None:
     network = LocalNetwork()
     one, two = Found(network, 7401), Found(network, 7402)
     stranger, listener = Found(network, 7403, "f" * 32), Found(network, 0)

@@ -15,7 +15,7 @@ from aiortc.rtcsctptransport import (
     serialize_packet,
 )
 
-from wraft.transport.webrtc.native.sctp import Association
+from wraft.transport.webrtc.native.sctp import FastAssociation
 
 TAG = 7
 
@@ -37,7 +37,7 @@ class AssociationEnd:
     def __init__(self) -> None:
         self.connection = RTCPeerConnection(RTCConfiguration([]))
         channel = self.connection.createDataChannel("test", negotiated=True, id=0)
-        self.association = Association.of(self.connection, channel)
+        self.association = FastAssociation.of(self.connection, channel)
         self.association.received = self._on_frame
         self.association.drained = lambda: self.drained_at.append(self.association.in_flight.size)
         self.association.transport._send_data = self._send  # type: ignore[method-assign]

@@ -5,7 +5,7 @@ from collections.abc import AsyncIterator
 import pytest
 
 from tests.unit.transport.webrtc.native.association_end import AssociationEnd
-from wraft.transport.webrtc.native.sockets import close_connection
+from wraft.transport.webrtc.native.corrections.ice import close_connection
 
 
 @pytest.fixture

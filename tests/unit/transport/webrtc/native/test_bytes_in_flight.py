@@ -3,7 +3,7 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.webrtc.native.bytes_in_flight import BytesInFlight
+from wraft.transport.webrtc.native.corrections.association import BytesInFlight
 
 
 @given(

@@ -8,8 +8,8 @@ import aioice
 import aioice.stun
 import pytest
 
-from wraft.transport.webrtc.native import ice_checks
-from wraft.transport.webrtc.native.ice_checks import IceChecks
+from wraft.transport.webrtc.native.corrections import ice
+from wraft.transport.webrtc.native.corrections.ice import IceChecks
 
 
 class Pair:
@@ -51,7 +51,7 @@ class Pair:
 
 @pytest.fixture
 async def pair(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Pair]:
-    monkeypatch.setattr(ice_checks, "CHECK_INTERVAL", 0.02)
+    monkeypatch.setattr(ice, "CHECK_INTERVAL", 0.02)
     monkeypatch.setattr(aioice.stun, "RETRY_RTO", 3600.0)  # aioice itself repeats nothing
     made = Pair()
     await made.gather()

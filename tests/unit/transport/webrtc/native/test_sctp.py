@@ -9,7 +9,7 @@ from tests.unit.transport.webrtc.native.association_end import (
     run_loop,
     sack,
 )
-from wraft.transport.webrtc.native.sctp import Association
+from wraft.transport.webrtc.native.sctp import FastAssociation
 
 
 async def test_anything_but_a_binary_message_on_the_channel_is_an_empty_frame(
@@ -82,5 +82,5 @@ async def test_other_connections_in_the_process_are_not_changed(end: Association
     other = RTCPeerConnection(RTCConfiguration([]))
     other.createDataChannel("another")
     assert type(other.sctp) is RTCSctpTransport
-    assert type(end.connection.sctp) is Association
+    assert type(end.connection.sctp) is FastAssociation
     await other.close()

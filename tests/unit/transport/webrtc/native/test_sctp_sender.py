@@ -5,7 +5,7 @@ import asyncio
 from aiortc.rtcsctptransport import USERDATA_MAX_LENGTH, DataChunk, SackChunk, serialize_packet
 
 from tests.unit.transport.webrtc.native.association_end import TAG, AssociationEnd, data, run_loop
-from wraft.transport.webrtc.native.sctp_sender import BURST
+from wraft.transport.webrtc.native.sctp import BURST
 
 
 def chunk_types(end: AssociationEnd) -> list[list[type]]:

@@ -5,7 +5,7 @@ from aiortc.rtcsctptransport import SCTP_TSN_MODULO, USERDATA_MAX_LENGTH
 
 from tests.unit.transport.webrtc.native.association_end import AssociationEnd
 from wraft.transport.common.link import LOW_THRESHOLD
-from wraft.transport.webrtc.native.sctp_state import MAX_IN_FLIGHT
+from wraft.transport.webrtc.native.corrections.association import MAX_IN_FLIGHT
 
 
 async def test_the_bytes_in_flight_have_a_limit(end: AssociationEnd) -> None:

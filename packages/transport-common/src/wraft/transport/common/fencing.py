@@ -63,7 +63,7 @@ class Fence:
 
     :param history: the incarnations that the storage of `member` has recorded; None if it does not
         number them, and then a clone is not detected
-    :param on_superseded: called once with a newer incarnation of `member`, while its links stand
+    :param on_superseded: called once with the own incarnation and a newer one, while links stand
     """
 
     def __init__(
@@ -72,7 +72,7 @@ class Fence:
         authenticator: IncarnationAuthenticator,
         history: IncarnationHistory | None,
         callbacks: Callbacks[OlderIncarnationSeen],
-        on_superseded: Callable[[Incarnation], None],
+        on_superseded: Callable[[Incarnation, Incarnation], None],
     ) -> None:
         self.seen = IncarnationsSeen()
         self.deadline: float | None = None
@@ -99,7 +99,7 @@ class Fence:
             return
         if self._authenticator.verify_incarnation(self._member, incarnation):
             self._is_superseded = True
-            self._on_superseded(incarnation)
+            self._on_superseded(own, incarnation)
 
     def on_seen_by_introducer(self, older: Incarnation) -> None:
         """Report an older incarnation of this member that was connected to the introducer."""

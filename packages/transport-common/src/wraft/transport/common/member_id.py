@@ -7,13 +7,17 @@ hexadecimal digits.
 
 import re
 import secrets
-from typing import Final
+from typing import Annotated, Final
+
+import msgspec
 
 NAME: Final = "[a-z0-9][a-z0-9-]{0,31}"
 """The regular expression of a member's name."""
 NAME_DESCRIPTION: Final = "1 to 32 of a-z, 0-9 and '-', starting with a letter or a digit"
 MEMBER_ID: Final = f"(?:[0-9a-f]{{16}}|{NAME}-[0-9a-f]{{8}})"
 """The regular expression of a member's id."""
+MemberId = Annotated[str, msgspec.Meta(pattern=f"^{MEMBER_ID}$")]
+"""The type of a member's id in a frame."""
 
 _NAME: Final = re.compile(NAME)
 _MEMBER_ID: Final = re.compile(MEMBER_ID)

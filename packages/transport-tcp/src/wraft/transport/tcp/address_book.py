@@ -12,8 +12,9 @@ from typing import Final, Protocol
 
 import msgspec
 
+from wraft.transport.common.member_id import MemberId
 from wraft.transport.tcp.addresses import Address, parse_address
-from wraft.transport.tcp.control_frames import Addresses, MemberId
+from wraft.transport.tcp.control_frames import Addresses
 
 _MAX_ENTRIES: Final = 512
 """Members that are gone for ever are forgotten when newer ones need their place."""

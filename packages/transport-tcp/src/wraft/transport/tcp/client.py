@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import os
 import secrets
 import time
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
@@ -17,7 +16,7 @@ from wraft.transport.tcp.address_book import AddressBook
 from wraft.transport.tcp.addresses import Address, parse_address, parse_addresses
 from wraft.transport.tcp.certificates import Certificates, DerivedCertificates
 from wraft.transport.tcp.client_link import ClientLink
-from wraft.transport.tcp.connection import TlsConnection
+from wraft.transport.tcp.connection import TlsConnection, explain
 from wraft.transport.tcp.control_frames import (
     CLIENT,
     Addresses,
@@ -99,7 +98,7 @@ class TcpClient:
                     try:
                         link = task.result()
                     except OSError as error:  # also a TimeoutError
-                        problems[attempt.address] = _explain(error)
+                        problems[attempt.address] = explain(error)
                         is_refused = is_refused or attempt.is_refused
                     else:
                         self._last = attempt.address
@@ -252,14 +251,6 @@ async def _end(attempts: Collection[asyncio.Task[ClientLink]]) -> None:
             result.close("another member was faster")
 
 
-def _explain(error: OSError) -> str:
-    if isinstance(error, TimeoutError):
-        return "no answer"
-    # The texts of asyncio do not say why: "Connect call failed".
-    number = error.errno or 0
-    return os.strerror(number) if number > 0 else error.strerror or str(error)
-
-
 def _ignore(_news: dict[str, Addresses]) -> None:
     pass
 
@@ -319,11 +310,8 @@ class _Probe:
         try:
             async with asyncio.timeout(_PROBE_TIMEOUT):
                 await self._connect(certificates)
-        except TimeoutError:
-            self._fail("no answer")
         except OSError as error:
-            number = error.errno or 0  # below 0 for a name that cannot be resolved
-            self._fail(os.strerror(number) if number > 0 else error.strerror or str(error))
+            self._fail(explain(error))
         except ValueError as error:
             self._fail(str(error))
         return self._report

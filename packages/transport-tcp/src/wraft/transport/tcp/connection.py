@@ -5,6 +5,7 @@ way, and a connection counts as soon as it is accepted, not only after the hands
 """
 
 import asyncio
+import os
 import socket
 import ssl
 from collections.abc import Callable
@@ -290,6 +291,14 @@ class TlsConnection(asyncio.Protocol):
         self.receive = _ignore
         self.on_drained = _do_nothing
         self.settle()
+
+
+def explain(error: OSError) -> str:
+    """Return why an address was not reached. The texts of asyncio do not say why."""
+    if isinstance(error, TimeoutError):
+        return "no answer"
+    number = error.errno or 0  # below 0 for a name that cannot be resolved
+    return os.strerror(number) if number > 0 else error.strerror or str(error)
 
 
 def _ignore(_frame: bytes) -> None:

@@ -18,7 +18,7 @@ import msgspec
 from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.common.framing import FrameError
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.common.member_id import MEMBER_ID
+from wraft.transport.common.member_id import MemberId
 from wraft.transport.tcp.addresses import MAX_LENGTH
 
 PROTOCOL: Final = 1
@@ -35,7 +35,6 @@ _MAC_SIZE: Final = 32
 _PURPOSE: Final = b"raft tcp identity 1"
 
 Token = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{16}$")]
-MemberId = Annotated[str, msgspec.Meta(pattern=f"^{MEMBER_ID}$")]
 
 
 class NotAccepted(Exception):

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import enum
-import os
 import socket
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -15,7 +14,7 @@ from typing import Any, Final
 
 from wraft.transport.common import retry_delay
 from wraft.transport.tcp.addresses import Address
-from wraft.transport.tcp.connection import TlsConnection
+from wraft.transport.tcp.connection import TlsConnection, explain
 from wraft.transport.tcp.settings import ConnectSettings
 
 _GIVE_WAY: Final = 0.3
@@ -181,10 +180,8 @@ class Dialer:
                 )
             problem = next(filter(None, problems), "")
             target.is_complete = len(target.members) == len(endpoints)
-        except TimeoutError:
-            problem = "no answer"
         except OSError as error:
-            problem = _describe(error)
+            problem = explain(error)
         is_reached = any(map(self._is_reached, target.members.values()))
         target.task = None
         target.has_ended = True
@@ -209,7 +206,7 @@ class Dialer:
                 self._connect, host, port, family=family
             )
         except OSError as error:
-            return _describe(error)
+            return explain(error)
         try:
             await connection.settled
         except asyncio.CancelledError:
@@ -219,12 +216,6 @@ class Dialer:
             return connection.problem
         target.members[endpoint] = connection.member
         return ""
-
-
-def _describe(error: OSError) -> str:
-    """Return the system's text. That of asyncio repeats the address."""
-    number = error.errno or 0  # below 0 for a name that cannot be resolved
-    return os.strerror(number) if number > 0 else error.strerror or str(error)
 
 
 # -------------------------------------------------------------------------------------------- names

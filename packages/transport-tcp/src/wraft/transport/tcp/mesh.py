@@ -10,7 +10,7 @@ from random import SystemRandom
 
 import msgspec
 
-from wraft.transport.common import AddressFailed, SupersededBy
+from wraft.transport.common import AddressFailed
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.framing import FrameError, Yielded, encode
@@ -158,7 +158,6 @@ class Mesh:
             self._timer.cancel()
         self.links.close()
         self.clients.close()
-        self._fence.stop()
         for connection in self._open:
             connection.close()
 
@@ -321,15 +320,8 @@ class Mesh:
             return False
         return True
 
-    def _on_superseded(self, newer: Incarnation) -> None:
-        own = self._authenticator.incarnation
-        if own is None or self._callbacks.stopped:
-            return
-        for link in self._connected.values():
-            link.send_ahead(Yielded(own))
-        self._callbacks.emit(SupersededBy(newer.number))
-        self.stop()
-        self._callbacks.superseded()
+    def _on_superseded(self, own: Incarnation, newer: Incarnation) -> None:
+        self.links.yield_to(own, newer, self.stop)
 
     def _wants(self, peering: Peering) -> bool:
         now, connected = self._loop.time(), self._connected

@@ -12,19 +12,15 @@ from functools import partial
 from typing import Final
 
 from wraft.transport.common import (
-    ConnectionFailed,
     LinkSettings,
     LossReason,
-    PeerConnected,
-    PeerLost,
-    PeerState,
-    PeerStats,
 )
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.framing import SUPERSEDED, Superseded, decode
 from wraft.transport.common.incarnations import Comparison
-from wraft.transport.common.link import LEAVING, Link, LinkObserver
+from wraft.transport.common.link import Link, LinkObserver
+from wraft.transport.common.link_table import LinkTable
 from wraft.transport.tcp.connection import TlsConnection
 from wraft.transport.tcp.control_frames import Identity, PeerInfo
 from wraft.transport.tcp.events import TcpEvent
@@ -66,11 +62,11 @@ class Peering:
         self.connection.receive = receive
 
 
-class PeerLinks:
-    """Makes links over connections, and reports what becomes of them.
+# mypy checks the bound before it knows the types of the properties of `Peering`.
+class PeerLinks(LinkTable[Peering]):  # type: ignore[type-var]
+    """The links over TCP. Chooses one connection to each peer.
 
     :param wants: whether a connection is allowed, and needed by this member or by the peer
-    :param observer: learns of all links that are connected
     """
 
     def __init__(
@@ -84,17 +80,15 @@ class PeerLinks:
         wants: Callable[[Peering], bool],
         observer: LinkObserver | None = None,
     ) -> None:
-        self.connected: dict[str, Link] = {}
-        """The links that are ready for messages."""
-        self.current: dict[str, Peering] = {}
-        """The connections in use. Their links may not be ready yet."""
-        self._member = member
-        self._fence = fence
-        self._callbacks = callbacks
-        self._clock = clock
-        self._settings = settings
+        super().__init__(
+            member,
+            fence=fence,
+            callbacks=callbacks,
+            clock=clock,
+            settings=settings,
+            observer=observer,
+        )
         self._wants = wants
-        self._observer = observer
         self._lost: dict[str, str] = {}
         """The name of the latest connection to each peer that this member has lost."""
 
@@ -107,27 +101,13 @@ class PeerLinks:
     def add(self, connection: TlsConnection, identity: Identity, name: str) -> Peering | None:
         """Take a connection whose peer is known now. None: it is of an older incarnation."""
         peer = identity.member
-        link = Link(
-            self._member,
-            peer,
-            connection,
-            settings=self._settings,
-            clock=self._clock,
-            deliver=self._callbacks.deliver,
-            on_connected=self._on_connected,
-            on_ended=self._on_ended,
-            on_incarnation_frame=self._fence.on_frame,
-            on_introduction=None if self._observer is None else self._observer.on_introduction,
-        )
-        peering = Peering(connection, identity, name, link)
+        peering = Peering(connection, identity, name, self._make_link(peer, connection))
         comparison = self._fence.seen.add(peer, identity.incarnation)
         if comparison is Comparison.OLDER:
             self._supersede(peering)
             return None
         if comparison is Comparison.NEWER and peer in self.current:
-            older = self.current[peer]
-            self._remove(older, LossReason.RESTARTED, "a newer incarnation of the peer runs")
-            self._supersede(older)
+            self.drop_older(self.current[peer])
         peering.receive = partial(self._on_first_frame, peering)
         return peering
 
@@ -164,16 +144,6 @@ class PeerLinks:
         peering.receive = peering.link.receive  # without a call in between: this is the hot path
         peering.connection.on_drained = peering.link.on_drained
 
-    def _supersede(self, older: Peering) -> None:
-        """Tell an older incarnation of a peer that a newer one runs, and close its connection."""
-        peer = older.peer
-        if (newest := self._fence.seen.newest(peer)) is not None:
-            self._fence.close_superseded(self._clock(), older, newest, lambda: self._inform(peer))
-
-    def _inform(self, peer: str) -> None:
-        if (link := self.connected.get(peer)) is not None:
-            self._fence.inform(link)
-
     # --------------------------------------------------------------------------------- what happens
 
     def tick(self, now: float) -> None:
@@ -191,52 +161,10 @@ class PeerLinks:
                 peering.link.end(LossReason.CLOSED, detail)
                 return
 
-    def drop(self, peering: Peering, reason: LossReason, detail: str) -> None:
-        """Close a connection in use, and report that it ended."""
-        peering.link.close(f"{reason}: {detail}")
-        peering.connection.close()
-        self._remove(peering, reason, detail)
-
-    def close(self) -> None:
-        """Close all connections in use."""
-        self.connected.clear()
-        for peering in self.current.values():
-            peering.link.close(LEAVING)
-            peering.connection.close()
-        self.current.clear()
-
-    def stats(self) -> dict[str, PeerStats]:
-        """Return statistics about all connections in use."""
-        return {peer: _stats_of(peering.link) for peer, peering in sorted(self.current.items())}
-
     def _on_connected(self, link: Link) -> None:
-        peer = link.peer
-        self.connected[peer] = link
-        self.current[peer].connection.settle()
-        self._fence.inform(link)
-        if self._observer is not None:
-            self._observer.on_linked(link)
-        self._callbacks.emit(PeerConnected(peer))
-        self._callbacks.peers_changed(frozenset(self.connected))
-
-    def _on_ended(self, link: Link, reason: LossReason, detail: str) -> None:
-        peering = self.current.get(link.peer)
-        if peering is not None and peering.link is link:
-            self.drop(peering, reason, detail)
+        self.current[link.peer].connection.settle()
+        super()._on_connected(link)
 
     def _remove(self, peering: Peering, reason: LossReason, detail: str) -> None:
-        peer = peering.peer
-        del self.current[peer]
-        self._lost[peer] = peering.name
-        if self.connected.pop(peer, None) is not None:
-            if self._observer is not None:
-                self._observer.on_unlinked(peering.link)
-            self._callbacks.emit(PeerLost(peer, reason, detail))
-            self._callbacks.peers_changed(frozenset(self.connected))
-        else:
-            self._callbacks.emit(ConnectionFailed(peer, reason, detail))
-
-
-def _stats_of(link: Link) -> PeerStats:
-    state = PeerState.CONNECTED if link.connected else PeerState.CONNECTING
-    return PeerStats(state, link.buffered, link.round_trip)
+        self._lost[peering.peer] = peering.name
+        super()._remove(peering, reason, detail)

@@ -1,4 +1,4 @@
 """The transport of a browser window. Runs in Pyodide only.
 
-Imports `mesh`, `link` and `signalling`, and the page's JavaScript objects.
+Imports the page's JavaScript objects.
 """

@@ -1,5 +1,5 @@
 """The mesh: connects a member with all others in its room, and reconnects after a failure.
 
-Imports `link`, `signalling` and the modules beside them. Knows neither the browser nor aiortc: a
+Imports `signalling` and the modules beside it. Knows neither the browser nor aiortc: a
 backend does the I/O (`backend.py`).
 """

@@ -5,7 +5,7 @@ Each end of a link does for the other what an introducer does:
 - A member that needs a peer, and has neither a link nor a way to it, asks its other peers about it.
 - With a new link, both ends ask whom the other knows. So a newcomer that reaches one member meets
   all, and two groups that could not meet become one.
-- The member that is asked names its peers, and passes signals on to them (`relay.py`).
+- The member that is asked names its peers, and passes signals on to them (`Relay`).
 
 A name is only a hint. The member sends one signal that way, and connects if the answer is
 authentic. So a dishonest member can drop, delay and repeat signals, like a dishonest introducer,
@@ -37,10 +37,10 @@ from typing import Annotated, Any, Protocol
 import msgspec
 
 from wraft.transport.common.link import Link
+from wraft.transport.common.member_id import MemberId
 from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.introducers import Introducers
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
-from wraft.transport.webrtc.signalling.frames import MemberId
 
 
 class MemberRoute:

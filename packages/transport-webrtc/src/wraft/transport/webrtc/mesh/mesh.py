@@ -9,11 +9,10 @@ from random import Random
 
 import msgspec
 
-from wraft.transport.common import LossReason, PeerStats, SupersededBy
+from wraft.transport.common import LossReason, PeerStats
 from wraft.transport.common.cluster_key import room_id
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
-from wraft.transport.common.framing import Yielded
 from wraft.transport.common.incarnations import Incarnation, IncarnationHistory
 from wraft.transport.webrtc.events import (
     IntroducerChanged,
@@ -84,7 +83,9 @@ class Mesh:
         self._callbacks, self._clock = callbacks, clock
         self._own_ice_servers = tuple(ice_servers)
         self._report_limiter = ReportLimiter()
-        self.authenticator = _make_authenticator(member, cluster_key, history)
+        self.authenticator = Authenticator(member, cluster_key)
+        if history is not None:
+            self.authenticator.set_incarnation(history.number, history.nonces[-1])
         self._fence = Fence(member, self.authenticator, history, callbacks, self._on_superseded)
         self.introducers = Introducers(
             member,
@@ -189,7 +190,6 @@ class Mesh:
         self.introducers.leave()
         self._callbacks.stopped = True
         self._links.close()
-        self._fence.stop()
 
     # -------------------------------------------------------------------- reports of the backend
 
@@ -237,15 +237,8 @@ class Mesh:
         if self._next_tick is not None and not self._callbacks.stopped:
             self._backend.wake_at(self._next_tick)
 
-    def _on_superseded(self, newer: Incarnation) -> None:
-        own = self.authenticator.incarnation
-        if own is None or self._callbacks.stopped:
-            return
-        for link in self._connected.values():
-            link.send_ahead(Yielded(own))
-        self._callbacks.emit(SupersededBy(newer.number))
-        self.stop()
-        self._callbacks.superseded()
+    def _on_superseded(self, own: Incarnation, newer: Incarnation) -> None:
+        self._links.yield_to(own, newer, self.stop)
 
     # ------------------------------------------------------------------ reports of the introducers
 
@@ -386,15 +379,6 @@ class Mesh:
                 self._links.drop(peering, reason, detail)
             case negotiation.DropOlder():
                 self._links.drop_older(peering)
-
-
-def _make_authenticator(
-    member: str, cluster_key: str, history: IncarnationHistory | None
-) -> Authenticator:
-    authenticator = Authenticator(member, cluster_key)
-    if history is not None:
-        authenticator.set_incarnation(history.number, history.nonces[-1])
-    return authenticator
 
 
 _INTERVAL = 60.0

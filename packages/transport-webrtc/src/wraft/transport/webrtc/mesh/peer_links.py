@@ -1,4 +1,4 @@
-"""The connections to all peers, and the links over them."""
+"""The connections that the negotiations ask for, and the links over them."""
 
 from collections.abc import Callable, Sequence
 
@@ -6,14 +6,13 @@ from wraft.transport.common import (
     ConnectionFailed,
     LinkSettings,
     LossReason,
-    PeerConnected,
-    PeerLost,
     PeerState,
     PeerStats,
 )
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
-from wraft.transport.common.link import LEAVING, Link, LinkObserver
+from wraft.transport.common.link import Link, LinkObserver
+from wraft.transport.common.link_table import NEWER_RUNS, LinkTable
 from wraft.transport.webrtc.events import TransportEvent
 from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.backend import Backend, Peering, PeeringOwner, WebRTCConnection
@@ -28,11 +27,10 @@ _NO_TURN_SERVER = (
 )
 
 
-class PeerLinks:
-    """Makes connections and links, and reports what becomes of them.
+class PeerLinks(LinkTable[Peering]):
+    """The links over WebRTC. Makes their connections, and tells the negotiator about them.
 
     :param owner: sends to the peers what the connections report
-    :param observer: learns of all links that are connected
     :param on_ended: called when a link ended by itself; a deadline of the negotiator changed then
     """
 
@@ -50,20 +48,19 @@ class PeerLinks:
         settings: LinkSettings,
         on_ended: Callable[[], None],
     ) -> None:
-        self.connected: dict[str, Link] = {}
-        """The links that are ready for messages."""
+        super().__init__(
+            member,
+            fence=fence,
+            callbacks=callbacks,
+            clock=clock,
+            settings=settings,
+            observer=observer,
+        )
         self.deadline: float | None = None
-        self._member = member
         self._backend = backend
         self._owner = owner
         self._negotiator = negotiator
-        self._fence = fence
-        self._observer = observer
-        self._callbacks = callbacks
-        self._clock = clock
-        self._settings = settings
         self._ended = on_ended
-        self._peerings: dict[str, Peering] = {}
 
     def connect(self, peer: str, offer: str, ice_servers: Sequence[IceServer]) -> Peering | None:
         """Make a connection and its link. None if the backend cannot: then that is reported."""
@@ -81,114 +78,50 @@ class PeerLinks:
 
     def add(self, peering: Peering, connection: WebRTCConnection) -> None:
         """Make the link over a connection to `peering.peer`, which has no other connection."""
-        link = Link(
-            self._member,
-            peering.peer,
-            connection,
-            settings=self._settings,
-            clock=self._clock,
-            deliver=self._callbacks.deliver,
-            on_connected=self._on_connected,
-            on_ended=self._on_ended,
-            on_incarnation_frame=self._fence.on_frame,
-            on_introduction=self._observer.on_introduction,
-        )
-        peering.attach(connection, link)
-        self._peerings[peering.peer] = peering
+        peering.attach(connection, self._make_link(peering.peer, connection))
+        self.current[peering.peer] = peering
         if self.deadline is None:
             self.deadline = self._clock() + self._settings.ping_interval
 
     def find(self, peer: str, offer: str) -> Peering | None:
         """Return the connection of this offer, unless it has ended."""
-        peering = self._peerings.get(peer)
+        peering = self.current.get(peer)
         return peering if peering is not None and peering.offer == offer else None
 
     def connections(self) -> dict[str, WebRTCConnection]:
         """Return the connections to connected peers."""
-        return {peer: self._peerings[peer].connection for peer in self.connected}
+        return {peer: self.current[peer].connection for peer in self.connected}
 
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about everyone in the room and everyone connected."""
-        return {
-            peer: self._stats_of(peer)
-            for peer in sorted(self._negotiator.present | self._peerings.keys())
-        }
+        waiting = dict.fromkeys(self._negotiator.present, PeerStats(PeerState.WAITING))
+        return dict(sorted((waiting | super().stats()).items()))
 
     def tick(self, now: float) -> None:
         """End a round of all links if it is due."""
         if self.deadline is None or now < self.deadline:
             return
         self.deadline = now + self._settings.ping_interval
-        for peering in list(self._peerings.values()):
+        for peering in list(self.current.values()):
             peering.link.tick(now)
-        if not self._peerings:
+        if not self.current:
             self.deadline = None
 
-    def drop(self, peering: Peering, reason: LossReason, detail: str) -> None:
-        """Close a connection and report that it ended."""
-        was_connected = self._remove(peering)
-        peering.link.close(f"{reason}: {detail}")
-        peering.connection.close()
-        self._report_end(peering, reason, detail, was_connected=was_connected)
-
     def drop_older(self, peering: Peering) -> None:
-        """Close a connection to an older incarnation of the peer, which is told why."""
-        peer, newest = peering.peer, self._fence.seen.newest(peering.peer)
-        reason, detail = LossReason.RESTARTED, "a newer incarnation of the peer runs"
-        if peer not in self.connected or newest is None:
-            self.drop(peering, reason, detail)
-            return
-        self._remove(peering)
-        self._fence.close_superseded(self._clock(), peering, newest, lambda: self._inform(peer))
-        self._report_end(peering, reason, detail, was_connected=True)
-
-    def close(self) -> None:
-        """Close all connections."""
-        self.connected.clear()
-        for peering in self._peerings.values():
-            peering.link.close(LEAVING)
-            peering.connection.close()
-        self._peerings.clear()
-
-    def _stats_of(self, peer: str) -> PeerStats:
-        peering = self._peerings.get(peer)
-        if peering is None:
-            return PeerStats(PeerState.WAITING)
-        link = peering.link
-        state = PeerState.CONNECTED if link.connected else PeerState.CONNECTING
-        return PeerStats(state, link.buffered, link.round_trip)
+        """See `LinkTable`. Without a link that is connected, the peer cannot be told."""
+        if peering.peer in self.connected and self._fence.seen.newest(peering.peer) is not None:
+            super().drop_older(peering)
+        else:
+            self.drop(peering, LossReason.RESTARTED, NEWER_RUNS)
 
     def _on_connected(self, link: Link) -> None:
-        peer = link.peer
-        self._negotiator.on_connected(self._clock(), peer, self._peerings[peer].offer)
-        self.connected[peer] = link
-        self._fence.inform(link)
-        self._observer.on_linked(link)
-        self._callbacks.emit(PeerConnected(peer))
-        self._callbacks.peers_changed(frozenset(self.connected))
+        self._negotiator.on_connected(self._clock(), link.peer, self.current[link.peer].offer)
+        super()._on_connected(link)
 
     def _on_ended(self, link: Link, reason: LossReason, detail: str) -> None:
-        peering = self._peerings[link.peer]
-        self._negotiator.on_lost(self._clock(), peering.peer, peering.offer)
-        self.drop(peering, reason, detail)
+        self._negotiator.on_lost(self._clock(), link.peer, self.current[link.peer].offer)
+        super()._on_ended(link, reason, detail)
         self._ended()
 
-    def _remove(self, peering: Peering) -> bool:
-        """Forget a connection. Return whether it was connected."""
-        del self._peerings[peering.peer]
-        return self.connected.pop(peering.peer, None) is not None
-
-    def _report_end(
-        self, peering: Peering, reason: LossReason, detail: str, *, was_connected: bool
-    ) -> None:
-        if was_connected:
-            self._observer.on_unlinked(peering.link)
-            self._callbacks.emit(PeerLost(peering.peer, reason, detail))
-            self._callbacks.peers_changed(frozenset(self.connected))
-        else:
-            hint = peering.hint if reason in _NETWORK_FAILURES else None
-            self._callbacks.emit(ConnectionFailed(peering.peer, reason, detail, hint))
-
-    def _inform(self, peer: str) -> None:
-        if (link := self.connected.get(peer)) is not None:
-            self._fence.inform(link)
+    def _hint(self, peering: Peering, reason: LossReason) -> str | None:
+        return peering.hint if reason in _NETWORK_FAILURES else None

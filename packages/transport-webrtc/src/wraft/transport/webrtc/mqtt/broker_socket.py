@@ -32,7 +32,7 @@ class BrokerSocket:
 
     One task does everything, so messages keep their order although encryption is asynchronous.
 
-    :param address: see `signalling/broker_address.py`
+    :param address: see `signalling/addresses.py`
     :param on_closing: called with a task that ends when the connection is closed, after `close`
     """
 

@@ -27,8 +27,9 @@ import msgspec
 
 from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.common.member_id import MemberId
 from wraft.transport.webrtc.ice import IceServer
-from wraft.transport.webrtc.signalling.frames import PROTOCOL, MemberId
+from wraft.transport.webrtc.signalling.frames import PROTOCOL
 
 _ANSWER_TIMEOUT = 15.0
 """Seconds until a member that was asked has left."""

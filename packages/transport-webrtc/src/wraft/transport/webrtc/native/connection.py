@@ -13,10 +13,9 @@ from aiortc.sdp import candidate_from_sdp
 
 from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.backend import Peering
-from wraft.transport.webrtc.native.datagrams import Datagrams
-from wraft.transport.webrtc.native.ice_checks import IceChecks
-from wraft.transport.webrtc.native.sctp import Association
-from wraft.transport.webrtc.native.sockets import close_connection, enlarge_buffers
+from wraft.transport.webrtc.native.corrections.association import CorrectedAssociation
+from wraft.transport.webrtc.native.corrections.ice import IceChecks, close_connection
+from wraft.transport.webrtc.native.sctp import FastAssociation
 from wraft.transport.webrtc.signalling.signals import Candidate
 
 _LABEL = "raft"
@@ -28,6 +27,9 @@ class NativeConnection:
     :param on_closing: gets a task when the connection is closed. Wait for it before the event loop
         ends, and do not cancel it: otherwise tasks and sockets are left behind.
     """
+
+    association_class: type[CorrectedAssociation] = FastAssociation
+    """A benchmark replaces it, to measure what the fast path gains."""
 
     def __init__(
         self,
@@ -46,8 +48,7 @@ class NativeConnection:
         self._relay = next((it.urls for it in servers if str(it.urls).startswith("turn")), None)
         self._connection = RTCPeerConnection(RTCConfiguration(servers))
         self._channel = self._connection.createDataChannel(_LABEL, negotiated=True, id=0)
-        self._association = Association.of(self._connection, self._channel)
-        self._datagrams = Datagrams(self._association)
+        self._association = self.association_class.of(self._connection, self._channel)
         self._checks = IceChecks.of(self._association)
         self._association.received = self._on_frame
         self._association.drained = self._on_drained
@@ -124,8 +125,7 @@ class NativeConnection:
         # seconds if a STUN or TURN server does not answer.
         if self._task is not None:
             await asyncio.wait({self._task})
-        self._association.sender.close()
-        self._datagrams.close()
+        self._association.detach()
         await close_connection(self._connection, self._association)
 
     def _run_later(self, step: Callable[[], Awaitable[None]]) -> None:
@@ -147,8 +147,7 @@ class NativeConnection:
 
     async def _describe(self) -> None:
         await self._connection.setLocalDescription()
-        enlarge_buffers(self._association)
-        self._datagrams.attach()
+        self._association.attach()
         if self._closed:
             return
         self._checks.start()

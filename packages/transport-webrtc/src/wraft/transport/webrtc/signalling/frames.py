@@ -8,12 +8,11 @@ from typing import Annotated, Any, Protocol
 import msgspec
 
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.common.member_id import MEMBER_ID
+from wraft.transport.common.member_id import MemberId
 from wraft.transport.webrtc.ice import IceServer
 
 PROTOCOL = 1
 """The version of the introducer's protocol."""
-MemberId = Annotated[str, msgspec.Meta(pattern=f"^{MEMBER_ID}$")]
 
 
 class Welcome(msgspec.Struct, frozen=True, tag_field="type", tag="welcome"):

@@ -2,7 +2,7 @@
 
 docs/reference/webrtc.md has the table. Two fields are the same in all of them: `incarnation` is the
 sender's, or None if its incarnations are not counted, and `mac` authenticates the body
-(`authentication.py`).
+(`Authenticator`).
 """
 
 import hmac

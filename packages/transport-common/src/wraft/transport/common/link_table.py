@@ -1,0 +1,150 @@
+"""The table of a member's links: one for each peer, over whatever connection.
+
+It reports each link that begins or ends. A transport adds how connections are made and chosen.
+"""
+
+from collections.abc import Callable
+from typing import Generic, TypeVar
+
+from wraft.transport.common.events import (
+    Callbacks,
+    ConnectionFailed,
+    LossReason,
+    PeerConnected,
+    PeerLost,
+    PeerState,
+    PeerStats,
+    SupersededBy,
+)
+from wraft.transport.common.fencing import Fence, Peering
+from wraft.transport.common.framing import Yielded
+from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.common.link import LEAVING, Channel, Link, LinkObserver
+from wraft.transport.common.settings import LinkSettings
+
+NEWER_RUNS = "a newer incarnation of the peer runs"
+"""Why the link to an older one ends."""
+
+PeeringT = TypeVar("PeeringT", bound=Peering)
+
+
+class LinkTable(Generic[PeeringT]):
+    """The links of `member`. A subclass puts each connection that it uses into `current`.
+
+    :param observer: learns of all links that are connected
+    """
+
+    def __init__(
+        self,
+        member: str,
+        *,
+        fence: Fence,
+        callbacks: Callbacks[PeerConnected | PeerLost | ConnectionFailed | SupersededBy],
+        clock: Callable[[], float],
+        settings: LinkSettings,
+        observer: LinkObserver | None,
+    ) -> None:
+        self.connected: dict[str, Link] = {}
+        """The links that are ready for messages."""
+        self.current: dict[str, PeeringT] = {}
+        """The connections in use. Their links may not be ready yet."""
+        self._member = member
+        self._fence = fence
+        self._callbacks = callbacks
+        self._clock = clock
+        self._settings = settings
+        self._observer = observer
+
+    def stats(self) -> dict[str, PeerStats]:
+        """Return statistics about all connections in use."""
+        return {peer: _stats_of(peering.link) for peer, peering in sorted(self.current.items())}
+
+    def drop(self, peering: PeeringT, reason: LossReason, detail: str) -> None:
+        """Close a connection in use, and report that it ended."""
+        peering.link.close(f"{reason}: {detail}")
+        peering.connection.close()
+        self._remove(peering, reason, detail)
+
+    def drop_older(self, peering: PeeringT) -> None:
+        """Close a connection in use to an older incarnation of the peer, which is told why."""
+        self._supersede(peering)
+        self._remove(peering, LossReason.RESTARTED, NEWER_RUNS)
+
+    def yield_to(self, own: Incarnation, newer: Incarnation, stop: Callable[[], None]) -> None:
+        """Tell the peers and the user that a newer incarnation of this member runs, and `stop`."""
+        if self._callbacks.stopped:
+            return
+        for link in self.connected.values():
+            link.send_ahead(Yielded(own))
+        self._callbacks.emit(SupersededBy(newer.number))
+        stop()
+        self._callbacks.superseded()
+
+    def close(self) -> None:
+        """Close all connections, also those to older incarnations, and report nothing."""
+        self.connected.clear()
+        for peering in self.current.values():
+            peering.link.close(LEAVING)
+            peering.connection.close()
+        self.current.clear()
+        self._fence.stop()
+
+    def _make_link(self, peer: str, channel: Channel) -> Link:
+        return Link(
+            self._member,
+            peer,
+            channel,
+            settings=self._settings,
+            clock=self._clock,
+            deliver=self._callbacks.deliver,
+            on_connected=self._on_connected,
+            on_ended=self._on_ended,
+            on_incarnation_frame=self._fence.on_frame,
+            on_introduction=None if self._observer is None else self._observer.on_introduction,
+        )
+
+    def _on_connected(self, link: Link) -> None:
+        self.connected[link.peer] = link
+        self._fence.inform(link)
+        if self._observer is not None:
+            self._observer.on_linked(link)
+        self._callbacks.emit(PeerConnected(link.peer))
+        self._callbacks.peers_changed(frozenset(self.connected))
+
+    def _on_ended(self, link: Link, reason: LossReason, detail: str) -> None:
+        peering = self.current.get(link.peer)
+        if peering is not None and peering.link is link:
+            self.drop(peering, reason, detail)
+
+    def _remove(self, peering: PeeringT, reason: LossReason, detail: str) -> None:
+        peer = peering.link.peer
+        del self.current[peer]
+        if self.connected.pop(peer, None) is None:
+            self._callbacks.emit(
+                ConnectionFailed(peer, reason, detail, self._hint(peering, reason))
+            )
+            return
+        if self._observer is not None:
+            self._observer.on_unlinked(peering.link)
+        self._callbacks.emit(PeerLost(peer, reason, detail))
+        self._callbacks.peers_changed(frozenset(self.connected))
+
+    def _hint(self, _peering: PeeringT, _reason: LossReason) -> str | None:
+        """Return a likely cause on this side why an attempt failed."""
+        return None
+
+    def _supersede(self, older: PeeringT) -> None:
+        """Tell an older incarnation of a peer that a newer one runs, and close its connection."""
+        peer = older.link.peer
+
+        def on_yielded() -> None:
+            if (link := self.connected.get(peer)) is not None:
+                self._fence.inform(link)
+
+        if (newest := self._fence.seen.newest(peer)) is not None:
+            self._fence.close_superseded(self._clock(), older, newest, on_yielded)
+
+
+def _stats_of(link: Link) -> PeerStats:
+    state = PeerState.CONNECTED if link.connected else PeerState.CONNECTING
+    return PeerStats(state, link.buffered, link.round_trip)
