@@ -6,7 +6,7 @@ from random import Random
 import msgspec
 
 from benchmarks.cluster import CONFIG, command
-from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue
@@ -16,8 +16,8 @@ from wraft.core.journal import records
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.wire.codec import encode_message
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
-from wraft.core.wire.message_codec import encode_message
 from wraft.core.wire.messages import AppendEntries
 
 LEADER, FOLLOWER, OTHER = "leader", "follower", "other"

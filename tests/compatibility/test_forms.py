@@ -9,13 +9,13 @@ import pytest
 from bench.state import BenchState
 from tests.compatibility.kept import kept
 from todo.state import TodoState
-from wraft.core.configuration.configuration import decode_configuration, encode_configuration
-from wraft.core.log.snapshot import decode_snapshot, encode_snapshot
+from wraft.core.consensus.configuration import decode_configuration, encode_configuration
+from wraft.core.consensus.log import decode_snapshot, encode_snapshot
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import decode_session_commands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.wire.message_codec import decode_message, encode_message
-from wraft.core.wire.record_codec import decode_record, encode_record
+from wraft.core.wire.codec import decode_message, encode_message
+from wraft.core.wire.records import decode_record, encode_record
 
 
 @pytest.mark.parametrize(

@@ -17,7 +17,7 @@ from wraft.core.consensus.effects import (
     SnapshotTaken,
     Unreachable,
 )
-from wraft.core.wire.message_codec import encode_message
+from wraft.core.wire.codec import encode_message
 from wraft.core.wire.messages import AppendEntries, AppendReply, InstallSnapshot, Message
 from wraft.testing.scripts.cluster import ScriptedCluster
 

@@ -179,7 +179,7 @@ CLONE_BUGS = (
     Bug(
         "a leader does not notify a member with an outdated memory epoch",
         "check_epoch",
-        "clone_recovery.send_epoch(raft, peer, progress)",
+        "clones.send_epoch(raft, peer, progress)",
         "pass",
         ("progress",),
         "clones",

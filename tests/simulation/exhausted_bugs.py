@@ -8,7 +8,7 @@ _EXHAUSTED = "exhausted-members"
 EXHAUSTED_BUGS = (
     Bug(
         "an entry is skipped before all voters hold it",
-        "advance",
+        "advance_skip",
         "raft.holders >= raft.voters_since(index) - {raft.node_id}",
         "True",
         (),
@@ -16,7 +16,7 @@ EXHAUSTED_BUGS = (
     ),
     Bug(
         "an entry is skipped before its leader holds it durably",
-        "advance",
+        "advance_skip",
         "and raft.pending_writes.durable_index >= last.index",
         "",
         (),

@@ -156,7 +156,7 @@ MEMBERSHIP_BUGS = (
     Bug(
         "a removed leader stays leader",
         "reconfigure",
-        "if leadership_transfer.should_hand_over(raft):",
+        "if transfer.should_hand_over(raft):",
         "if False:",
         (),
     ),

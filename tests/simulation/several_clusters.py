@@ -15,9 +15,9 @@ from msgspec.structs import replace
 
 from tests.unit.core.rig import command
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration, encode_configuration
-from wraft.core.consensus.cluster.peer_headers import own_header
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import PeersChanged
+from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver import admin
 from wraft.core.driver.driver import Driver
@@ -30,9 +30,8 @@ from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import LEADER, NodeId
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
-from wraft.core.wire.header import UNNAMED
-from wraft.core.wire.record_codec import encode_record
-from wraft.core.wire.records import Step
+from wraft.core.wire.messages import UNNAMED
+from wraft.core.wire.records import Step, encode_record
 from wraft.testing.simulation.schedule import Schedule
 
 CONFIG = Config(

@@ -6,11 +6,11 @@ from msgspec.structs import replace
 
 from tests.unit.core.support import Member
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration, decode_configuration
+from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import OperationRequested, Output, PeersChanged, Received
 from wraft.core.types import Index, NodeId, Role
 from wraft.core.wire.entries import CONFIGURATION
-from wraft.core.wire.operations import ForwardedChange, MembersChange, OperationReply
+from wraft.core.wire.messages import ForwardedChange, MembersChange, OperationReply
 
 of = Configuration.of
 HEARTBEAT = Config().heartbeat_interval

@@ -5,20 +5,18 @@ from random import Random
 
 from tests.unit.core.support import append, configured
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
-from wraft.core.log.restored import Restored
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
 from wraft.core.state_machine.sessions import MAX_CLIENTS, SessionCommands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId, Role
-from wraft.core.wire.datagrams import Datagrams
-from wraft.core.wire.header import Header, encode_header
-from wraft.core.wire.message_codec import decode_any_message, encode_message
-from wraft.core.wire.messages import AnyMessage, AppendReply, Message, VoteReply
+from wraft.core.wire.codec import decode_any_message, encode_header, encode_message
+from wraft.core.wire.messages import AnyMessage, AppendReply, Datagrams, Header, Message, VoteReply
 from wraft.core.wire.records import Incarnation
 
 Done = Callable[[Exception | None], None]

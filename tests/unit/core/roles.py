@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from tests.unit.core.support import Member
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.raft import Raft
 
 

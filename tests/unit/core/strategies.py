@@ -2,29 +2,30 @@
 
 from hypothesis import strategies as st
 
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import (
+    Answer,
     AppendEntries,
     AppendReply,
+    Forward,
+    ForwardedChange,
+    ForwardedProposal,
+    ForwardReply,
     LogSummary,
     LogSurvey,
+    MembersChange,
     Message,
+    OperationReply,
     ReadIndex,
     ReadIndexReply,
     Recovered,
     Removal,
     RequestVote,
     TimeoutNow,
+    TransferRequest,
     VoteReply,
 )
-from wraft.core.wire.operations import (
-    ForwardedChange,
-    MembersChange,
-    OperationReply,
-    TransferRequest,
-)
-from wraft.core.wire.proposals import Answer, Forward, ForwardedProposal, ForwardReply
 from wraft.core.wire.records import Identity, Incarnation, Record, Step
 
 numbers = st.integers(0, 2**64 - 1)

@@ -7,15 +7,14 @@ from typing import TypeVar
 from zlib import crc32
 
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import Checkpoint, Input, Output, Persisted, Received, Write
+from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
-from wraft.core.log.restored import Restored
 from wraft.core.types import Index, NodeId, Role, Term
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
 from wraft.core.wire.messages import AppendEntries, AppendReply, Message, RequestVote, VoteReply
-from wraft.core.wire.record_codec import RECORD_VERSION
-from wraft.core.wire.records import Incarnation
+from wraft.core.wire.records import RECORD_VERSION, Incarnation
 
 M = TypeVar("M", bound=Message)
 

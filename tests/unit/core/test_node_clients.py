@@ -8,7 +8,7 @@ from wraft.core.driver.proposals import Proposals
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.wire.proposals import APPLIED, Answer
+from wraft.core.wire.messages import APPLIED, Answer
 
 
 class Client:

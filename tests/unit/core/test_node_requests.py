@@ -35,8 +35,8 @@ from wraft.core.node import Node
 from wraft.core.observability.metrics import Metrics
 from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
 from wraft.core.types import Role
-from wraft.core.wire.message_codec import encode_message
-from wraft.core.wire.proposals import FAILED, Answer, ForwardReply
+from wraft.core.wire.codec import encode_message
+from wraft.core.wire.messages import FAILED, Answer, ForwardReply
 
 
 class Sum(Struct):

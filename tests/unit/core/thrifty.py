@@ -2,7 +2,7 @@
 
 from tests.unit.core.support import Member, replicated
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Proposed
 from wraft.core.types import Index, NodeId
 

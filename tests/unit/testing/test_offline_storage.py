@@ -4,8 +4,7 @@ from tests.unit.core.support import configured
 from wraft.core.errors import RecoveryRefused
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import first_record, restore
-from wraft.core.wire.record_codec import encode_record
-from wraft.core.wire.records import Step
+from wraft.core.wire.records import Step, encode_record
 from wraft.testing.offline_storage import OfflineStorage, count_start, recover
 
 

@@ -7,9 +7,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from wraft.core.configuration.change import apply_change, why_impossible
-from wraft.core.configuration.configuration import MAX_CHOSEN, Configuration
-from wraft.core.wire.operations import MembersChange
+from wraft.core.consensus.configuration import MAX_CHOSEN, Configuration
+from wraft.core.consensus.membership.changes import apply_change, why_impossible
+from wraft.core.wire.messages import MembersChange
 
 of = Configuration.of
 KINDS = ("add", "promote", "demote", "learn", "remove")

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from tests.unit.core.strategies import configurations, members
-from wraft.core.configuration.configuration import (
+from wraft.core.consensus.configuration import (
     MAX_REPLACED_CLUSTERS,
     MAX_TOMBSTONES,
     Configuration,
@@ -16,7 +16,7 @@ from wraft.core.configuration.configuration import (
     encode_configuration,
     is_configuration,
 )
-from wraft.core.configuration.quorum import is_quorum
+from wraft.core.consensus.quorum import is_quorum
 from wraft.core.errors import InvariantBroken
 
 of = Configuration.of

@@ -3,8 +3,8 @@
 from msgspec.structs import replace
 
 from tests.unit.core.support import configured, entry
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.configuration.history import ConfigurationHistory
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.state import ConfigurationHistory
 from wraft.core.wire.entries import HOLD, SKIP, Entry
 
 of = Configuration.of

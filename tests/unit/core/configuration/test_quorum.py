@@ -8,8 +8,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.core.strategies import configurations
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.configuration.quorum import (
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.quorum import (
     Vote,
     fault_tolerance,
     is_quorum,

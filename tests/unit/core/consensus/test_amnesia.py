@@ -6,10 +6,10 @@
 import pytest
 
 from tests.unit.core.support import Member, append, sent
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.consensus.amnesia import set_goal, was_alone
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged, Proposed, Write
-from wraft.core.log.progress import PROBE, REPLICATE, PeerProgress
+from wraft.core.consensus.faults.amnesia import set_goal, was_alone
+from wraft.core.consensus.progress import PROBE, REPLICATE, PeerProgress
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendReply, Recovered
 from wraft.core.wire.records import Incarnation

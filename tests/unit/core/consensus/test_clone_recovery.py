@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.core.support import Member, sent
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     CloneDetected,
     ReadRequested,

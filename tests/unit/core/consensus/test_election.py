@@ -7,7 +7,7 @@ import pytest
 from tests.unit.core.roles import ROLES, follower, learner, whole_state
 from tests.unit.core.support import ABC, Member, append, only, request_vote, sent
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged, Persisted, Write
 from wraft.core.types import Role
 from wraft.core.wire.entries import NOOP

@@ -4,7 +4,7 @@ from collections import deque
 
 from tests.unit.core.support import Member
 from wraft.core.consensus.effects import PeersChanged, Received
-from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.types import Role
 
 

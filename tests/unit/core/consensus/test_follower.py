@@ -8,14 +8,15 @@ from wraft.core.config import Config
 from wraft.core.consensus.effects import Proposed, SnapshotTaken
 from wraft.core.types import Role
 from wraft.core.wire.entries import CONFIGURATION, Entry
-from wraft.core.wire.messages import AppendEntries, AppendReply
-from wraft.core.wire.proposals import (
+from wraft.core.wire.messages import (
     APPLIED,
     FAILED,
     NOT_LEADER,
     OVERLOADED,
     UNKNOWN,
     Answer,
+    AppendEntries,
+    AppendReply,
     Forward,
     ForwardedProposal,
     ForwardReply,

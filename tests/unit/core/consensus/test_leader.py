@@ -6,7 +6,7 @@ from tests.unit.core.changes import change, settled
 from tests.unit.core.roles import follower
 from tests.unit.core.support import Member, indexes, only, sent
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Applied,
     OperationRequested,
@@ -16,17 +16,19 @@ from wraft.core.consensus.effects import (
     SnapshotTaken,
 )
 from wraft.core.types import Role
-from wraft.core.wire.messages import AppendEntries, AppendReply, Removal
-from wraft.core.wire.operations import TransferRequest
-from wraft.core.wire.proposals import (
+from wraft.core.wire.messages import (
     APPLIED,
     NOT_LEADER,
     OVERLOADED,
     TOO_NEW,
     Answer,
+    AppendEntries,
+    AppendReply,
     Forward,
     ForwardedProposal,
     ForwardReply,
+    Removal,
+    TransferRequest,
 )
 
 HEARTBEAT = Config().heartbeat_interval

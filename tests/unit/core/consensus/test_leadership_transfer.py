@@ -16,11 +16,18 @@ from wraft.core.consensus.effects import (
     Received,
     StepDown,
 )
-from wraft.core.consensus.state.leadership import LeadershipTransfer
+from wraft.core.consensus.leadership import LeadershipTransfer
 from wraft.core.types import NodeId, Role
-from wraft.core.wire.header import Header
-from wraft.core.wire.messages import AppendReply, RequestVote, TimeoutNow
-from wraft.core.wire.operations import REFUSED, TRY_AGAIN, OperationReply, TransferRequest
+from wraft.core.wire.messages import (
+    REFUSED,
+    TRY_AGAIN,
+    AppendReply,
+    Header,
+    OperationReply,
+    RequestVote,
+    TimeoutNow,
+    TransferRequest,
+)
 
 
 def leader(connected: str = "bc") -> Member:

@@ -18,7 +18,7 @@ from tests.unit.core.support import (
     sent,
 )
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Checkpoint,
     OperationRequested,
@@ -29,23 +29,26 @@ from wraft.core.consensus.effects import (
     StepDown,
     Write,
 )
+from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.consensus.raft import Raft
+from wraft.core.consensus.snapshot_chunks import prepare_snapshot
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import first_record, restore, write_record
-from wraft.core.log.restored import Restored
-from wraft.core.log.snapshot import Snapshot, prepare_snapshot
 from wraft.core.types import Role
 from wraft.core.wire.entries import HOLD, Entry, name_entry
 from wraft.core.wire.messages import (
+    OVERLOADED,
+    Answer,
     AppendEntries,
     AppendReply,
+    Forward,
+    ForwardedProposal,
     InstallSnapshot,
     RequestVote,
     TimeoutNow,
+    TransferRequest,
     VoteReply,
 )
-from wraft.core.wire.operations import TransferRequest
-from wraft.core.wire.proposals import OVERLOADED, Answer, Forward, ForwardedProposal
 from wraft.core.wire.records import Incarnation
 
 SAVE_DELAY = Config().commit_save_delay

@@ -10,7 +10,7 @@ import pytest
 from tests.unit.core.roles import ROLES, follower, in_every_role, whole_state
 from tests.unit.core.support import Member, append, only, request_vote, sent
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Applied,
     ApplyFailed,
@@ -28,15 +28,27 @@ from wraft.core.consensus.effects import (
     Unreachable,
 )
 from wraft.core.types import Role
-from wraft.core.wire.header import Header
 from wraft.core.wire.messages import (
+    APPLIED,
+    DONE,
+    NO_LEADER,
+    NOT_LEADER,
+    TRY_AGAIN,
     Acknowledged,
+    Answer,
     AppendReply,
+    Forward,
+    ForwardedChange,
+    ForwardedProposal,
+    ForwardReply,
     Greeting,
+    Header,
     InstallSnapshot,
     LogSummary,
     LogSurvey,
+    MembersChange,
     Message,
+    OperationReply,
     ReadIndex,
     ReadIndexReply,
     Recovered,
@@ -44,24 +56,8 @@ from wraft.core.wire.messages import (
     RequestVote,
     SnapshotReply,
     TimeoutNow,
-    VoteReply,
-)
-from wraft.core.wire.operations import (
-    DONE,
-    NO_LEADER,
-    TRY_AGAIN,
-    ForwardedChange,
-    MembersChange,
-    OperationReply,
     TransferRequest,
-)
-from wraft.core.wire.proposals import (
-    APPLIED,
-    NOT_LEADER,
-    Answer,
-    Forward,
-    ForwardedProposal,
-    ForwardReply,
+    VoteReply,
 )
 from wraft.core.wire.records import Incarnation
 

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 
 from tests.unit.core.support import configured, entries
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import (
     Applied,
     Input,
@@ -33,21 +33,22 @@ from wraft.core.journal.records import first_record, restore, write_record
 from wraft.core.types import Index, Role
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import (
+    Answer,
     AppendEntries,
     AppendReply,
+    Forward,
+    ForwardedChange,
+    ForwardedProposal,
+    ForwardReply,
+    MembersChange,
+    OperationReply,
     ReadIndex,
     ReadIndexReply,
     RequestVote,
     TimeoutNow,
+    TransferRequest,
     VoteReply,
 )
-from wraft.core.wire.operations import (
-    ForwardedChange,
-    MembersChange,
-    OperationReply,
-    TransferRequest,
-)
-from wraft.core.wire.proposals import Answer, Forward, ForwardedProposal, ForwardReply
 
 CONFIG = Config(
     max_append_entries=2, max_inflight_messages=2, max_uncommitted_bytes=40, max_proposal_bytes=40

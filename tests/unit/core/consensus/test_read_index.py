@@ -9,7 +9,7 @@ from tests.unit.core.changes import of
 from tests.unit.core.roles import in_every_role, whole_state
 from tests.unit.core.support import ABC, Member, append, configured, only, replicated, sent
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output, Proposed, ReadRequested, Received
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendEntries, AppendReply, ReadIndex, ReadIndexReply

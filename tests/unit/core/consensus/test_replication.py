@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.core.support import Member, indexes, replicated, sent, terms
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Applied,
     ApplyFailed,
@@ -14,11 +14,10 @@ from wraft.core.consensus.effects import (
     SnapshotTaken,
     Unreachable,
 )
+from wraft.core.consensus.progress import REPLICATE, SNAPSHOT
 from wraft.core.errors import InvariantBroken
-from wraft.core.log.progress import REPLICATE, SNAPSHOT
 from wraft.core.types import NodeId
-from wraft.core.wire.messages import AppendEntries, AppendReply
-from wraft.core.wire.proposals import APPLIED, Answer
+from wraft.core.wire.messages import APPLIED, Answer, AppendEntries, AppendReply
 
 HEARTBEAT = Config().heartbeat_interval
 NOTICE = Config().commit_notice_delay

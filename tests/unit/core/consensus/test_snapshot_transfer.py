@@ -17,7 +17,7 @@ from tests.unit.core.support import (
     sent,
 )
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Checkpoint,
     Output,
@@ -26,9 +26,9 @@ from wraft.core.consensus.effects import (
     ReadRequested,
     SnapshotTaken,
 )
+from wraft.core.consensus.log import Snapshot
+from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT
 from wraft.core.errors import InvariantBroken
-from wraft.core.log.progress import PROBE, REPLICATE, SNAPSHOT
-from wraft.core.log.snapshot import Snapshot
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotReply
 

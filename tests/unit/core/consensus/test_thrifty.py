@@ -16,7 +16,7 @@ from tests.unit.core.thrifty import (
     propose,
 )
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Output,
     PeersChanged,

@@ -9,7 +9,7 @@ from wraft.core.driver.proposals import Proposals
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import RequestId
-from wraft.core.wire.proposals import Answer
+from wraft.core.wire.messages import Answer
 
 
 class Client:

@@ -6,19 +6,20 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import HeaderReceived, PeersChanged
-from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.driver import admin
 from wraft.core.errors import ConfigurationRefused, NoLeader, Stopped, TransferRefused
 from wraft.core.types import Role
-from wraft.core.wire.header import Header
-from wraft.core.wire.messages import LogSurvey, TimeoutNow
-from wraft.core.wire.operations import (
+from wraft.core.wire.messages import (
     DONE,
     ForwardedChange,
+    Header,
+    LogSurvey,
     MembersChange,
     OperationReply,
+    TimeoutNow,
     TransferRequest,
 )
 

@@ -7,8 +7,14 @@ from wraft.core.driver.apply import split_forwarded
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import Outcome, SessionCommands, encode_session_commands
 from wraft.core.wire.entries import NOOP, Entry
-from wraft.core.wire.messages import AppendEntries, AppendReply
-from wraft.core.wire.proposals import APPLIED, Forward, ForwardedProposal, ForwardReply
+from wraft.core.wire.messages import (
+    APPLIED,
+    AppendEntries,
+    AppendReply,
+    Forward,
+    ForwardedProposal,
+    ForwardReply,
+)
 
 
 def replies(rig: Rig) -> list[ForwardReply]:

@@ -5,19 +5,22 @@ from msgspec.structs import replace
 from tests.unit.core.outdated import outdated
 from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import configured, entry
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.log import Snapshot
+from wraft.core.consensus.snapshot_chunks import prepare_snapshot
 from wraft.core.driver.apply import split_forwarded
-from wraft.core.log.snapshot import Snapshot, prepare_snapshot
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.wire.entries import SKIP, Entry, name_entry
-from wraft.core.wire.messages import AppendEntries, AppendReply, InstallSnapshot
-from wraft.core.wire.proposals import (
+from wraft.core.wire.messages import (
     APPLIED,
     FAILED,
     Answer,
+    AppendEntries,
+    AppendReply,
     Forward,
     ForwardedProposal,
     ForwardReply,
+    InstallSnapshot,
 )
 
 NEXT_VERSION = replace(Configuration.of("abc"), state_version=1)

@@ -5,7 +5,7 @@ from wraft.core.consensus.effects import PeersChanged
 from wraft.core.driver.datagrams import MAX_WAITING, MAX_WAITING_BYTES, DatagramRouter
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.types import NodeId
-from wraft.core.wire.datagrams import MAX_DATAGRAM_BYTES, Datagram, Datagrams
+from wraft.core.wire.messages import MAX_DATAGRAM_BYTES, Datagram, Datagrams
 
 
 class Member:

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.errors import (
     ClusterReplaced,
@@ -21,20 +21,23 @@ from wraft.core.errors import (
 )
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome, decode_session_commands
-from wraft.core.wire.datagrams import Datagram, Datagrams
+from wraft.core.wire.codec import decode_any_message
 from wraft.core.wire.entries import COMMAND, Entry
-from wraft.core.wire.header import Header
-from wraft.core.wire.message_codec import decode_any_message
 from wraft.core.wire.messages import (
+    APPLIED,
     AppendEntries,
     AppendReply,
+    Datagram,
+    Datagrams,
+    Forward,
+    ForwardedProposal,
+    ForwardReply,
+    Header,
     ReadIndex,
     ReadIndexReply,
     Removal,
 )
-from wraft.core.wire.proposals import APPLIED, Forward, ForwardedProposal, ForwardReply
-from wraft.core.wire.record_codec import decode_record
-from wraft.core.wire.records import Incarnation, Step
+from wraft.core.wire.records import Incarnation, Step, decode_record
 
 
 def read(rig: Rig, timeout: float = 5.0) -> list[object]:

@@ -11,7 +11,7 @@ from wraft.core.config import Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.errors import ClusterVersionTooLow, Overloaded, Stopped
 from wraft.core.state_machine.sessions import Outcome
-from wraft.core.wire.proposals import APPLIED, OVERLOADED, TOO_NEW
+from wraft.core.wire.messages import APPLIED, OVERLOADED, TOO_NEW
 
 
 def test_a_repeated_batch_is_answered_from_the_state() -> None:

@@ -5,7 +5,7 @@ import pytest
 from tests.unit.core.outdated import UNREADABLE, outdated
 from tests.unit.core.rig import Rig
 from wraft.core.errors import StateFailed
-from wraft.core.wire.proposals import TOO_NEW, Forward, ForwardedProposal, ForwardReply
+from wraft.core.wire.messages import TOO_NEW, Forward, ForwardedProposal, ForwardReply
 
 
 def test_reads_are_refused_if_the_state_cannot_apply_an_entry() -> None:

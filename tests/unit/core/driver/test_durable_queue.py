@@ -15,13 +15,7 @@ from wraft.core.errors import (
     StorageFailed,
 )
 from wraft.core.state_machine.sessions import decode_session_commands
-from wraft.core.wire.proposals import (
-    NOT_LEADER,
-    TOO_NEW,
-    Answer,
-    StateVersions,
-    encode_versions,
-)
+from wraft.core.wire.messages import NOT_LEADER, TOO_NEW, Answer, StateVersions, encode_versions
 
 
 def test_a_command_stays_in_the_storage_until_it_is_applied() -> None:

@@ -15,7 +15,7 @@ from wraft.core.errors import (
     TransferRefused,
 )
 from wraft.core.types import NodeId
-from wraft.core.wire.operations import (
+from wraft.core.wire.messages import (
     DONE,
     NO_LEADER,
     REFUSED,

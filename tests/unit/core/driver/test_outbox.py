@@ -4,9 +4,8 @@ from tests.unit.core.support import append
 from wraft.core.consensus.effects import Send, Unreachable
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.driver.outbox import Outbox
-from wraft.core.wire.datagrams import Datagram, Datagrams
-from wraft.core.wire.message_codec import decode_any_message, decode_message
-from wraft.core.wire.messages import AppendReply, InstallSnapshot, Message
+from wraft.core.wire.codec import decode_any_message, decode_message
+from wraft.core.wire.messages import AppendReply, Datagram, Datagrams, InstallSnapshot, Message
 
 REPLY = AppendReply(1, True, 1)
 

@@ -6,13 +6,20 @@ from msgspec.structs import replace
 from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import append, configured, entry
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.driver.peer_headers import OtherCluster
 from wraft.core.errors import ClusterReplaced
-from wraft.core.wire.header import UNNAMED, Header, decode_header
-from wraft.core.wire.message_codec import encode_message
-from wraft.core.wire.messages import AppendEntries, Greeting, Removal, TimeoutNow, VoteReply
+from wraft.core.wire.codec import decode_header, encode_message
+from wraft.core.wire.messages import (
+    UNNAMED,
+    AppendEntries,
+    Greeting,
+    Header,
+    Removal,
+    TimeoutNow,
+    VoteReply,
+)
 
 
 def clustered(*, replaced: tuple[str, ...] = (), config: Config | None = None) -> Rig:

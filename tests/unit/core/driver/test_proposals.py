@@ -19,7 +19,7 @@ from wraft.core.errors import (
     Stopped,
 )
 from wraft.core.state_machine.sessions import Outcome, SessionCommands, decode_session_commands
-from wraft.core.wire.proposals import (
+from wraft.core.wire.messages import (
     APPLIED,
     EXPIRED,
     FAILED,

@@ -4,7 +4,7 @@ from tests.unit.core.rig import Rig
 from wraft.core.driver.proposals import Proposals
 from wraft.core.errors import ClusterVersionTooLow, RaftError
 from wraft.core.state_machine.sessions import Outcome
-from wraft.core.wire.proposals import TOO_NEW, Answer, StateVersions, encode_versions
+from wraft.core.wire.messages import TOO_NEW, Answer, StateVersions, encode_versions
 
 
 def test_a_command_that_the_leader_may_refuse_has_its_own_batch() -> None:

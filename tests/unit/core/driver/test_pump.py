@@ -10,27 +10,33 @@ from msgspec.structs import replace
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.consensus.cluster.needed_peers import NeededPeers
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Input, Output, PeersChanged, Persisted, Proposed, Received
+from wraft.core.consensus.membership.needed_peers import NeededPeers
 from wraft.core.driver import admin
 from wraft.core.driver.proposals import MAX_SMALL_BATCHES
 from wraft.core.errors import InvariantBroken, Removed, Stopped, StorageFailed
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import Role
+from wraft.core.wire.codec import encode_header, encode_message
 from wraft.core.wire.entries import COMMAND, Entry
-from wraft.core.wire.header import Header, encode_header
-from wraft.core.wire.message_codec import encode_message
 from wraft.core.wire.messages import (
+    APPLIED,
+    STALE,
     AppendEntries,
     AppendReply,
+    Forward,
+    ForwardedChange,
+    ForwardedProposal,
+    ForwardReply,
     Greeting,
+    Header,
+    MembersChange,
+    OperationReply,
     ReadIndex,
     Removal,
 )
-from wraft.core.wire.operations import STALE, ForwardedChange, MembersChange, OperationReply
-from wraft.core.wire.proposals import APPLIED, Forward, ForwardedProposal, ForwardReply
 
 # --- steps --------------------------------------------------------------------------------------
 

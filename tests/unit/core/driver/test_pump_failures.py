@@ -6,9 +6,9 @@ from tests.unit.core.support import entry
 from wraft.core.consensus.effects import HeaderReceived, PeersChanged
 from wraft.core.errors import StateFailed
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
+from wraft.core.wire.codec import decode_header
 from wraft.core.wire.entries import HOLD, SKIP, Entry, EntryKind, name_entry
-from wraft.core.wire.header import Header, decode_header
-from wraft.core.wire.messages import AppendEntries
+from wraft.core.wire.messages import AppendEntries, Header
 
 
 def test_pending_reads_end_and_there_are_no_snapshots() -> None:

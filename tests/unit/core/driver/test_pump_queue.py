@@ -6,8 +6,7 @@ from tests.unit.core.rig import Rig
 from tests.unit.core.support import entry
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.wire.entries import NOOP, Entry
-from wraft.core.wire.messages import AppendEntries, Removal
-from wraft.core.wire.proposals import Forward
+from wraft.core.wire.messages import AppendEntries, Forward, Removal
 
 
 def test_a_follower_repeats_a_batch_until_it_is_applied() -> None:

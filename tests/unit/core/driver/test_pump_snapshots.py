@@ -7,16 +7,15 @@ import pytest
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import entry
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.log import Snapshot, decode_snapshot
+from wraft.core.consensus.snapshot_chunks import prepare_snapshot
 from wraft.core.errors import SessionExpired
-from wraft.core.log.snapshot import Snapshot, decode_snapshot, prepare_snapshot
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome, decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.wire.messages import AppendEntries, AppendReply, InstallSnapshot
-from wraft.core.wire.proposals import APPLIED, Forward
-from wraft.core.wire.record_codec import decode_record
-from wraft.core.wire.records import CheckpointRecord
+from wraft.core.wire.messages import APPLIED, AppendEntries, AppendReply, Forward, InstallSnapshot
+from wraft.core.wire.records import CheckpointRecord, decode_record
 
 
 def restored(data: bytes) -> object:

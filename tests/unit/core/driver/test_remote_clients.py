@@ -3,14 +3,23 @@
 from tests.unit.core.driver.client_rig import Client
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import entry
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.log import Snapshot
+from wraft.core.consensus.snapshot_chunks import prepare_snapshot
 from wraft.core.errors import SessionExpired
-from wraft.core.log.snapshot import Snapshot, prepare_snapshot
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.wire.messages import AppendEntries, InstallSnapshot
-from wraft.core.wire.proposals import APPLIED, NOT_LEADER, UNKNOWN, Answer, Forward, ForwardReply
+from wraft.core.wire.messages import (
+    APPLIED,
+    NOT_LEADER,
+    UNKNOWN,
+    Answer,
+    AppendEntries,
+    Forward,
+    ForwardReply,
+    InstallSnapshot,
+)
 
 DONE = Outcome(APPLIED, b"\xc0")
 

@@ -16,7 +16,7 @@ from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, KeyValue, K
 from wraft.core.state_machine.sessions import Outcome, decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Role
-from wraft.core.wire.proposals import APPLIED
+from wraft.core.wire.messages import APPLIED
 
 SECONDS = 10.0
 LATE = 1.0

@@ -5,10 +5,9 @@ from math import ceil
 import pytest
 
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.journal.compaction import Compaction, threshold_factor
-from wraft.core.log.restored import Restored
-from wraft.core.log.snapshot import Snapshot
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.state_machine import StateMachine
 

@@ -9,8 +9,9 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from tests.unit.core.support import entries, entry, sealed
-from wraft.core.configuration.configuration import Configuration, decode_configuration
+from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Checkpoint, Write
+from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.errors import JournalDamaged, UnsupportedVersion, WrongJournal
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import (
@@ -22,11 +23,8 @@ from wraft.core.journal.records import (
     synced_record,
     write_record,
 )
-from wraft.core.log.restored import Restored
-from wraft.core.log.snapshot import Snapshot
 from wraft.core.wire.entries import Entry
-from wraft.core.wire.record_codec import encode_record
-from wraft.core.wire.records import CheckpointRecord, Identity, Incarnation, Step
+from wraft.core.wire.records import CheckpointRecord, Identity, Incarnation, Step, encode_record
 
 
 class History:

@@ -9,15 +9,14 @@ from msgspec.structs import replace
 from tests.unit.core.cluster import A, B, C, eventually, items, member, three
 from tests.unit.core.storages import LossyStorage
 from tests.unit.core.support import configured
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.errors import JournalDamaged, RecoveryRefused, StorageFailed, WrongJournal
 from wraft.core.journal.records import bootstrap_record, first_record
 from wraft.core.journal.recovery import Recovery, recover_from_survivor, survey
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.types import NodeId, Role
-from wraft.core.wire.record_codec import decode_record, encode_record
-from wraft.core.wire.records import Incarnation, Step
+from wraft.core.wire.records import Incarnation, Step, decode_record, encode_record
 
 D, E = "d" * 16, "e" * 16
 

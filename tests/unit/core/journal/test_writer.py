@@ -4,14 +4,12 @@ from collections.abc import Callable
 
 from tests.unit.core.support import entry
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Checkpoint, Write
+from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.journal.writer import JournalWriter
-from wraft.core.log.restored import Restored
-from wraft.core.log.snapshot import Snapshot
 from wraft.core.memory import MemoryStorage
-from wraft.core.wire.record_codec import decode_record
-from wraft.core.wire.records import CheckpointRecord, Incarnation, Step
+from wraft.core.wire.records import CheckpointRecord, Incarnation, Step, decode_record
 
 Done = Callable[[Exception | None], None]
 

@@ -3,8 +3,9 @@
 import pytest
 from msgspec.structs import replace
 
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.log.snapshot import Snapshot, decode_snapshot, encode_snapshot, prepare_snapshot
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.log import Snapshot, decode_snapshot, encode_snapshot
+from wraft.core.consensus.snapshot_chunks import prepare_snapshot
 
 SNAPSHOT = Snapshot(7, 2, 3, Configuration.of("abc", "d"), b"state")
 

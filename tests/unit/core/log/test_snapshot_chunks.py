@@ -9,10 +9,14 @@ from hypothesis import given
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.log import Snapshot
+from wraft.core.consensus.snapshot_chunks import (
+    IncomingSnapshot,
+    OutgoingSnapshot,
+    prepare_snapshot,
+)
 from wraft.core.errors import UnsupportedVersion
-from wraft.core.log.snapshot import Snapshot, prepare_snapshot
-from wraft.core.log.snapshot_chunks import IncomingSnapshot, OutgoingSnapshot
 from wraft.core.wire.messages import InstallSnapshot
 
 SNAPSHOT = Snapshot(7, 2, 3, Configuration.of("abc", "d"), bytes(range(200)))

@@ -5,9 +5,9 @@ from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, alone
 from tests.unit.core.support import append, configured
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
-from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.errors import StorageFailed
 from wraft.core.observability.events import (
     Changes,
@@ -29,8 +29,14 @@ from wraft.core.observability.events import (
     StorageSlow,
 )
 from wraft.core.types import Role
-from wraft.core.wire.header import Header
-from wraft.core.wire.messages import AppendEntries, AppendReply, Greeting, Recovered, RequestVote
+from wraft.core.wire.messages import (
+    AppendEntries,
+    AppendReply,
+    Greeting,
+    Header,
+    Recovered,
+    RequestVote,
+)
 from wraft.core.wire.records import Incarnation
 
 

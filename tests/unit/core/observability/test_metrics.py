@@ -13,9 +13,8 @@ from wraft.core.observability.events import LeaderChanged, MessagesDropped, Role
 from wraft.core.observability.metrics import Histogram, Metrics
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import Role
-from wraft.core.wire.message_codec import encode_message
-from wraft.core.wire.messages import ReadIndex, VoteReply
-from wraft.core.wire.proposals import APPLIED, FAILED
+from wraft.core.wire.codec import encode_message
+from wraft.core.wire.messages import APPLIED, FAILED, ReadIndex, VoteReply
 
 VOTE = encode_message(VoteReply(1, granted=True, pre=False))
 READ = encode_message(ReadIndex(2**40))

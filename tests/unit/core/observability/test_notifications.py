@@ -8,7 +8,7 @@ from wraft.core.observability.events import Event, Halted, MemberRecovered, Memb
 from wraft.core.observability.notifications import Notifications
 from wraft.core.observability.status import Status
 from wraft.core.state_machine.keyvalue import KeyValueCommand, Put
-from wraft.core.wire.datagrams import Datagram, Datagrams
+from wraft.core.wire.messages import Datagram, Datagrams
 from wraft.core.wire.records import Incarnation
 
 

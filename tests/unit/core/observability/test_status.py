@@ -7,9 +7,9 @@ from msgspec.structs import replace
 from tests.unit.core.rig import Rig
 from tests.unit.core.roles import ROLES, follower
 from tests.unit.core.support import Member, append
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import HeaderReceived, PeersChanged, Proposed
-from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.driver.peer_headers import OtherCluster
 from wraft.core.observability.status import (
     PeerLogSummary,
@@ -19,8 +19,7 @@ from wraft.core.observability.status import (
     status_of_member,
 )
 from wraft.core.types import Role
-from wraft.core.wire.header import Header
-from wraft.core.wire.messages import AppendReply, Greeting, LogSummary
+from wraft.core.wire.messages import AppendReply, Greeting, Header, LogSummary
 from wraft.core.wire.records import Incarnation
 
 

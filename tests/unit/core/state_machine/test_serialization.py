@@ -8,7 +8,7 @@ from msgspec import DecodeError, Struct, ValidationError
 
 from wraft.core.errors import InvalidState
 from wraft.core.state_machine.serialization import serializer_of
-from wraft.core.wire.depth_limit import MAX_NESTING
+from wraft.core.wire.decoding import MAX_NESTING
 
 
 class AsStruct(Struct):

@@ -14,7 +14,7 @@ from wraft.core.state_machine.sessions import (
     decode_session_commands,
     encode_session_commands,
 )
-from wraft.core.wire.proposals import APPLIED, EXPIRED, FAILED, AnswerStatus
+from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED, AnswerStatus
 
 
 def batch(

@@ -13,8 +13,8 @@ from wraft.core.state_machine.sessions import (
     encode_session_commands,
 )
 from wraft.core.state_machine.state_machine import MAX_ERROR_CHARACTERS, StateMachine
-from wraft.core.wire.depth_limit import MAX_NESTING
-from wraft.core.wire.proposals import APPLIED, FAILED
+from wraft.core.wire.decoding import MAX_NESTING
+from wraft.core.wire.messages import APPLIED, FAILED
 
 DEEP = b"\x91" * 100_000
 

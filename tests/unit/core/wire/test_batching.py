@@ -7,9 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.core.wire.batching import ITEM_OVERHEAD, batches, fitting
 from wraft.core.wire.entries import Entry
-from wraft.core.wire.proposals import Answer, ForwardedProposal
+from wraft.core.wire.messages import ITEM_OVERHEAD, Answer, ForwardedProposal, batches, fitting
 
 
 def proposals(sizes: list[int]) -> list[ForwardedProposal]:

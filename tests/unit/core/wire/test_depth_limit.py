@@ -11,7 +11,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 from msgspec import Struct
 
-from wraft.core.wire.depth_limit import (
+from wraft.core.wire.decoding import (
     MAX_MESSAGE_NESTING,
     MAX_NESTING,
     is_too_deep,

@@ -4,16 +4,14 @@ import msgspec
 import pytest
 
 from wraft.core.errors import MalformedMessage, PeerError, UnsupportedVersion
-from wraft.core.wire.header import (
-    NO_HEADER,
-    UNNAMED,
-    Header,
+from wraft.core.wire.codec import (
     decode_header,
+    decode_message,
     encode_header,
+    encode_message,
     header_size,
 )
-from wraft.core.wire.message_codec import decode_message, encode_message
-from wraft.core.wire.messages import TimeoutNow
+from wraft.core.wire.messages import NO_HEADER, UNNAMED, Header, TimeoutNow
 
 HEADER = Header("c1", 1, "b", 500, 1000, 2, 3, False, 1, 7)
 BYTES = b"\x02\x12" + msgspec.msgpack.encode(["c1", 1, "b", 500, 1000, 2, 3, False, 1, 7])

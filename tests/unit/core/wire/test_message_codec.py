@@ -11,13 +11,23 @@ from msgspec import Struct
 
 from tests.unit.core.strategies import messages
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
-from wraft.core.wire import message_codec
-from wraft.core.wire.datagrams import Datagram, Datagrams
-from wraft.core.wire.depth_limit import MAX_MESSAGE_NESTING
+from wraft.core.wire import codec
+from wraft.core.wire.codec import decode_any_message, decode_message, encode_message
+from wraft.core.wire.decoding import MAX_MESSAGE_NESTING
 from wraft.core.wire.entries import Entry
-from wraft.core.wire.message_codec import decode_any_message, decode_message, encode_message
-from wraft.core.wire.messages import AppendEntries, AppendReply, Message, ReadIndex, VoteReply
-from wraft.core.wire.proposals import Answer, Forward, ForwardedProposal, ForwardReply
+from wraft.core.wire.messages import (
+    Answer,
+    AppendEntries,
+    AppendReply,
+    Datagram,
+    Datagrams,
+    Forward,
+    ForwardedProposal,
+    ForwardReply,
+    Message,
+    ReadIndex,
+    VoteReply,
+)
 
 DEEP = b"\x91" * 100_000 + b"\x01"
 """An array in an array, and so on."""
@@ -120,7 +130,7 @@ large = pytest.mark.parametrize(
 def test_the_slow_check_of_the_depth_is_not_needed(
     message: Message, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.delattr(message_codec, "is_too_deep")
+    monkeypatch.delattr(codec, "is_too_deep")
     assert decode_message(encode_message(message)) == message
 
 

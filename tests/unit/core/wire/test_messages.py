@@ -6,17 +6,28 @@ import msgspec
 import pytest
 
 from tests.unit.core.documents import documented, fields_of, tag_of
-from wraft.core.wire.datagrams import Datagram, Datagrams
 from wraft.core.wire.entries import NOOP, Entry
 from wraft.core.wire.messages import (
+    APPLIED,
+    NOT_LEADER,
+    STALE,
     Acknowledged,
+    Answer,
     AnyMessage,
     AppendEntries,
     AppendReply,
+    Datagram,
+    Datagrams,
+    Forward,
+    ForwardedChange,
+    ForwardedProposal,
+    ForwardReply,
     Greeting,
     InstallSnapshot,
     LogSummary,
     LogSurvey,
+    MembersChange,
+    OperationReply,
     ReadIndex,
     ReadIndexReply,
     Recovered,
@@ -24,22 +35,8 @@ from wraft.core.wire.messages import (
     RequestVote,
     SnapshotReply,
     TimeoutNow,
-    VoteReply,
-)
-from wraft.core.wire.operations import (
-    STALE,
-    ForwardedChange,
-    MembersChange,
-    OperationReply,
     TransferRequest,
-)
-from wraft.core.wire.proposals import (
-    APPLIED,
-    NOT_LEADER,
-    Answer,
-    Forward,
-    ForwardedProposal,
-    ForwardReply,
+    VoteReply,
 )
 
 FORMS: list[tuple[AnyMessage, object]] = [

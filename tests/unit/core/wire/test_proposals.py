@@ -1,6 +1,6 @@
 """What a refusal says about the members' versions."""
 
-from wraft.core.wire.proposals import StateVersions, decode_versions, encode_versions
+from wraft.core.wire.messages import StateVersions, decode_versions, encode_versions
 
 
 def test_versions_are_readable_or_unknown() -> None:

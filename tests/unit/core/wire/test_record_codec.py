@@ -12,8 +12,14 @@ from tests.unit.core.documents import documented, fields_of, tag_of
 from tests.unit.core.strategies import records
 from tests.unit.core.support import sealed
 from wraft.core.errors import JournalDamaged, UnsupportedVersion
-from wraft.core.wire.record_codec import decode_record, encode_record
-from wraft.core.wire.records import CheckpointRecord, Identity, Record, Step
+from wraft.core.wire.records import (
+    CheckpointRecord,
+    Identity,
+    Record,
+    Step,
+    decode_record,
+    encode_record,
+)
 
 DEEP = b"\x91" * 100_000 + b"\x01"
 """An array in an array, and so on."""

@@ -7,9 +7,8 @@ from collections.abc import Callable
 
 import pytest
 
-from wraft.core.wire.header import Header, encode_header
-from wraft.core.wire.message_codec import encode_message
-from wraft.core.wire.messages import AppendEntries, Greeting, RequestVote
+from wraft.core.wire.codec import encode_header, encode_message
+from wraft.core.wire.messages import AppendEntries, Greeting, Header, RequestVote
 from wraft.node.member.network import Network
 from wraft.node.process import existing_cluster
 from wraft.node.process.existing_cluster import find_cluster

@@ -3,7 +3,7 @@
 from msgspec.structs import replace
 
 from tests.unit.testing.invariants.support import ABC, entry
-from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.types import next_generation
 from wraft.core.wire.entries import CONFIGURATION
 from wraft.core.wire.records import Step

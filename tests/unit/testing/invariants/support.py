@@ -5,10 +5,10 @@ from math import inf
 from msgspec import Struct
 
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output, Write
-from wraft.core.log.log import Log
-from wraft.core.log.progress import PeerProgress
+from wraft.core.consensus.log import Log
+from wraft.core.consensus.progress import PeerProgress
 from wraft.core.types import Role
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.records import Step

@@ -12,9 +12,9 @@ from tests.unit.testing.invariants.support import (
     leader,
     wrote,
 )
-from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import Checkpoint, Output, Send
-from wraft.core.log.snapshot import Snapshot
+from wraft.core.consensus.log import Snapshot
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import AppendReply, Message, Removal, VoteReply
 from wraft.testing.invariants import InvariantViolated

@@ -1,8 +1,15 @@
 import pytest
 
 from tests.unit.testing.invariants.support import durable, entry
-from wraft.core.wire.messages import AppendEntries, AppendReply, Message, RequestVote, VoteReply
-from wraft.core.wire.proposals import Forward, ForwardReply
+from wraft.core.wire.messages import (
+    AppendEntries,
+    AppendReply,
+    Forward,
+    ForwardReply,
+    Message,
+    RequestVote,
+    VoteReply,
+)
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.persistence import DurableBeforeSend
 

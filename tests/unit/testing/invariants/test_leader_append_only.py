@@ -10,7 +10,7 @@ from tests.unit.testing.invariants.support import (
     wrote,
 )
 from wraft.core.consensus.effects import Output
-from wraft.core.log.log import Log
+from wraft.core.consensus.log import Log
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.logs import LeaderAppendOnly
 

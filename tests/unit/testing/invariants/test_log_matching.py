@@ -8,7 +8,7 @@ from tests.unit.testing.invariants.support import (
     log,
     wrote,
 )
-from wraft.core.log.log import Log
+from wraft.core.consensus.log import Log
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.logs import LogMatching
 

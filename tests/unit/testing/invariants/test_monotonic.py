@@ -1,8 +1,7 @@
 import pytest
 
 from tests.unit.testing.invariants.support import NOTHING, FakeMember, durable, log
-from wraft.core.wire.messages import AppendEntries, AppendReply, Message, RequestVote
-from wraft.core.wire.proposals import ForwardReply
+from wraft.core.wire.messages import AppendEntries, AppendReply, ForwardReply, Message, RequestVote
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.persistence import Monotonic
 

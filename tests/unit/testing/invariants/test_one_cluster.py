@@ -1,7 +1,7 @@
 import pytest
 
 from tests.unit.testing.invariants.support import NOTHING, FakeMember
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.membership import OneCluster
 

@@ -8,8 +8,8 @@ from tests.unit.testing.invariants.support import (
     log,
 )
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.log.progress import PeerProgress
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.progress import PeerProgress
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.promptness import Promptness
 

@@ -10,9 +10,8 @@ from tests.unit.testing.invariants.support import (
     log,
     wrote,
 )
-from wraft.core.configuration.configuration import Configuration, encode_configuration
-from wraft.core.log.log import Log
-from wraft.core.log.snapshot import Snapshot
+from wraft.core.consensus.configuration import Configuration, encode_configuration
+from wraft.core.consensus.log import Log, Snapshot
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.durable import Durable

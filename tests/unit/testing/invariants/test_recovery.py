@@ -1,7 +1,7 @@
 import pytest
 
 from tests.unit.testing.invariants.generations import recovered
-from wraft.core.log.restored import Restored
+from wraft.core.consensus.log import Restored
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.membership import check_recovery
 

@@ -3,10 +3,18 @@
 import msgspec
 import pytest
 
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.wire.entries import COMMAND, Entry
-from wraft.core.wire.messages import AppendEntries, AppendReply, Message
-from wraft.core.wire.proposals import APPLIED, Answer, Forward, ForwardedProposal, ForwardReply
+from wraft.core.wire.messages import (
+    APPLIED,
+    Answer,
+    AppendEntries,
+    AppendReply,
+    Forward,
+    ForwardedProposal,
+    ForwardReply,
+    Message,
+)
 from wraft.testing.scripts import notation
 
 

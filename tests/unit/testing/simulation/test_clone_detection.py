@@ -1,7 +1,7 @@
 import pytest
 
 from tests.unit.testing.simulation.support import WITH_CLONES, raft_of
-from wraft.core.wire.message_codec import encode_message
+from wraft.core.wire.codec import encode_message
 from wraft.core.wire.messages import AppendEntries, Message, RequestVote, TimeoutNow, VoteReply
 from wraft.testing.simulation.profiles import Profile
 from wraft.testing.simulation.world import SimulatedWorld

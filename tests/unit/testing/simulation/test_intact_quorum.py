@@ -2,7 +2,7 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.testing.simulation.support import raft_of, running
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.profiles import Profile
 

@@ -1,4 +1,4 @@
-from wraft.core.wire.message_codec import encode_message
+from wraft.core.wire.codec import encode_message
 from wraft.core.wire.messages import AppendReply, Message, VoteReply
 from wraft.testing.simulation.network import Network
 from wraft.testing.simulation.profiles import Profile

@@ -110,7 +110,7 @@ OLD_TERM: Final = Lesson(
             leads("5", 5),
             "S5 is back. Its last entry is of term 3, which is newer than x of term 2. So S3 and "
             "S4 vote for it, although they have x and it has not.",
-            source="wraft.core.log.log:Log.is_up_to_date",
+            source="wraft.core.consensus.log:Log.is_up_to_date",
         ),
         Moment(
             both(lacks("345", "x"), settled),
@@ -149,20 +149,20 @@ MEMBERSHIP: Final = Lesson(
             has("4", "x"),
             "First they get the log without a vote. If they had a vote at once, a majority would "
             "wait for members that have nothing yet.",
-            source="wraft.core.consensus.cluster.membership:_advance_change",
+            source="wraft.core.consensus.membership.changes:_advance_change",
         ),
         Moment(
             lambda world: any(raft.configuration.is_joint for raft in world.running().values()),
             "They have caught up. Members learn of the change at different times, so for a while "
             "every decision needs two majorities: one of the old three, one of the new five. "
             "Otherwise two leaders could be elected in one term.",
-            source="wraft.core.configuration.quorum:quorum_value",
+            source="wraft.core.consensus.quorum:quorum_value",
         ),
         Moment(
             both(voters("12345"), settled),
             "Both majorities have agreed, and the five decide alone. Now the cluster survives the "
             "failure of any two members.",
-            source="wraft.core.configuration.configuration:Configuration.leave_joint",
+            source="wraft.core.consensus.configuration:Configuration.leave_joint",
         ),
     ),
     scenario=Scenario(voters=("1", "2", "3")),

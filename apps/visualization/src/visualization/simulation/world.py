@@ -13,16 +13,14 @@ from msgspec import Struct
 from visualization.simulation.actions import Action
 from visualization.simulation.network import Flight, Network
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import Input, OperationRequested, Proposed, Received
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import NodeId, Role
+from wraft.core.wire.codec import decode_message, encode_message
 from wraft.core.wire.entries import CONFIGURATION, Entry
-from wraft.core.wire.message_codec import decode_message, encode_message
-from wraft.core.wire.messages import Message
-from wraft.core.wire.operations import ForwardedChange, MembersChange
-from wraft.core.wire.record_codec import encode_record
-from wraft.core.wire.records import Step
+from wraft.core.wire.messages import ForwardedChange, MembersChange, Message
+from wraft.core.wire.records import Step, encode_record
 from wraft.testing.scripts.member import ScriptedMember
 
 MEMBERS: Final = ("1", "2", "3", "4", "5")

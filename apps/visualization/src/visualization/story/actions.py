@@ -58,7 +58,7 @@ def _on_write(event: Event, _: Action) -> Happening:
 
 def _on_members(event: Event, action: Action) -> Happening:
     text = f"{name(event.member)} is asked to make {names(action.target)} the voters."
-    return Happening(text, "wraft.core.consensus.cluster.membership:on_change")
+    return Happening(text, "wraft.core.consensus.membership.changes:on_change")
 
 
 _SPECIAL: Final[Mapping[str, Callable[[Event, Action], Happening]]] = {

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 from visualization.simulation.world import MemberStep
 from visualization.story.words import Happening, entry, name, names
-from wraft.core.configuration.quorum import quorum_value
+from wraft.core.consensus.quorum import quorum_value
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import NodeId, Role
 from wraft.core.wire.entries import Entry

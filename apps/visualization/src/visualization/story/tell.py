@@ -12,12 +12,12 @@ from wraft.core.types import NodeId, Role
 from wraft.core.wire.messages import (
     AppendEntries,
     AppendReply,
+    Forward,
     Message,
     RequestVote,
     TimeoutNow,
     VoteReply,
 )
-from wraft.core.wire.proposals import Forward
 
 
 def tell(world: World, event: Event) -> list[Happening]:
@@ -93,7 +93,7 @@ def _on_configuration(event: MemberStep) -> Iterator[Happening]:
     new = after.configuration
     if new == before.configuration or after.role is not Role.LEADER:
         return
-    me, source = name(event.member), "wraft.core.consensus.cluster.membership:reconfigure"
+    me, source = name(event.member), "wraft.core.consensus.membership.changes:reconfigure"
     if new.is_joint:
         text = f"{me} adds a joint configuration. From now on a decision needs two majorities: one "
         text += f"of {names(new.outgoing)}, and one of {names(new.voters)}."

@@ -10,7 +10,7 @@ from wraft.core.driver.driver import Driver
 from wraft.core.driver.operations import Done
 from wraft.core.errors import RaftError, StateFailed, Stopped
 from wraft.core.types import Index, NodeId
-from wraft.core.wire.operations import MembersChange
+from wraft.core.wire.messages import MembersChange
 
 
 class Admin:

@@ -91,7 +91,7 @@ class Config(Struct, frozen=True, kw_only=True):
     """Up to how many voters the cluster grows by itself. It must be odd."""
     voter_priority: int = 2
     """How suitable this member is as a voter: the leader prefers higher values
-    (``configuration.automatic_membership``). A process has 2, a browser window 1, and a phone on
+    (``consensus.membership.automatic``). A process has 2, a browser window 1, and a phone on
     battery 0."""
     max_members: int = 128
     """How many voters and learners a leader accepts by itself. It sends messages to each of them:

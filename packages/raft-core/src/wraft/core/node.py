@@ -20,8 +20,9 @@ from wraft.core.checks import check_bootstrap, check_methods, check_node_id, che
 from wraft.core.clients import ClientPort
 from wraft.core.config import Config
 from wraft.core.consensus.effects import PeersChanged
+from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
-from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.driver import admin
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue, QueuedCommand
@@ -45,7 +46,6 @@ from wraft.core.interfaces import (
     Transport,
 )
 from wraft.core.journal.startup import open_journal, record_start
-from wraft.core.log.restored import Restored
 from wraft.core.observability.events import Event
 from wraft.core.observability.metrics import Metrics
 from wraft.core.observability.notifications import Notifications
@@ -53,7 +53,7 @@ from wraft.core.observability.status import Status, status_of_member
 from wraft.core.state_machine.sessions import MAX_RESULT_BYTES, Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId, RequestId, Role
-from wraft.core.wire.datagrams import MAX_DATAGRAM_BYTES
+from wraft.core.wire.messages import MAX_DATAGRAM_BYTES
 
 Command = TypeVar("Command")
 Result = TypeVar("Result")
@@ -79,7 +79,7 @@ class Node(Generic[Command, Result]):
         ever do this. All others wait until a leader adds them
     :param bootstrap_expect: start a new cluster together with others, as soon as this number of
         members are connected, an odd one. Give it to all of them, and to no more: see
-        ``consensus.cluster.bootstrap``. Without effect on a member of a cluster. Excludes
+        ``consensus.membership.bootstrap``. Without effect on a member of a cluster. Excludes
         ``bootstrap``
     :param queue: stores the commands of ``enqueue``; without it they do not survive a restart
     :param refusal: returns why the result of a queued command is a refusal, or "". Then the command

@@ -51,7 +51,7 @@ def name_of(node_id: NodeId) -> str:
     A name outlives the member's storage. The id of a named member is the name, a hyphen and 8
     random hexadecimal digits, like "db1-9c81d2e0". With an empty storage the member starts again
     under a new id with the same name. The leader lets it take the place of the old one, once that
-    is gone (``configuration.automatic_membership``).
+    is gone (``consensus.membership.automatic``).
     """
     match = _NAMED.fullmatch(node_id)
     return "" if match is None else match[1]

@@ -6,10 +6,10 @@ Its records are durable at once, so the coroutines of ``wraft.core.journal`` nev
 from collections.abc import Callable, Coroutine
 from typing import Any, TypeVar
 
+from wraft.core.consensus.log import Restored
 from wraft.core.interfaces import Journal
 from wraft.core.journal.recovery import Recovery, recover_from_survivor
 from wraft.core.journal.startup import record_start
-from wraft.core.log.restored import Restored
 from wraft.core.types import NodeId
 
 T = TypeVar("T")

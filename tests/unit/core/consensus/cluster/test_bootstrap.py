@@ -1,13 +1,12 @@
 """Several new members start one cluster together."""
 
 from tests.unit.core.support import ABC, Member, only, sent
-from wraft.core.configuration.configuration import Configuration, decode_configuration
-from wraft.core.consensus.cluster.bootstrap import missing_members
+from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import HeaderReceived, Output, PeersChanged
-from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.consensus.membership.bootstrap import missing_members
+from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.types import Role
-from wraft.core.wire.header import Header
-from wraft.core.wire.messages import RequestVote, VoteReply
+from wraft.core.wire.messages import Header, RequestVote, VoteReply
 
 
 def new_member(connected: str = "bc", count: int = 3) -> Member:

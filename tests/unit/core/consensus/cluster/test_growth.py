@@ -15,8 +15,7 @@ from tests.unit.core.changes import (
 from tests.unit.core.support import Member, only
 from wraft.core.config import Config
 from wraft.core.consensus.effects import OperationRequested
-from wraft.core.wire.messages import AppendEntries, AppendReply
-from wraft.core.wire.operations import TransferRequest
+from wraft.core.wire.messages import AppendEntries, AppendReply, TransferRequest
 
 
 def test_a_cluster_grows_from_one_to_three_voters() -> None:

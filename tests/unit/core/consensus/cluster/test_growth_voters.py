@@ -13,11 +13,10 @@ from tests.unit.core.changes import (
 )
 from tests.unit.core.support import Member
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import HeaderReceived
 from wraft.core.types import NodeId, Role
-from wraft.core.wire.header import Header
-from wraft.core.wire.messages import AppendReply
+from wraft.core.wire.messages import AppendReply, Header
 
 CONFIG = Config(replacement_timeout=5.0, learner_timeout=1000.0, voter_priority=1)
 WINDOW, PROCESS = Header(voter_priority=1), Header(voter_priority=2)

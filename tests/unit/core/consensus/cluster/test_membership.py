@@ -18,16 +18,16 @@ from tests.unit.core.changes import (
 )
 from tests.unit.core.support import Member, sent
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import ApplyFailed, OperationRequested, Proposed
 from wraft.core.types import Role
 from wraft.core.wire.entries import HOLD
-from wraft.core.wire.messages import AppendReply
-from wraft.core.wire.operations import (
+from wraft.core.wire.messages import (
     DONE,
     REFUSED,
     STALE,
     TRY_AGAIN,
+    AppendReply,
     OperationReply,
     TransferRequest,
 )

@@ -5,11 +5,10 @@ from msgspec.structs import replace
 from tests.unit.core.changes import HEARTBEAT, connect, reply
 from tests.unit.core.support import ABC, Member
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration, decode_configuration
+from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import HeaderReceived, OperationRequested, Output
 from wraft.core.wire.entries import CONFIGURATION
-from wraft.core.wire.header import Header
-from wraft.core.wire.operations import DONE, REFUSED, ForwardedChange, MembersChange
+from wraft.core.wire.messages import DONE, REFUSED, ForwardedChange, Header, MembersChange
 
 
 def leader(version: int = 2, config: Config | None = None, peers: str = "bc") -> Member:

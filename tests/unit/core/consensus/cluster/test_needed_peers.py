@@ -3,9 +3,9 @@
 import pytest
 
 from tests.unit.core.support import Member
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.consensus.cluster.needed_peers import SMALL_CLUSTER, NeededPeers, needed_peers
-from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.membership.needed_peers import SMALL_CLUSTER, NeededPeers, needed_peers
+from wraft.core.consensus.state import ExpectedBootstrap
 
 LARGE = Configuration.of("abc", "defghijkl")
 ALL = NeededPeers(None, accept_others=True)

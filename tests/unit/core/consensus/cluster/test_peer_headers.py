@@ -6,16 +6,16 @@ from msgspec.structs import replace
 from tests.unit.core.changes import HEARTBEAT, appended, connect, members_of, of, single_voter
 from tests.unit.core.support import Member, append
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.consensus.cluster.peer_headers import (
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.effects import HeaderReceived
+from wraft.core.consensus.membership.other_clusters import (
     are_separate,
     is_welcome,
     own_header,
     why_refused,
 )
-from wraft.core.consensus.effects import HeaderReceived
 from wraft.core.types import next_generation
-from wraft.core.wire.header import UNNAMED, Header
+from wraft.core.wire.messages import UNNAMED, Header
 
 IN_CLUSTER = replace(Configuration.of("a"), cluster="c1")
 

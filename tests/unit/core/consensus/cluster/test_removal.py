@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from tests.unit.core.roles import follower
 from tests.unit.core.support import Member, append, configured, sent
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output
 from wraft.core.types import Role, next_generation
 from wraft.core.wire.messages import (

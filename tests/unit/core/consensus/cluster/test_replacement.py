@@ -4,8 +4,7 @@ from msgspec.structs import replace
 
 from tests.unit.core.changes import HEARTBEAT
 from tests.unit.core.support import Member, append, sent
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.consensus.cluster.replacement import has_data, notice_for_empty
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     HeaderReceived,
     OperationRequested,
@@ -13,10 +12,9 @@ from wraft.core.consensus.effects import (
     PeersChanged,
     SnapshotTaken,
 )
+from wraft.core.consensus.membership.other_clusters import has_data, notice_for_empty
 from wraft.core.types import NodeId
-from wraft.core.wire.header import Header
-from wraft.core.wire.messages import Removal
-from wraft.core.wire.operations import ForwardedChange, MembersChange
+from wraft.core.wire.messages import ForwardedChange, Header, MembersChange, Removal
 from wraft.core.wire.records import Incarnation
 
 

@@ -3,9 +3,7 @@
 from tests.unit.core.changes import HEARTBEAT, connect
 from tests.unit.core.support import ABC, Member, append, entry, indexes, sent
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.consensus.cluster.peer_headers import own_header
-from wraft.core.consensus.cluster.skipped_entries import commit_index_for
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     ApplyFailed,
     HeaderReceived,
@@ -13,10 +11,11 @@ from wraft.core.consensus.effects import (
     Proposed,
     SnapshotTaken,
 )
+from wraft.core.consensus.faults.state_versions import commit_index_for
+from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.types import NodeId, Role
 from wraft.core.wire.entries import HOLD, NOOP, SKIP, Entry, EntryKind, name_entry, named_entry
-from wraft.core.wire.header import Header
-from wraft.core.wire.messages import AppendEntries, AppendReply
+from wraft.core.wire.messages import AppendEntries, AppendReply, Header
 from wraft.core.wire.records import Incarnation
 
 DEEP = 4

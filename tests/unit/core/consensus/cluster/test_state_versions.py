@@ -6,17 +6,24 @@ from msgspec.structs import replace
 from tests.unit.core.changes import HEARTBEAT, connect
 from tests.unit.core.support import ABC, Member, append, entry, only, request_vote, sent
 from wraft.core.config import Config
-from wraft.core.consensus.cluster.state_versions import outdated_members, why_no_upgrade
 from wraft.core.consensus.effects import (
     ApplyFailed,
     HeaderReceived,
     Output,
     Proposed,
 )
+from wraft.core.consensus.faults.state_versions import outdated_members, why_no_upgrade
 from wraft.core.types import Role
-from wraft.core.wire.header import Header
-from wraft.core.wire.messages import AppendEntries, RequestVote, TimeoutNow, VoteReply
-from wraft.core.wire.proposals import TOO_NEW, StateVersions, decode_versions
+from wraft.core.wire.messages import (
+    TOO_NEW,
+    AppendEntries,
+    Header,
+    RequestVote,
+    StateVersions,
+    TimeoutNow,
+    VoteReply,
+    decode_versions,
+)
 
 BLOCKED = Header(can_apply=False)
 

@@ -3,7 +3,7 @@
 from tests.unit.core.roles import follower
 from tests.unit.core.support import Member
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 
 of = Configuration.of
 

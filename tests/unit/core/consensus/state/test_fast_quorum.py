@@ -4,8 +4,8 @@ from math import inf
 
 import pytest
 
-from wraft.core.consensus.state.fast_quorum import SMOOTHING, FastQuorum, ResponseTime
-from wraft.core.log.progress import PeerProgress
+from wraft.core.consensus.leadership import SMOOTHING, FastQuorum, ResponseTime
+from wraft.core.consensus.progress import PeerProgress
 
 
 def replied(after: float) -> ResponseTime:

@@ -2,7 +2,7 @@
 
 from math import inf
 
-from wraft.core.consensus.state.pending_writes import CHECKPOINT_FACTOR, PendingWrites
+from wraft.core.consensus.pending_writes import CHECKPOINT_FACTOR, PendingWrites
 
 
 def pending() -> PendingWrites:

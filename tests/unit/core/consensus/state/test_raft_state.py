@@ -8,17 +8,21 @@ import pytest
 from tests.unit.core.roles import follower
 from tests.unit.core.support import ABC, Member, configured, entries, entry, terms
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Proposed
-from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
-from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.consensus.log import Restored, Snapshot
+from wraft.core.consensus.state import ExpectedBootstrap, RaftState
 from wraft.core.errors import InvariantBroken
-from wraft.core.log.restored import Restored
-from wraft.core.log.snapshot import Snapshot
 from wraft.core.types import Role
-from wraft.core.wire.header import Header
-from wraft.core.wire.operations import DONE, OperationReply
-from wraft.core.wire.proposals import NOT_LEADER, UNKNOWN, Answer, ForwardReply
+from wraft.core.wire.messages import (
+    DONE,
+    NOT_LEADER,
+    UNKNOWN,
+    Answer,
+    ForwardReply,
+    Header,
+    OperationReply,
+)
 
 of = Configuration.of
 SNAPSHOT = Snapshot(9, 3, 8, of("abcd"), b"state")

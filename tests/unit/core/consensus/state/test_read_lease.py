@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.core.config import MAX_LEASE, Config
-from wraft.core.consensus.state.read_lease import ReadLease
+from wraft.core.consensus.leadership import ReadLease
 
 LENGTH = 1.0
 

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from tests.unit.core.support import Member, request_vote, sent
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.types import Role
 from wraft.core.wire.messages import AppendReply, VoteReply
 

@@ -1,6 +1,6 @@
 """Reads that wait, and the rounds that peers have acknowledged."""
 
-from wraft.core.consensus.state.read_rounds import ReadRounds
+from wraft.core.consensus.leadership import ReadRounds
 
 
 def test_a_peer_acknowledges_the_latest_round_that_has_started() -> None:

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.unit.core.support import ABC, Member
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.wire.records import Incarnation
 
 of = Configuration.of

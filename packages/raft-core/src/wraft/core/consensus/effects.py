@@ -5,14 +5,11 @@ from typing import TypeAlias
 
 from msgspec import Struct
 
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.log.snapshot import Snapshot
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.log import Snapshot
 from wraft.core.types import Index, NodeId, RequestId, Role, Term, WriteId
 from wraft.core.wire.entries import Entry
-from wraft.core.wire.header import Header
-from wraft.core.wire.messages import LogSurvey, Message
-from wraft.core.wire.operations import Operation, OperationReply
-from wraft.core.wire.proposals import Answer
+from wraft.core.wire.messages import Answer, Header, LogSurvey, Message, Operation, OperationReply
 from wraft.core.wire.records import Incarnation
 
 # --- inputs -------------------------------------------------------------------------------------
@@ -70,7 +67,7 @@ class Applied(Struct, frozen=True):
 
 
 class ApplyFailed(Struct, frozen=True):
-    """The state cannot apply an entry or a snapshot (``consensus.cluster.state_versions``).
+    """The state cannot apply an entry or a snapshot (``consensus.faults.state_versions``).
 
     It contains all entries up to ``applied_index``, and gets no more until the next start. 0: this
     is not known. ``exhausted``: there was no more memory or stack. Then it gets more if all members
@@ -95,7 +92,7 @@ class PeersChanged(Struct, frozen=True):
 
 
 class HeaderReceived(Struct, frozen=True):
-    """A peer says something else about itself than before (``consensus.cluster.peer_headers``)."""
+    """A peer says something else about itself than before (``membership.other_clusters``)."""
 
     peer: NodeId
     header: Header
@@ -121,7 +118,7 @@ class StepDown(Struct, frozen=True):
 
 
 class CloneDetected(Struct, frozen=True):
-    """This member's journal is, or may be, an older copy (``consensus.clone_recovery``)."""
+    """This member's journal is, or may be, an older copy (``consensus.faults.clones``)."""
 
 
 Input: TypeAlias = (

@@ -2,10 +2,10 @@
 
 from math import inf
 
-from wraft.core.configuration.quorum import Vote, vote_result
 from wraft.core.consensus import leader
-from wraft.core.consensus.cluster import bootstrap
-from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.consensus.membership import bootstrap
+from wraft.core.consensus.quorum import Vote, vote_result
+from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId, Role
 from wraft.core.wire.messages import RequestVote, VoteReply
 
@@ -18,7 +18,7 @@ def on_election_timeout(raft: RaftState) -> None:
         if raft.can_apply or raft.has_waited:
             campaign(raft)
             return
-        # A voter that can apply the log may win meanwhile (``consensus.cluster.state_versions``).
+        # A voter that can apply the log may win meanwhile (``consensus.faults.state_versions``).
         raft.become_follower(raft.term, None)
         raft.has_waited = True
         raft.reset_election_timer()

@@ -4,23 +4,24 @@ from collections.abc import Sequence
 from math import inf
 from typing import Final
 
-from wraft.core.configuration.configuration import is_configuration
+from wraft.core.consensus.configuration import is_configuration
 from wraft.core.consensus.effects import Proposed
-from wraft.core.consensus.state.raft_state import RaftState
-from wraft.core.log.log import follow
+from wraft.core.consensus.log import follow
+from wraft.core.consensus.state import RaftState
 from wraft.core.types import FOLLOWER, LEADER, NodeId
-from wraft.core.wire.batching import batches
 from wraft.core.wire.entries import CONFIGURATION, Entry
-from wraft.core.wire.messages import AppendEntries, AppendReply
-from wraft.core.wire.proposals import (
+from wraft.core.wire.messages import (
     APPLIED,
     FAILED,
     NOT_LEADER,
     TOO_NEW,
     Answer,
+    AppendEntries,
+    AppendReply,
     Forward,
     ForwardedProposal,
     ForwardReply,
+    batches,
 )
 
 _FINAL: Final = (APPLIED, FAILED, TOO_NEW)

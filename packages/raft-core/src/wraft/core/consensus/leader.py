@@ -3,23 +3,24 @@
 from collections.abc import Sequence
 from math import inf
 
-from wraft.core.configuration.quorum import quorum_value
-from wraft.core.consensus import idle_heartbeats, leadership_transfer, read_index, replication
-from wraft.core.consensus.cluster import membership, removal, replacement, skipped_entries
-from wraft.core.consensus.cluster.state_versions import refuse_too_new
+from wraft.core.consensus import idle_heartbeats, reads, replication, transfer
 from wraft.core.consensus.effects import Proposed
-from wraft.core.consensus.state.fast_quorum import FastQuorum
-from wraft.core.consensus.state.raft_state import RaftState
-from wraft.core.log.progress import REPLICATE
+from wraft.core.consensus.faults import state_versions
+from wraft.core.consensus.faults.state_versions import refuse_too_new
+from wraft.core.consensus.leadership import FastQuorum
+from wraft.core.consensus.membership import changes, other_clusters, removal
+from wraft.core.consensus.progress import REPLICATE
+from wraft.core.consensus.quorum import quorum_value
+from wraft.core.consensus.state import RaftState
 from wraft.core.types import LEADER, NodeId
-from wraft.core.wire.batching import batches
 from wraft.core.wire.entries import COMMAND, NOOP, Entry
-from wraft.core.wire.proposals import (
+from wraft.core.wire.messages import (
     NOT_LEADER,
     OVERLOADED,
     Answer,
     ForwardedProposal,
     ForwardReply,
+    batches,
 )
 
 
@@ -31,9 +32,9 @@ def start_term(raft: RaftState) -> None:
     raft.reconsider = True
     raft.log_summaries.clear()
     raft.term_start = raft.log.last_index + 1
-    read_index.start_term(raft)
+    reads.start_term(raft)
     raft.append((Entry(raft.term_start, raft.term, NOOP, b""),))
-    membership.update_progress(raft)
+    changes.update_progress(raft)
     idle_heartbeats.on_activity(raft)
 
 
@@ -47,26 +48,26 @@ def on_step_end(raft: RaftState) -> None:
             raft.become_follower(raft.term, None)
             return
         idle_heartbeats.schedule_heartbeat(raft)
-        read_index.on_heartbeat(raft)
+        reads.on_heartbeat(raft)
         raft.reconsider = True
         for progress in raft.progress.values():
             if progress.state is REPLICATE:
                 progress.paused = False
     if raft.reconsider:
         raft.reconsider = False
-        membership.reconfigure(raft)
+        changes.reconfigure(raft)
         if raft.role is not LEADER:
             return
     if raft.transfer is not None:
-        leadership_transfer.advance(raft, raft.transfer, heartbeat=heartbeat)
+        transfer.advance(raft, raft.transfer, heartbeat=heartbeat)
         if raft.role is not LEADER:
             return
     if heartbeat and raft.tombstones:
         removal.notify_removed(raft, raft.tombstones & raft.connected)
     if heartbeat:
-        replacement.notify_replaced(raft)
+        other_clusters.notify_replaced(raft)
     replication.replicate(raft, heartbeat=heartbeat)
-    read_index.confirm(raft)
+    reads.confirm(raft)
 
 
 def _hears_quorum(raft: RaftState) -> bool:
@@ -102,7 +103,7 @@ def on_proposals(
     Refuses those that exceed the limit of uncommitted bytes, those that are too large for a
     message, since the proposer's own limit may be higher, and those that some members cannot apply.
     Refuses all during a leadership transfer, because the successor could never catch up, and if
-    this leader is no longer a voter (``consensus.cluster.skipped_entries``). Skips a repetition of
+    this leader is no longer a voter (``consensus.faults.state_versions``). Skips a repetition of
     a proposal that is in the log.
     """
     if raft.transfer is not None or raft.node_id not in raft.configuration.all_voters:
@@ -155,7 +156,7 @@ def on_applied(raft: RaftState, answers: Sequence[tuple[NodeId, Answer]]) -> Non
         progress = raft.progress.get(peer)
         commit = 0
         if progress is not None:
-            commit = min(skipped_entries.commit_index_for(raft, peer), progress.match_index)
+            commit = min(state_versions.commit_index_for(raft, peer), progress.match_index)
         for batch in batches(results, raft.config.max_append_bytes):
             reply = ForwardReply(raft.term, commit, batch)
             raft.send((peer,), reply, durable=raft.role is not LEADER)

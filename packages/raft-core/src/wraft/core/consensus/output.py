@@ -2,10 +2,10 @@
 
 from math import inf
 
-from wraft.core.consensus.cluster import skipped_entries
-from wraft.core.consensus.cluster.replacement import notify_replaced
 from wraft.core.consensus.effects import Checkpoint, Output, Resolved, Send, Write
-from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.consensus.faults import state_versions
+from wraft.core.consensus.membership.other_clusters import notify_replaced
+from wraft.core.consensus.state import RaftState
 from wraft.core.types import FOLLOWER, LEADER, Index
 from wraft.core.wire.messages import AppendReply
 
@@ -126,7 +126,7 @@ def _take_applicable(raft: RaftState, out: Output) -> None:
         raft.incoming = None  # The entries themselves arrived before the snapshot.
     limit = min(raft.commit_index, raft.pending_writes.durable_index)
     if raft.skip_entries or raft.exhausted_before:
-        limit, out.skipped = skipped_entries.next_to_apply(raft, limit)
+        limit, out.skipped = state_versions.next_to_apply(raft, limit)
     if limit <= raft.applied_index or not raft.can_apply:
         return
     if raft.snapshot is not None and raft.applied_index < raft.snapshot.index:

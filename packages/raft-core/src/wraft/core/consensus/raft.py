@@ -8,19 +8,15 @@ over ``RaftState``, in the other modules of ``consensus``.
 from collections.abc import Sequence
 
 from wraft.core.consensus import (
-    amnesia,
-    clone_recovery,
     election,
     follower,
     leader,
-    leadership_transfer,
-    log_survey,
     output,
-    read_index,
+    reads,
     replication,
-    snapshot_transfer,
+    snapshots,
+    transfer,
 )
-from wraft.core.consensus.cluster import membership, removal, state_versions
 from wraft.core.consensus.effects import (
     Applied,
     ApplyFailed,
@@ -38,7 +34,9 @@ from wraft.core.consensus.effects import (
     StepDown,
     Unreachable,
 )
-from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.consensus.faults import amnesia, clones, state_versions
+from wraft.core.consensus.membership import changes, forcing, removal
+from wraft.core.consensus.state import RaftState
 from wraft.core.types import (
     LEADER,
     Index,
@@ -49,14 +47,21 @@ from wraft.core.types import (
     is_credible,
 )
 from wraft.core.wire.messages import (
+    NO_LEADER,
+    TRY_AGAIN,
     Acknowledged,
     AppendEntries,
     AppendReply,
+    Forward,
+    ForwardedChange,
+    ForwardReply,
     Greeting,
     InstallSnapshot,
     LogSummary,
     LogSurvey,
     Message,
+    Operation,
+    OperationReply,
     ReadIndex,
     ReadIndexReply,
     Recovered,
@@ -64,19 +69,11 @@ from wraft.core.wire.messages import (
     RequestVote,
     SnapshotReply,
     TimeoutNow,
+    TransferRequest,
     VoteReply,
     WithoutTerm,
     WithTerm,
 )
-from wraft.core.wire.operations import (
-    NO_LEADER,
-    TRY_AGAIN,
-    ForwardedChange,
-    Operation,
-    OperationReply,
-    TransferRequest,
-)
-from wraft.core.wire.proposals import Forward, ForwardReply
 
 _WITHOUT_TERM = (
     Forward,
@@ -134,9 +131,9 @@ class Raft(RaftState):
 
     def _on_rare_input(self, item: Input) -> None:
         if isinstance(item, SnapshotTaken):
-            snapshot_transfer.on_snapshot_taken(self, item)
+            snapshots.on_snapshot_taken(self, item)
         elif isinstance(item, ReadRequested):
-            read_index.on_read(self, "", item.request)
+            reads.on_read(self, "", item.request)
         elif isinstance(item, PeersChanged):
             replication.on_connected(self, item.connected - self.connected)
             election.on_disconnected(self, self.connected - item.connected)
@@ -158,10 +155,10 @@ class Raft(RaftState):
         elif isinstance(item, OperationRequested):
             self._on_request(item.operation)
         elif isinstance(item, StepDown):
-            leadership_transfer.step_down(self)
+            transfer.step_down(self)
             self.pending_writes.save_commit_index(self.commit_index, self.now)
         elif isinstance(item, CloneDetected):
-            clone_recovery.on_clone_detected(self)
+            clones.on_clone_detected(self)
         else:
             raise TypeError(f"{item!r} is not an input")
 
@@ -191,7 +188,7 @@ class Raft(RaftState):
     def _on_request(self, request: Operation | LogSurvey) -> None:
         """Handle a request of this member's own client. It repeats what gets lost."""
         if isinstance(request, LogSurvey):
-            log_survey.start(self, request)
+            forcing.start_survey(self, request)
         elif self.role is LEADER:
             self._on_operation("", request)
         elif self.leader is not None:
@@ -204,9 +201,9 @@ class Raft(RaftState):
             reason = f"{self.node_id} is not the leader"
             self.reply(origin, OperationReply(operation.name, operation.attempt, TRY_AGAIN, reason))
         elif isinstance(operation, ForwardedChange):
-            membership.on_change(self, origin, operation)
+            changes.on_change(self, origin, operation)
         else:
-            leadership_transfer.on_request(self, origin, operation)
+            transfer.on_request(self, origin, operation)
 
     # --- messages ------------------------------------------------------------------------------
 
@@ -232,15 +229,15 @@ class Raft(RaftState):
         elif isinstance(message, RequestVote):
             election.on_request_vote(self, sender, message)
         elif isinstance(message, InstallSnapshot):
-            snapshot_transfer.on_install_snapshot(self, sender, message)
+            snapshots.on_install_snapshot(self, sender, message)
         elif isinstance(message, SnapshotReply):
-            snapshot_transfer.on_snapshot_reply(self, sender, message)
+            snapshots.on_snapshot_reply(self, sender, message)
         elif isinstance(message, TimeoutNow):
             election.on_timeout_now(self, sender)
         elif isinstance(message, Recovered):
             amnesia.on_recovered(self, sender, message)
         elif isinstance(message, Acknowledged):
-            clone_recovery.on_acknowledged(self, message)
+            clones.on_acknowledged(self, message)
         elif isinstance(message, VoteReply):  # pragma: no branch - there are no others
             election.on_vote_reply(self, sender, message)
 
@@ -249,7 +246,7 @@ class Raft(RaftState):
         if isinstance(message, Forward):
             leader.on_forward(self, sender, message.proposals)
         elif isinstance(message, ReadIndex):
-            read_index.on_read(self, sender, message.request)
+            reads.on_read(self, sender, message.request)
         elif isinstance(message, ReadIndexReply):
             self.reads.confirmed.append((message.read_index, message.request))
         elif isinstance(message, OperationReply):
@@ -257,9 +254,9 @@ class Raft(RaftState):
         elif isinstance(message, Removal):
             removal.on_removal(self, sender, message)
         elif isinstance(message, LogSurvey):
-            log_survey.on_log_survey(self, sender)
+            forcing.on_log_survey(self, sender)
         elif isinstance(message, LogSummary):
-            log_survey.on_log_summary(self, sender, message)
+            forcing.on_log_summary(self, sender, message)
         elif not isinstance(message, Greeting):  # Its header has said all.
             self._on_operation(sender, message)
 
@@ -280,7 +277,7 @@ class Raft(RaftState):
         if not is_credible(message.term, self.term):
             return False
         if generation_of(message.term) != generation_of(self.term):
-            return removal.on_other_generation(self, sender, message)
+            return forcing.on_other_generation(self, sender, message)
         if message.term > self.term:
             if isinstance(message, RequestVote):
                 if self.hears_leader() and not message.transfer:

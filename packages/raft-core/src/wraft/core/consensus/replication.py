@@ -4,17 +4,16 @@ from collections.abc import Collection, Sequence
 from math import inf
 from typing import Final
 
-from wraft.core.configuration.quorum import quorum_value
-from wraft.core.consensus import amnesia, clone_recovery, snapshot_transfer, thrifty
-from wraft.core.consensus.cluster import skipped_entries
+from wraft.core.consensus import snapshots, thrifty
 from wraft.core.consensus.effects import Unreachable
-from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.consensus.faults import amnesia, clones, state_versions
+from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
+from wraft.core.consensus.quorum import quorum_value
+from wraft.core.consensus.state import RaftState
 from wraft.core.errors import InvariantBroken
-from wraft.core.log.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
 from wraft.core.types import Index, NodeId
-from wraft.core.wire.batching import fitting
 from wraft.core.wire.entries import Entry
-from wraft.core.wire.messages import AppendEntries, AppendReply
+from wraft.core.wire.messages import AppendEntries, AppendReply, fitting
 
 LEARNER_INTERVAL: Final = 0.4
 """The time between two heartbeats to a learner, as a part of ``election_timeout``. If one is late,
@@ -39,7 +38,7 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
     if message.read_round:
         raft.reads.acknowledge(sender, message.read_round)
     if not message.accepted:
-        clone_recovery.check_refusal(raft, sender, progress, message)
+        clones.check_refusal(raft, sender, progress, message)
         agreement = raft.log.agreement_hint(message.hint_index, message.hint_term)
         progress.on_refused(message.match_index, agreement)
     elif message.match_index <= raft.log.last_index and progress.on_accepted(message.match_index):
@@ -50,7 +49,7 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
         if progress.match_index > raft.commit_index:
             advance_commit(raft)
     if message.exhausted_at:
-        skipped_entries.on_held(raft, sender, message)
+        state_versions.on_held(raft, sender, message)
     if message.recovering:
         amnesia.finish_recovery(raft, sender, progress, message)
 
@@ -130,7 +129,7 @@ def replicate(raft: RaftState, *, heartbeat: bool) -> None:
     base = raft.log.base_index
     for peer, progress in raft.progress.items():
         if progress.next_index <= base or progress.state is SNAPSHOT:
-            snapshot_transfer.send_snapshot(raft, peer, heartbeat=heartbeat)
+            snapshots.send_snapshot(raft, peer, heartbeat=heartbeat)
         elif progress.next_index <= last and progress.may_send(messages, size):
             if fast is not None and fast.holds_back_from(peer, progress):
                 held_back.append(peer)
@@ -240,5 +239,5 @@ def _by_commit_index(raft: RaftState, peers: Sequence[NodeId]) -> dict[Index, Se
         return {raft.commit_index: peers}
     groups: dict[Index, list[NodeId]] = {}
     for peer in peers:
-        groups.setdefault(skipped_entries.commit_index_for(raft, peer), []).append(peer)
+        groups.setdefault(state_versions.commit_index_for(raft, peer), []).append(peer)
     return dict(groups)

@@ -22,7 +22,7 @@ When the others get the entries:
 Everything goes to all members at once if one of the quorum cannot take new entries (its window is
 full, it probes, or it needs a snapshot), or if a commit is late. That ends with the next commit in
 time. Late is twice the time that the slowest member of the quorum usually takes, but at least
-``thrifty_delay`` and at most the heartbeat interval. Rounds of reads (``consensus.read_index``) are
+``thrifty_delay`` and at most the heartbeat interval. Rounds of reads (``consensus.reads``) are
 sent, and are late, in the same way.
 """
 
@@ -30,10 +30,10 @@ from collections.abc import Collection, Sequence
 from math import inf
 from typing import Final
 
-from wraft.core.consensus import read_index
-from wraft.core.consensus.state.fast_quorum import FastQuorum
-from wraft.core.consensus.state.raft_state import RaftState
-from wraft.core.log.progress import REPLICATE
+from wraft.core.consensus import reads
+from wraft.core.consensus.leadership import FastQuorum
+from wraft.core.consensus.progress import REPLICATE
+from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId
 
 TOLERANCE: Final = 2
@@ -123,7 +123,7 @@ def _check_deadline(raft: RaftState, fast: FastQuorum, *, round_starts: bool) ->
 
 def _is_goal_reached(raft: RaftState, fast: FastQuorum) -> bool:
     return raft.commit_index >= fast.goal and (
-        not fast.round or read_index.acknowledged_round(raft) >= fast.round
+        not fast.round or reads.acknowledged_round(raft) >= fast.round
     )
 
 

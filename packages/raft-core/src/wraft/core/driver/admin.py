@@ -1,14 +1,13 @@
 """An operator's requests, at any member: change members, transfer leadership, survey logs."""
 
-from wraft.core.consensus.cluster.bootstrap import missing_members
-from wraft.core.consensus.cluster.peer_headers import own_header
 from wraft.core.consensus.effects import OperationRequested, StepDown
+from wraft.core.consensus.membership.bootstrap import missing_members
+from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.operations import Done
 from wraft.core.errors import ConfigurationRefused, NoLeader, RaftError
 from wraft.core.types import Index, NodeId, Role
-from wraft.core.wire.messages import LogSurvey
-from wraft.core.wire.operations import MembersChange
+from wraft.core.wire.messages import LogSurvey, MembersChange
 
 
 def change_members(

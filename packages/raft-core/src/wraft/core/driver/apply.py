@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Sequence
 from typing import Any
 
-from wraft.core.configuration.configuration import decode_configuration
+from wraft.core.consensus.configuration import decode_configuration
 from wraft.core.consensus.effects import Applied, ApplyFailed, Input, Output, Resolved
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
@@ -13,7 +13,7 @@ from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId, RequestId
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
-from wraft.core.wire.proposals import EXPIRED, Answer, Forward
+from wraft.core.wire.messages import EXPIRED, Answer, Forward
 
 
 def apply_committed(

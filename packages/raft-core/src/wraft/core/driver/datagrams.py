@@ -16,10 +16,10 @@ from collections.abc import Set as AbstractSet
 from math import inf
 from typing import Final, TypeAlias
 
-from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.consensus.state import RaftState
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.types import NodeId
-from wraft.core.wire.datagrams import MAX_DATAGRAM_BYTES, Datagram, Datagrams
+from wraft.core.wire.messages import MAX_DATAGRAM_BYTES, Datagram, Datagrams
 
 OnDatagram: TypeAlias = Callable[[NodeId, bytes], None]
 """Called with the sender and the data."""

@@ -4,8 +4,8 @@ import logging
 
 from msgspec.structs import replace
 
-from wraft.core.consensus.cluster.state_versions import refuse_too_new
 from wraft.core.consensus.effects import Applied, CloneDetected, Proposed, Received
+from wraft.core.consensus.faults.state_versions import refuse_too_new
 from wraft.core.driver.apply import split_forwarded
 from wraft.core.driver.proposals import Done
 from wraft.core.driver.pump import Pump
@@ -24,9 +24,8 @@ from wraft.core.errors import (
 )
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD
 from wraft.core.types import NodeId, RequestId, Role
-from wraft.core.wire.datagrams import Datagrams
-from wraft.core.wire.message_codec import decode_any_message
-from wraft.core.wire.proposals import OVERLOADED, Answer, Forward
+from wraft.core.wire.codec import decode_any_message
+from wraft.core.wire.messages import OVERLOADED, Answer, Datagrams, Forward
 
 _log = logging.getLogger("wraft.core")
 

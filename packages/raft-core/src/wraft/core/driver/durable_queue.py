@@ -50,8 +50,8 @@ from wraft.core.state_machine.sessions import (
 )
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import RequestId
-from wraft.core.wire.newer_versions import UNREADABLE
-from wraft.core.wire.proposals import APPLIED, EXPIRED, FAILED, TOO_NEW, Answer, decode_versions
+from wraft.core.wire.decoding import UNREADABLE
+from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED, TOO_NEW, Answer, decode_versions
 
 Done: TypeAlias = Callable[[Any], None]
 """Called once with the result, or with a ``RaftError``. What it raises is logged."""

@@ -19,7 +19,7 @@ from wraft.core.errors import (
     TransferRefused,
 )
 from wraft.core.types import Index, NodeId
-from wraft.core.wire.operations import (
+from wraft.core.wire.messages import (
     DONE,
     NO_LEADER,
     REFUSED,

@@ -6,10 +6,8 @@ from collections.abc import Callable, Sequence
 from wraft.core.consensus.effects import Send, Unreachable
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.types import NodeId, WriteId
-from wraft.core.wire.datagrams import Datagrams
-from wraft.core.wire.header import WITHOUT_HEADER
-from wraft.core.wire.message_codec import encode_message
-from wraft.core.wire.messages import AppendEntries, InstallSnapshot
+from wraft.core.wire.codec import WITHOUT_HEADER, encode_message
+from wraft.core.wire.messages import AppendEntries, Datagrams, InstallSnapshot
 
 
 class Outbox:

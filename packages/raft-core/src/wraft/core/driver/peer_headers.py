@@ -7,27 +7,30 @@ from math import inf
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core.consensus.cluster.peer_headers import are_separate, own_header, why_refused
-from wraft.core.consensus.cluster.replacement import (
+from wraft.core.consensus.effects import HeaderReceived, Input, Send
+from wraft.core.consensus.membership.other_clusters import (
+    are_separate,
     has_data,
     is_replaced,
     notice_for_empty,
+    own_header,
     replacement_notice,
+    why_refused,
 )
-from wraft.core.consensus.effects import HeaderReceived, Input, Send
-from wraft.core.consensus.state.raft_state import RaftState
+from wraft.core.consensus.state import RaftState
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.types import Index, NodeId
-from wraft.core.wire.header import (
+from wraft.core.wire.codec import decode_any_message, decode_header, encode_header, header_size
+from wraft.core.wire.messages import (
     NO_HEADER,
     UNNAMED,
+    AnyMessage,
+    AppendEntries,
+    Greeting,
     Header,
-    decode_header,
-    encode_header,
-    header_size,
+    InstallSnapshot,
+    Removal,
 )
-from wraft.core.wire.message_codec import decode_any_message
-from wraft.core.wire.messages import AnyMessage, AppendEntries, Greeting, InstallSnapshot, Removal
 
 
 class OtherCluster(Struct, frozen=True):
@@ -138,7 +141,7 @@ class PeerHeaders:
     def _is_removal(self, peer: NodeId, header: Header, message: AnyMessage) -> bool:
         """Answer a member of another cluster. Only one of its messages counts: a removal.
 
-        It does if the other cluster replaces this one (``consensus.cluster.replacement``).
+        It does if the other cluster replaces this one (``consensus.membership.other_clusters``).
         """
         if isinstance(message, Removal):
             return bool(message.replaced_clusters)

@@ -30,7 +30,7 @@ from wraft.core.state_machine.sessions import (
     encode_session_commands,
 )
 from wraft.core.types import NodeId, RequestId
-from wraft.core.wire.proposals import (
+from wraft.core.wire.messages import (
     APPLIED,
     EXPIRED,
     FAILED,

@@ -14,9 +14,10 @@ from math import inf
 from typing import Any, Final
 
 from wraft.core.config import Config
-from wraft.core.consensus.cluster.needed_peers import NeededPeers, needed_peers
-from wraft.core.consensus.cluster.state_versions import outdated_members
 from wraft.core.consensus.effects import Input, Output, PeersChanged, Persisted, SnapshotTaken
+from wraft.core.consensus.faults.state_versions import outdated_members
+from wraft.core.consensus.log import Restored
+from wraft.core.consensus.membership.needed_peers import NeededPeers, needed_peers
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.apply import apply_committed
 from wraft.core.driver.datagrams import DatagramRouter
@@ -40,7 +41,6 @@ from wraft.core.errors import (
     StorageFailed,
 )
 from wraft.core.journal.writer import JournalWriter, LoadedStorage
-from wraft.core.log.restored import Restored
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId, WriteId, name_of
 

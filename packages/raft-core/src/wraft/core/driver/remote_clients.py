@@ -13,7 +13,7 @@ from msgspec import Struct
 from wraft.core.consensus.effects import Proposed
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import RequestId
-from wraft.core.wire.proposals import APPLIED, FAILED, Answer
+from wraft.core.wire.messages import APPLIED, FAILED, Answer
 
 
 class RemoteClient(Protocol):

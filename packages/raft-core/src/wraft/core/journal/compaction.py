@@ -9,8 +9,8 @@ from typing import Any, Final
 from zlib import crc32
 
 from wraft.core.config import Config
+from wraft.core.consensus.log import Restored
 from wraft.core.interfaces import BoundedStorage
-from wraft.core.log.restored import Restored
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId
 

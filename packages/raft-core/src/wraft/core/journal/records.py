@@ -9,17 +9,22 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import Checkpoint, Write
+from wraft.core.consensus.log import Log, Restored, decode_snapshot, encode_snapshot
 from wraft.core.errors import InvariantBroken, JournalDamaged, UnsupportedVersion, WrongJournal
 from wraft.core.interfaces import LoadedJournal, LossyJournal
-from wraft.core.log.log import Log
-from wraft.core.log.restored import Restored
-from wraft.core.log.snapshot import decode_snapshot, encode_snapshot
 from wraft.core.types import NodeId, Term
 from wraft.core.wire.entries import CONFIGURATION, Entry
-from wraft.core.wire.record_codec import decode_record, encode_record
-from wraft.core.wire.records import CheckpointRecord, Identity, Incarnation, Record, Step
+from wraft.core.wire.records import (
+    CheckpointRecord,
+    Identity,
+    Incarnation,
+    Record,
+    Step,
+    decode_record,
+    encode_record,
+)
 
 BOOTSTRAP_TERM: Final = 1
 
@@ -89,7 +94,7 @@ def restore(journal: LoadedJournal, node_id: NodeId) -> Restored:
 
     If the storage can tear, an incomplete last record is ignored: nobody relies on it. Any other
     record that cannot be read is an error, since it may contain a vote. If a lossy storage may have
-    lost records, the member must recover (``consensus.amnesia``).
+    lost records, the member must recover (``consensus.faults.amnesia``).
 
     :raises JournalDamaged: a record is damaged or missing; the error says which
     :raises UnsupportedVersion: a later version wrote the journal

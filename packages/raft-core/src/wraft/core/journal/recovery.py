@@ -5,20 +5,19 @@ import logging
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core.configuration.configuration import (
+from wraft.core.consensus.configuration import (
     Configuration,
     decode_configuration,
     encode_configuration,
 )
+from wraft.core.consensus.log import Restored
 from wraft.core.errors import RecoveryRefused
 from wraft.core.interfaces import Storage, TearingStorage
 from wraft.core.journal.records import restore
 from wraft.core.journal.startup import append_and_wait
-from wraft.core.log.restored import Restored
 from wraft.core.types import Index, NodeId, Term, generation_of, next_generation
 from wraft.core.wire.entries import CONFIGURATION, Entry
-from wraft.core.wire.record_codec import encode_record
-from wraft.core.wire.records import Incarnation, Step
+from wraft.core.wire.records import Incarnation, Step, encode_record
 
 _log = logging.getLogger("wraft.core")
 

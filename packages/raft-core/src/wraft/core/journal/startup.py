@@ -4,7 +4,7 @@ A journal can be copied, and both copies can run as the same member. Transports 
 (``interfaces.FencingTransport``) detect this by the number of each start. Of two incarnations the
 one with the higher number is the newer, and the older stops for ever. The newer may lack what the
 older has acknowledged since the copy was made. It finds out by the nonces: random names of the
-latest starts, which the journal contains (``consensus.clone_recovery``).
+latest starts, which the journal contains (``consensus.faults.clones``).
 """
 
 import asyncio
@@ -13,13 +13,12 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from wraft.core.consensus.log import Restored
 from wraft.core.errors import StorageFailed, Superseded
 from wraft.core.interfaces import Journal, Storage, TearingStorage
 from wraft.core.journal.records import bootstrap_record, first_record, restore
-from wraft.core.log.restored import Restored
 from wraft.core.types import NodeId
-from wraft.core.wire.record_codec import encode_record
-from wraft.core.wire.records import Step
+from wraft.core.wire.records import Step, encode_record
 
 MAX_NONCES: Final = 8
 """How many starts a journal names. An older incarnation is taken for one of a clone."""

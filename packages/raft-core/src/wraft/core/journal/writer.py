@@ -5,10 +5,10 @@ from typing import Any, Protocol, TypeAlias
 
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Checkpoint, Write
+from wraft.core.consensus.log import Restored
 from wraft.core.interfaces import BoundedStorage
 from wraft.core.journal.compaction import Compaction
 from wraft.core.journal.records import checkpoint_record, synced_record, write_record
-from wraft.core.log.restored import Restored
 from wraft.core.types import NodeId, Term
 from wraft.core.wire.records import Incarnation
 

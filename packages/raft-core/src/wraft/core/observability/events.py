@@ -8,8 +8,8 @@ from typing import TypeAlias
 
 from msgspec import Struct
 
-from wraft.core.consensus.cluster.bootstrap import missing_members
-from wraft.core.consensus.cluster.state_versions import outdated_members
+from wraft.core.consensus.faults.state_versions import outdated_members
+from wraft.core.consensus.membership.bootstrap import missing_members
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.peer_headers import OtherCluster

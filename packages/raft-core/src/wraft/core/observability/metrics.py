@@ -15,9 +15,8 @@ from wraft.core.interfaces import BoundedStorage, Storage
 from wraft.core.observability.events import Event, MessagesDropped, RoleChanged
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import NodeId
-from wraft.core.wire.header import header_size
-from wraft.core.wire.messages import AnyMessage
-from wraft.core.wire.proposals import FAILED
+from wraft.core.wire.codec import header_size
+from wraft.core.wire.messages import FAILED, AnyMessage
 
 SECONDS: Final = (
     *(0.00001, 0.000025, 0.00005, 0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005),

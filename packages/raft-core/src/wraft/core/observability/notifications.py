@@ -3,8 +3,8 @@
 from collections.abc import Callable
 from typing import Generic, TypeVar
 
-from wraft.core.consensus.cluster.bootstrap import missing_members
-from wraft.core.consensus.cluster.state_versions import outdated_members
+from wraft.core.consensus.faults.state_versions import outdated_members
+from wraft.core.consensus.membership.bootstrap import missing_members
 from wraft.core.driver.driver import Driver
 from wraft.core.observability.callbacks import Observers
 from wraft.core.observability.events import Changes, Event

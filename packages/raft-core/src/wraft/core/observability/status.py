@@ -3,10 +3,10 @@
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core.configuration.quorum import fault_tolerance
-from wraft.core.consensus.cluster.bootstrap import missing_members
-from wraft.core.consensus.cluster.peer_headers import own_header
-from wraft.core.consensus.cluster.state_versions import members_versions, outdated_members
+from wraft.core.consensus.faults.state_versions import members_versions, outdated_members
+from wraft.core.consensus.membership.bootstrap import missing_members
+from wraft.core.consensus.membership.other_clusters import own_header
+from wraft.core.consensus.quorum import fault_tolerance
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.peer_headers import OtherCluster

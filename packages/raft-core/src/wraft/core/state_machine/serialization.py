@@ -8,7 +8,7 @@ import msgspec
 
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState
-from wraft.core.wire.depth_limit import may_be_deep, require_shallow
+from wraft.core.wire.decoding import may_be_deep, require_shallow
 
 _OWN_METHODS: Final = "snapshot(self) -> bytes and restore(self, data: bytes) -> None"
 

@@ -23,9 +23,8 @@ import msgspec
 from msgspec import Struct, field
 
 from wraft.core.errors import UnsupportedVersion
-from wraft.core.wire.depth_limit import MAX_NESTING, require_shallow
-from wraft.core.wire.newer_versions import UNREADABLE
-from wraft.core.wire.proposals import EXPIRED, FAILED, AnswerStatus
+from wraft.core.wire.decoding import MAX_NESTING, UNREADABLE, require_shallow
+from wraft.core.wire.messages import EXPIRED, FAILED, AnswerStatus
 
 # All members must apply the log alike, so an existing cluster cannot change these limits.
 

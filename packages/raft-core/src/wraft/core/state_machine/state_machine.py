@@ -17,9 +17,8 @@ from wraft.core.state_machine.sessions import (
     Sessions,
     decode_session_commands,
 )
-from wraft.core.wire.depth_limit import MAX_NESTING, require_shallow
-from wraft.core.wire.newer_versions import UNREADABLE
-from wraft.core.wire.proposals import APPLIED, EXPIRED, FAILED
+from wraft.core.wire.decoding import MAX_NESTING, UNREADABLE, require_shallow
+from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED
 
 Command = TypeVar("Command")
 Result = TypeVar("Result")

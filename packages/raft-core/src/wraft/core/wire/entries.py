@@ -14,7 +14,7 @@ CONFIGURATION: Final = 2
 HOLD: Final = 3
 """No member applies the entry that ``named_entry`` returns, until this is decided."""
 SKIP: Final = 4
-"""No member ever applies that entry (``consensus.cluster.skipped_entries``)."""
+"""No member ever applies that entry (``consensus.faults.state_versions``)."""
 
 EntryKind: TypeAlias = Literal[0, 1, 2, 3, 4]
 

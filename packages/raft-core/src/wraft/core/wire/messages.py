@@ -2,18 +2,20 @@
 
 Each is a frozen Struct that encodes as an array, so the order of its fields is part of the format.
 A new field goes to the end and has a default; any other change needs a new version, see
-``message_codec``. A message does not name its sender: the transport knows it, and a peer could lie.
+``codec``. A message does not name its sender: the transport knows it, and a peer could lie.
 """
 
-from typing import TypeAlias
+from collections.abc import Iterator, Sequence
+from typing import Final, Literal, Protocol, TypeAlias, TypeVar, final
 
+import msgspec
 from msgspec import Struct
 
-from wraft.core.types import Index, RequestId, Term
-from wraft.core.wire.datagrams import Datagrams
+from wraft.core.types import Index, NodeId, RequestId, Term
+from wraft.core.wire.decoding import UNREADABLE
 from wraft.core.wire.entries import Entry
-from wraft.core.wire.operations import ForwardedChange, OperationReply, TransferRequest
-from wraft.core.wire.proposals import Forward, ForwardReply
+
+# --- elections, entries, snapshots and reads ------------------------------------------------------
 
 
 class RequestVote(Struct, frozen=True, array_like=True, tag=1, gc=False):
@@ -22,7 +24,7 @@ class RequestVote(Struct, frozen=True, array_like=True, tag=1, gc=False):
     A pre-vote changes no term (thesis, 9.6). ``transfer``: the leader asked for this election, so
     the receiver votes although it hears from a leader (thesis, 3.10). ``bootstrap_expect``: the
     candidate has no cluster, and starts one with this number of voters
-    (``consensus.cluster.bootstrap``).
+    (``consensus.membership.bootstrap``).
     """
 
     term: Term
@@ -49,7 +51,7 @@ class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
     """Replicates entries; without entries it is the heartbeat (paper, figure 2).
 
     ``read_round`` numbers the latest round of heartbeats that the leader began for reads
-    (``consensus.read_index``). ``idle``: the next heartbeat comes later than usual
+    (``consensus.reads``). ``idle``: the next heartbeat comes later than usual
     (``consensus.idle_heartbeats``).
     """
 
@@ -71,8 +73,8 @@ class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
 
     ``memory_epoch`` counts how often the sender's storage may have lost records that it had
     acknowledged. ``recovering``: no leader has confirmed yet that it has them again
-    (``consensus.amnesia``). ``cloned``: terms and votes may be lost as well
-    (``consensus.clone_recovery``). ``exhausted_at`` is as in the header.
+    (``consensus.faults.amnesia``). ``cloned``: terms and votes may be lost as well
+    (``consensus.faults.clones``). ``exhausted_at`` is as in the header.
     """
 
     term: Term
@@ -150,6 +152,173 @@ class TimeoutNow(Struct, frozen=True, array_like=True, tag=11, gc=False):
     term: Term
 
 
+# --- proposals to the leader, and their results ---------------------------------------------------
+
+
+APPLIED: Final = 0
+"""Committed and applied; ``data`` is the encoded result."""
+FAILED: Final = 1
+"""Committed, but ``State.apply`` raised, on every member alike; ``data`` is the error in UTF-8."""
+NOT_LEADER: Final = 2
+"""Not appended: the receiver is not the leader."""
+OVERLOADED: Final = 3
+"""Not appended: a limit was reached."""
+UNKNOWN: Final = 4
+"""Appended, but the leader lost its role before the entry committed: it may still commit."""
+EXPIRED: Final = 5
+"""Committed but not applied: the client's session has expired (``state_machine.sessions``)."""
+
+TOO_NEW: Final = 6
+"""Not appended: some members cannot apply it; ``data`` are the encoded ``StateVersions``."""
+
+AnswerStatus: TypeAlias = Literal[0, 1, 2, 3, 4, 5, 6]
+
+
+class ForwardedProposal(Struct, frozen=True, array_like=True, gc=False):
+    """One proposal. The member that made it chose the number ``request``.
+
+    ``state_version`` is the version of the state that it needs, if the proposer does not know that
+    the cluster uses it.
+    """
+
+    request: RequestId
+    data: bytes
+    state_version: int = 0
+
+
+class Forward(Struct, frozen=True, array_like=True, tag=5):
+    """Proposals from a follower to the member that it believes to be the leader."""
+
+    proposals: tuple[ForwardedProposal, ...]
+
+
+class Answer(Struct, frozen=True, array_like=True, gc=False):
+    """The result of one proposal."""
+
+    request: RequestId
+    status: AnswerStatus
+    data: bytes = b""
+
+
+class ForwardReply(Struct, frozen=True, array_like=True, tag=6):
+    """The results of forwarded proposals.
+
+    ``commit_index`` lets the proposer apply them at once. It is the leader's commit index, but not
+    above the last entry that matches on the receiver. A receiver in another term ignores it.
+    """
+
+    term: Term
+    commit_index: Index
+    answers: tuple[Answer, ...]
+
+
+class StateVersions(Struct, frozen=True, array_like=True):
+    """The version of the state that the cluster uses, and the latest that each member can apply."""
+
+    cluster: int
+    members: dict[NodeId, int]
+
+
+encode_versions = msgspec.msgpack.Encoder().encode
+_decode_versions = msgspec.msgpack.Decoder(StateVersions).decode
+
+
+def decode_versions(data: bytes) -> StateVersions:
+    """Decode the data of a TOO_NEW answer. They are only for an error message."""
+    try:
+        return _decode_versions(data)
+    except UNREADABLE:
+        return StateVersions(0, {})
+
+
+# --- operations: changes of the members, and leadership transfers ---------------------------------
+
+
+DONE: Final = 0
+"""The change is committed; ``index`` is that of the configuration."""
+TRY_AGAIN: Final = 1
+"""Nothing was changed, for a temporary reason."""
+STALE: Final = 2
+"""Nothing was changed: another change came first; ``change`` names it, ``index`` is its entry."""
+REFUSED: Final = 3
+"""Nothing was changed, for a permanent reason."""
+NO_LEADER: Final = 4
+"""No leader is known, so none was asked. Only for this member's clients: it is never sent."""
+
+OperationStatus: TypeAlias = Literal[0, 1, 2, 3, 4]
+
+
+class TransferRequest(Struct, frozen=True, array_like=True, tag=12, gc=False):
+    """Asks the leader to transfer leadership to ``to``; None: to the best voter.
+
+    ``name`` is unique among all operations of all members. ``attempt`` counts how often this
+    operation was requested.
+    """
+
+    name: str
+    attempt: int
+    to: NodeId | None
+
+
+class MembersChange(Struct, frozen=True, array_like=True):
+    """A change of the members. It names each id once, and has no effect where it is done already.
+
+    ``add``: members or non-members that become voters. ``promote``: learners that become voters.
+    ``demote``: voters that become learners. ``learn``: non-members that become learners.
+    ``remove``: members that are removed for ever. ``target_size``: the number of voters up to which
+    the cluster grows by itself; 0: the leader's ``Config.target_size``; None: unchanged, but at
+    most the new number of voters if this change lowers it. ``replace_clusters``: the ids of other
+    clusters in whose place this one goes on, with at least this ``precedence``. ``upgrade_state``:
+    use the latest version of the state that all members can apply.
+    """
+
+    add: tuple[NodeId, ...] = ()
+    promote: tuple[NodeId, ...] = ()
+    demote: tuple[NodeId, ...] = ()
+    learn: tuple[NodeId, ...] = ()
+    remove: tuple[NodeId, ...] = ()
+    target_size: int | None = None
+    replace_clusters: tuple[str, ...] = ()
+    precedence: int = 0
+    upgrade_state: bool = False
+
+
+class ForwardedChange(Struct, frozen=True, array_like=True, tag=13):
+    """Asks the leader to change the members; ``name`` and ``attempt`` as in TransferRequest.
+
+    The leader compares before it changes: ``expected_change`` must name the latest requested
+    change, or this one; ``expected_index``, unless 0, must be the index of the configuration.
+    """
+
+    name: str
+    attempt: int
+    change: MembersChange
+    expected_change: str
+    expected_index: Index = 0
+
+
+class OperationReply(Struct, frozen=True, array_like=True, tag=14, gc=False):
+    """The leader's reply to a TransferRequest or a ForwardedChange; ``sentence`` is the reason.
+
+    A successful transfer has no reply: the new leader is the sign of it. ``change`` names the
+    latest change made, or the requested one if the leader's log contains it.
+    """
+
+    name: str
+    attempt: int
+    status: OperationStatus
+    sentence: str = ""
+    index: Index = 0
+    change: str = ""
+
+
+Operation: TypeAlias = TransferRequest | ForwardedChange
+"""What a member can ask of the leader apart from commands and reads."""
+
+
+# --- removals, lost records and other clusters ----------------------------------------------------
+
+
 class Removal(Struct, frozen=True, array_like=True, tag=15, gc=False):
     """A configuration that committed at or before ``index`` removed the receiver from the cluster.
 
@@ -171,7 +340,7 @@ class Removal(Struct, frozen=True, array_like=True, tag=15, gc=False):
 class Recovered(Struct, frozen=True, array_like=True, tag=16, gc=False):
     """The leader of ``term`` confirms that the receiver has recovered in this ``memory_epoch``.
 
-    It has again all that it may have acknowledged in earlier ones (``consensus.amnesia``).
+    It has again all that it may have acknowledged in earlier ones (``consensus.faults.amnesia``).
     """
 
     term: Term
@@ -179,7 +348,7 @@ class Recovered(Struct, frozen=True, array_like=True, tag=16, gc=False):
 
 
 class LogSurvey(Struct, frozen=True, array_like=True, tag=17, gc=False):
-    """Asks a peer for a LogSummary while there is no leader (``consensus.log_survey``)."""
+    """Asks a peer for a LogSummary while there is no leader (``consensus.membership.forcing``)."""
 
 
 class LogSummary(Struct, frozen=True, array_like=True, tag=18, gc=False):
@@ -198,7 +367,7 @@ class Acknowledged(Struct, frozen=True, array_like=True, tag=19, gc=False):
     """The receiver has acknowledged entry ``index``, of ``entry_term``, to the leader in ``term``.
 
     ``memory_epoch`` is the receiver's latest that the leader knows. A receiver without that entry,
-    or in an earlier memory epoch, runs from an older journal (``consensus.clone_recovery``). With
+    or in an earlier memory epoch, runs from an older journal (``consensus.faults.clones``). With
     index 0 only ``memory_epoch`` counts.
     """
 
@@ -219,6 +388,35 @@ class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
     voters: int
     commit_index: Index
     has_data: bool | None = None
+
+
+# --- messages of programs, which are not replicated (``driver.datagrams``) ------------------------
+
+
+MAX_DATAGRAM_BYTES: Final = 16 * 1024
+"""The size of the data in one datagram."""
+
+
+class Datagram(Struct, frozen=True, array_like=True, gc=False):
+    """One message of a program.
+
+    ``sender`` is the member that sent it; "" if that is the sender of the ``Datagrams``. ``to``
+    asks the receiver to pass it on to this member, or with "" to all; None: it is for the receiver.
+    """
+
+    data: bytes
+    sender: NodeId = ""
+    to: NodeId | None = None
+
+
+@final
+class Datagrams(Struct, frozen=True, array_like=True, tag=21):
+    """Datagrams that are sent at the same time. The algorithm never sees them."""
+
+    datagrams: tuple[Datagram, ...]
+
+
+# --- all messages ---------------------------------------------------------------------------------
 
 
 WithTerm: TypeAlias = (
@@ -254,3 +452,83 @@ Message: TypeAlias = WithTerm | WithoutTerm
 
 AnyMessage: TypeAlias = Message | Datagrams
 """All that members send each other."""
+
+
+# --- the header: what the sender says about itself ------------------------------------------------
+
+
+UNNAMED: Final = "unnamed"
+"""Stands for the id of a cluster that is older than such ids.
+
+It is never sent, because older programs could not read it. The receiver finds out by itself
+(``driver.peer_headers``).
+"""
+
+
+class Header(Struct, frozen=True, array_like=True):
+    """What a member says about itself. A new field goes to the end and has a default.
+
+    ``cluster`` is the id of its cluster; "" before it has one. ``generation`` counts how often that
+    was recovered from one survivor, and ``survivor`` is the latest one; "" if the sender does not
+    know it. ``read_lease`` and ``vote_delay`` are milliseconds: how long it answers reads as a
+    leader without asking the others, and how long it votes for nobody after it has heard a leader.
+    ``state_version`` is the latest version of the replicated state that it can apply. Without
+    ``can_apply``, it has stopped at an entry that it cannot apply. ``precedence`` is that of its
+    configuration. ``voter_priority`` is that of its ``Config``. ``exhausted_at`` is the entry that
+    it cannot apply if the cluster may skip that (``consensus.faults.state_versions``).
+    """
+
+    cluster: str = ""
+    generation: int = 0
+    survivor: NodeId = ""
+    read_lease: int = 0
+    vote_delay: int = 0
+    state_version: int = 0
+    precedence: int = 0
+    can_apply: bool = True
+    voter_priority: int = 2
+    exhausted_at: Index = 0
+
+    @property
+    def cluster_id(self) -> str:
+        """The id that also tells clusters apart that were recovered from different survivors."""
+        return f"{self.cluster}/{self.survivor}" if self.survivor else self.cluster
+
+
+NO_HEADER: Final = Header()
+
+
+# --- batches: entries, proposals and answers in messages of limited size --------------------------
+
+
+ITEM_OVERHEAD: Final = 25
+"""How many bytes an encoded item can need beside its data."""
+
+
+class Item(Protocol):
+    """An entry, a forwarded proposal or an answer."""
+
+    @property
+    def data(self) -> bytes: ...
+
+
+T = TypeVar("T", bound=Item)
+
+
+def fitting(items: Sequence[Item], limit: int) -> int:
+    """Return how many of the first items have at most ``limit`` bytes together, and at least 1."""
+    size = 0
+    for position, item in enumerate(items):
+        size += len(item.data) + ITEM_OVERHEAD
+        if size > limit and position:
+            return position
+    return len(items)
+
+
+def batches(items: Sequence[T], limit: int) -> Iterator[tuple[T, ...]]:
+    """Yield the items in order, in groups of at most ``limit`` bytes."""
+    start = 0
+    while start < len(items):
+        stop = start + fitting(items[start:], limit) if start else fitting(items, limit)
+        yield tuple(items[start:stop])
+        start = stop

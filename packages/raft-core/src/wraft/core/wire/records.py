@@ -1,10 +1,25 @@
-"""The records of a member's journal. Like messages they encode as arrays: see ``messages``."""
+"""The records of a member's journal, and their bytes.
 
-from typing import TypeAlias
+A record has a version (1 byte), the CRC-32 of all its other bytes (4 bytes, big-endian), then
+msgpack. Like messages, records encode as arrays: see ``messages``.
+"""
 
+from typing import Final, TypeAlias, get_args
+from zlib import crc32
+
+import msgspec
 from msgspec import Struct
 
+from wraft.core.errors import JournalDamaged, UnsupportedVersion
 from wraft.core.types import Index, NodeId, Term
+from wraft.core.wire.decoding import (
+    MAX_MESSAGE_NESTING,
+    UNREADABLE,
+    entry_kinds,
+    find_newer,
+    is_too_deep,
+    tags_of,
+)
 from wraft.core.wire.entries import Entry
 
 
@@ -12,14 +27,14 @@ class Incarnation(Struct, frozen=True, array_like=True, gc=False):
     """What a member must know about its own past starts and losses of memory.
 
     ``memory_epoch`` counts how often its storage may have lost acknowledged records, and
-    ``recovering`` says that it has not recovered from the latest (``consensus.amnesia``).
+    ``recovering`` says that it has not recovered from the latest (``consensus.faults.amnesia``).
     ``configuration_index`` is the entry of the configuration in force: a later start compares it to
     find out whether a newer one was lost. ``start`` numbers the member's starts, for transports
     that need it (``journal.startup``), and ``nonces`` are random names of the latest starts, this
     one's last. ``superseded``: a newer incarnation runs from a clone of this journal. ``cloned``:
-    the member recovers because its journal is an older clone (``consensus.clone_recovery``).
+    the member recovers because its journal is an older clone (``consensus.faults.clones``).
     ``exhausted_at``: the entry for which ``State.apply`` had no more memory or stack, and which
-    this member has never applied (``consensus.cluster.skipped_entries``).
+    this member has never applied (``consensus.faults.state_versions``).
     """
 
     memory_epoch: int = 0
@@ -64,7 +79,7 @@ class Step(Struct, frozen=True, array_like=True, tag=1):
 class CheckpointRecord(Struct, frozen=True, array_like=True, tag=2):
     """Replaces all records before it.
 
-    ``snapshot`` is an encoded ``log.snapshot.Snapshot``. ``entries`` follow ``base_index``, of
+    ``snapshot`` is an encoded ``consensus.log.Snapshot``. ``entries`` follow ``base_index``, of
     ``base_term``; some of them may be part of the snapshot.
     """
 
@@ -81,3 +96,55 @@ class CheckpointRecord(Struct, frozen=True, array_like=True, tag=2):
 
 
 Record: TypeAlias = Identity | Step | CheckpointRecord
+
+
+# --- bytes ----------------------------------------------------------------------------------------
+
+
+RECORD_VERSION: Final = 1
+
+_HEAD: Final = bytes([RECORD_VERSION])
+_HEAD_SUM: Final = crc32(_HEAD)
+_CHECKSUM_END: Final = 5
+
+_encode = msgspec.msgpack.Encoder().encode
+_decoder: msgspec.msgpack.Decoder[Record] = msgspec.msgpack.Decoder(Record)
+
+_RECORDS: Final = tags_of(
+    get_args(Record), {Step: entry_kinds(5), CheckpointRecord: entry_kinds(8)}
+)
+
+
+def encode_record(record: Record) -> bytes:
+    """Encode a record."""
+    body = _encode(record)
+    return _HEAD + crc32(body, _HEAD_SUM).to_bytes(4, "big") + body
+
+
+def decode_record(data: bytes) -> Record:
+    """Decode a record.
+
+    :raises UnsupportedVersion: a newer version wrote it
+    :raises JournalDamaged: it is not what was written
+    """
+    if not data:
+        raise JournalDamaged("it is empty")
+    body = memoryview(data)[_CHECKSUM_END:]
+    checksum = crc32(body, crc32(data[:1]))
+    if len(data) <= _CHECKSUM_END or checksum != int.from_bytes(data[1:_CHECKSUM_END], "big"):
+        raise JournalDamaged("its checksum is wrong")
+    if data[0] != RECORD_VERSION:
+        raise UnsupportedVersion(
+            f"it has version {data[0]}, but this program knows only {RECORD_VERSION}: update it"
+        )
+    if len(data) > MAX_MESSAGE_NESTING and is_too_deep(data[_CHECKSUM_END:], MAX_MESSAGE_NESTING):
+        raise JournalDamaged(f"it is nested over {MAX_MESSAGE_NESTING} levels")
+    try:
+        return _decoder.decode(body)
+    except UNREADABLE as error:
+        unknown = find_newer(body, "a record of kind", _RECORDS)
+        if unknown is not None:
+            raise UnsupportedVersion(
+                f"it has {unknown}, which is unknown to this program: update it"
+            ) from error
+        raise JournalDamaged(f"it cannot be decoded: {error}") from error

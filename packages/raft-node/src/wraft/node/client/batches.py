@@ -12,7 +12,7 @@ from wraft.core import Config, ProposalTooLarge, RaftError
 from wraft.core.consensus.effects import Proposed
 from wraft.core.driver.proposals import Proposals
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome
-from wraft.core.wire.proposals import NOT_LEADER, Answer
+from wraft.core.wire.messages import NOT_LEADER, Answer
 from wraft.node.service.messages import (
     Answers,
     Applied,

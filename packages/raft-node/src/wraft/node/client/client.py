@@ -18,7 +18,7 @@ from wraft.coordination.state.commands import Command
 from wraft.coordination.state.queries import Query
 from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Stopped, StoppedMeanwhile
 from wraft.core.blocking import NodeThread
-from wraft.core.wire.proposals import FAILED
+from wraft.core.wire.messages import FAILED
 from wraft.node.client.batches import Batches
 from wraft.node.client.loop_thread import LoopThread
 from wraft.node.client.queries import PendingQueries

@@ -14,8 +14,7 @@ from random import SystemRandom
 from typing import Final
 
 from wraft.core import NodeId, RaftError, Transport
-from wraft.core.wire.header import decode_header
-from wraft.core.wire.message_codec import decode_message
+from wraft.core.wire.codec import decode_header, decode_message
 from wraft.core.wire.messages import Greeting, RequestVote
 from wraft.node.member.adapters import IntroducerTransport, TransportWithStats
 from wraft.node.member.introducer_problems import for_operator

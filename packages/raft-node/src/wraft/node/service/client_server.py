@@ -14,7 +14,7 @@ from wraft.core import Node, Overloaded, RaftError, StateFailed, Status, Stopped
 from wraft.core.clients import ClientPort
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import RequestId
-from wraft.core.wire.proposals import EXPIRED, Answer
+from wraft.core.wire.messages import EXPIRED, Answer
 from wraft.node.service.messages import (
     MAX_MESSAGE,
     Answered,

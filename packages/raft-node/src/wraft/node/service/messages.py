@@ -11,7 +11,7 @@ import msgspec
 
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import RequestId
-from wraft.core.wire.proposals import Answer
+from wraft.core.wire.messages import Answer
 
 # --- from the client ------------------------------------------------------------------------------
 

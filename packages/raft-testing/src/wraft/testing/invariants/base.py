@@ -7,9 +7,9 @@ from collections.abc import Collection, Mapping
 from typing import ClassVar, Protocol
 
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output
-from wraft.core.log.progress import PeerProgress
+from wraft.core.consensus.progress import PeerProgress
 from wraft.core.types import Index, NodeId, Role, Term
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import Message

@@ -6,11 +6,10 @@ Invariants compare messages with it, and the simulator compares a restarted memb
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from wraft.core.log.snapshot import Snapshot, decode_snapshot
+from wraft.core.consensus.log import Snapshot, decode_snapshot
 from wraft.core.types import Index, NodeId, Term
 from wraft.core.wire.entries import Entry
-from wraft.core.wire.record_codec import decode_record
-from wraft.core.wire.records import CheckpointRecord, Incarnation, Step
+from wraft.core.wire.records import CheckpointRecord, Incarnation, Step, decode_record
 
 
 class DurableImage(NamedTuple):

@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from wraft.core.consensus.effects import Checkpoint, Output, Write
-from wraft.core.log.snapshot import Snapshot
+from wraft.core.consensus.log import Snapshot
 from wraft.core.types import Index, NodeId, Role, Term, generation_of
 from wraft.core.wire.entries import Entry
 from wraft.testing.invariants.base import Invariant, Members, MemberView
@@ -240,7 +240,7 @@ class StateMachineSafety(Invariant):
     the first ones. It applies only what is committed, and what is durable in its own journal
     (thesis, section 3.8). Otherwise a crash could undo what it has already reported to a client. It
     may start again without a restart when a SKIP is committed
-    (``consensus.cluster.skipped_entries``).
+    (``consensus.faults.state_versions``).
 
     Entries that stopped members had applied count as well. The invariant holds within a generation.
     A new generation starts with the survivor's journal.

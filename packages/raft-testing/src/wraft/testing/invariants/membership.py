@@ -3,9 +3,9 @@
 from collections import defaultdict
 from typing import Final
 
-from wraft.core.configuration.configuration import Configuration, decode_configuration
+from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Checkpoint, Output, Write
-from wraft.core.log.restored import Restored
+from wraft.core.consensus.log import Restored
 from wraft.core.types import Index, NodeId, Role, Term, generation_of
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import AppendReply, VoteReply
@@ -167,7 +167,7 @@ def _configurations(durable: Durable) -> list[tuple[Index, Configuration]]:
 class OneCluster(Invariant):
     """Members that are started to form one cluster never start two.
 
-    Source: ``wraft.core.consensus.cluster.bootstrap``.
+    Source: ``wraft.core.consensus.membership.bootstrap``.
 
     A member that crashes before its first configuration is durable has started nothing. So a
     cluster exists once a member has its configuration and knows that its log is durable.

@@ -5,6 +5,7 @@ from wraft.core.types import Index, NodeId, Term
 from wraft.core.wire.messages import (
     AppendEntries,
     AppendReply,
+    ForwardReply,
     InstallSnapshot,
     Message,
     RequestVote,
@@ -12,7 +13,6 @@ from wraft.core.wire.messages import (
     VoteReply,
     WithoutTerm,
 )
-from wraft.core.wire.proposals import ForwardReply
 from wraft.testing.invariants.base import Invariant, MemberView
 from wraft.testing.invariants.durable import Durable
 

@@ -14,7 +14,7 @@ from collections import deque
 from collections.abc import Collection
 
 from wraft.core.consensus.effects import Output
-from wraft.core.log.progress import REPLICATE, PeerProgress
+from wraft.core.consensus.progress import REPLICATE, PeerProgress
 from wraft.core.types import Index, NodeId, Role, Term
 from wraft.testing.invariants.base import Invariant, MemberView
 from wraft.testing.invariants.durable import Durable

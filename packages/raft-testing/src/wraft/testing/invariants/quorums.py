@@ -16,7 +16,7 @@ Entries that a crash has deleted count as long as the leader does not know of it
 
 from collections.abc import Collection, Sequence
 
-from wraft.core.configuration.configuration import Configuration, decode_configuration
+from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Checkpoint, Output, Write
 from wraft.core.types import Index, NodeId, Role, Term
 from wraft.core.wire.entries import CONFIGURATION, Entry
@@ -27,7 +27,7 @@ from wraft.testing.invariants.durable import Durable
 def has_quorum(configuration: Configuration, members: Collection[NodeId]) -> bool:
     """Whether these members are a quorum.
 
-    It repeats ``wraft.core.configuration.quorum``, so that a bug there shows.
+    It repeats ``wraft.core.consensus.quorum``, so that a bug there shows.
     """
     majorities = [voters for voters in (configuration.voters, configuration.outgoing) if voters]
     return bool(majorities) and all(

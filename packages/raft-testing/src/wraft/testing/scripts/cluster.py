@@ -16,7 +16,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from math import inf
 
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import (
     Input,
     OperationRequested,
@@ -27,18 +27,19 @@ from wraft.core.consensus.effects import (
 )
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import Index, NodeId, RequestId, Role, Term
+from wraft.core.wire.codec import decode_message, encode_message
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
-from wraft.core.wire.message_codec import decode_message, encode_message
-from wraft.core.wire.messages import Message, RequestVote, VoteReply
-from wraft.core.wire.operations import (
+from wraft.core.wire.messages import (
+    Answer,
     ForwardedChange,
     MembersChange,
+    Message,
     OperationReply,
+    RequestVote,
     TransferRequest,
+    VoteReply,
 )
-from wraft.core.wire.proposals import Answer
-from wraft.core.wire.record_codec import encode_record
-from wraft.core.wire.records import Step
+from wraft.core.wire.records import Step, encode_record
 from wraft.testing.scripts.member import ScriptedJournal, ScriptedMember
 
 _MAX_ROUNDS = 100_000

@@ -22,17 +22,15 @@ from wraft.core.consensus.effects import (
     SnapshotTaken,
     Write,
 )
+from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.interfaces import Journal
 from wraft.core.journal import records
 from wraft.core.journal import records as journal
 from wraft.core.journal.recovery import Recovery
-from wraft.core.log.restored import Restored
 from wraft.core.types import NodeId, RequestId, WriteId
 from wraft.core.wire.entries import COMMAND
-from wraft.core.wire.messages import Message
-from wraft.core.wire.operations import OperationReply
-from wraft.core.wire.proposals import APPLIED, Answer
+from wraft.core.wire.messages import APPLIED, Answer, Message, OperationReply
 from wraft.testing.offline_storage import OfflineStorage, recover
 
 

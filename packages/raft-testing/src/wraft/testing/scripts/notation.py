@@ -8,20 +8,26 @@ from typing import Final
 
 import msgspec
 
-from wraft.core.configuration.configuration import Configuration, decode_configuration
+from wraft.core.consensus.configuration import Configuration, decode_configuration
+from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.raft import Raft
-from wraft.core.log.progress import PeerProgress
 from wraft.core.wire.entries import CONFIGURATION, NOOP, Entry
-from wraft.core.wire.messages import AppendEntries, Message
-from wraft.core.wire.operations import DONE, NO_LEADER, REFUSED, STALE, TRY_AGAIN, OperationReply
-from wraft.core.wire.proposals import (
+from wraft.core.wire.messages import (
     APPLIED,
+    DONE,
     FAILED,
+    NO_LEADER,
     NOT_LEADER,
     OVERLOADED,
+    REFUSED,
+    STALE,
     TOO_NEW,
+    TRY_AGAIN,
     UNKNOWN,
     Answer,
+    AppendEntries,
+    Message,
+    OperationReply,
 )
 
 _STATUS: Final = {

@@ -1,6 +1,6 @@
 """Detects members that run from a clone of their journal, and tells them.
 
-``wraft.core.consensus.clone_recovery`` has the rules for them.
+``wraft.core.consensus.faults.clones`` has the rules for them.
 
 Members count their starts here, and the simulated transports compare these counts as
 ``docs/explanation/incarnations.md`` describes. A clone is detected in one of these ways:
@@ -18,7 +18,7 @@ from collections.abc import Callable, Mapping
 
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import NodeId, Term
-from wraft.core.wire.message_codec import decode_message
+from wraft.core.wire.codec import decode_message
 from wraft.core.wire.messages import (
     AppendEntries,
     InstallSnapshot,

@@ -9,7 +9,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from wraft.core.config import Config
-from wraft.core.configuration.configuration import Configuration, encode_configuration
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import (
     ApplyFailed,
     Input,
@@ -24,10 +24,9 @@ from wraft.core.errors import JournalDamaged
 from wraft.core.journal.records import BOOTSTRAP_TERM, bootstrap_record, first_record
 from wraft.core.state_machine.apply_types import supported_version
 from wraft.core.types import NodeId, Role, generation_of, name_of
+from wraft.core.wire.codec import decode_message
 from wraft.core.wire.entries import CONFIGURATION, Entry
-from wraft.core.wire.message_codec import decode_message
-from wraft.core.wire.record_codec import encode_record
-from wraft.core.wire.records import Step
+from wraft.core.wire.records import Step, encode_record
 from wraft.testing.invariants import Invariants, InvariantViolated
 from wraft.testing.invariants.base import MemberView
 from wraft.testing.invariants.clients import ClientHistory

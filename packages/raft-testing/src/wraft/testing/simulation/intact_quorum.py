@@ -1,7 +1,7 @@
 """Keeps a quorum of members that have lost nothing, so that a simulated cluster can go on.
 
 A member that lost records, or runs from a clone, does not vote before a leader has brought it up to
-date (``wraft.core.consensus.amnesia``). If a majority is in that state without a leader, an
+date (``wraft.core.consensus.faults.amnesia``). If a majority is in that state without a leader, an
 operator has to decide what happens. So the simulator lets a member lose records only if the others
 are a quorum, in every configuration that may be in force.
 
@@ -12,8 +12,8 @@ that ends in this way without a possible leader is not a failure; ``is_lost`` re
 from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
 
-from wraft.core.configuration.configuration import Configuration
-from wraft.core.configuration.quorum import is_quorum
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import Index, NodeId, Role, Term
 from wraft.testing.simulation.member import SimulatedMember

@@ -10,14 +10,14 @@ from msgspec.structs import replace
 
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Input, Output, Proposed
+from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
-from wraft.core.consensus.state.expected_bootstrap import ExpectedBootstrap
+from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
 from wraft.core.errors import RaftError, StateFailed
 from wraft.core.journal.records import restore
-from wraft.core.log.restored import Restored
 from wraft.core.state_machine.sessions import MAX_CLIENTS, Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId

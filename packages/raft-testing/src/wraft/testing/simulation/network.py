@@ -9,7 +9,7 @@ from random import Random
 from typing import NamedTuple
 
 from wraft.core.types import NodeId
-from wraft.core.wire.message_codec import decode_message
+from wraft.core.wire.codec import decode_message
 from wraft.core.wire.messages import VoteReply
 from wraft.testing.simulation.profiles import Profile
 from wraft.testing.simulation.random_events import RandomEvents, random_delay

@@ -7,8 +7,7 @@ from typing import NamedTuple
 
 from wraft.core.interfaces import Journal
 from wraft.core.types import NodeId
-from wraft.core.wire.record_codec import decode_record
-from wraft.core.wire.records import CheckpointRecord, Identity, Step
+from wraft.core.wire.records import CheckpointRecord, Identity, Step, decode_record
 from wraft.testing.invariants.durable import Durable, DurableImage
 from wraft.testing.simulation.schedule import Schedule
 

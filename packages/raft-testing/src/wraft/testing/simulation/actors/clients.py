@@ -9,7 +9,7 @@ from typing import Any
 from wraft.core.errors import ClusterVersionTooLow, NoLeader, Overloaded, RaftError, SessionExpired
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import NodeId
-from wraft.core.wire.proposals import FAILED
+from wraft.core.wire.messages import FAILED
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.clients import ClientHistory
 from wraft.testing.simulation.cluster import SimulatedCluster

@@ -2,11 +2,11 @@
 
 from random import Random
 
-from wraft.core.configuration.configuration import decode_configuration
+from wraft.core.consensus.configuration import decode_configuration
+from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.errors import RecoveryRefused
 from wraft.core.journal.records import restore
-from wraft.core.log.restored import Restored
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId, Role, generation_of
 from wraft.core.wire.entries import COMMAND, CONFIGURATION
@@ -75,7 +75,7 @@ _MAX_IMAGES = 4
 class Clones:
     """Take images, and restart members from them, at random times, as the profile says.
 
-    ``wraft.core.consensus.clone_recovery`` has the rules for them.
+    ``wraft.core.consensus.faults.clones`` has the rules for them.
 
     An image can be used more than once, and can be taken from a clone. A member becomes no clone
     while a candidate may still count the vote of the original, nor if too few others have lost

@@ -5,12 +5,12 @@ from random import Random
 
 from msgspec.structs import replace
 
-from wraft.core.configuration.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.driver import admin
 from wraft.core.driver.driver import Driver
 from wraft.core.errors import RaftError
 from wraft.core.types import NodeId
-from wraft.core.wire.operations import MembersChange
+from wraft.core.wire.messages import MembersChange
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.ledgers import PROGRAMS, is_deep
 

@@ -1,0 +1,174 @@
+"""Cluster configurations, and how one leads to the next (paper, section 6).
+
+A configuration is in force as soon as its entry is in the log, committed or not. Voters change
+through a joint configuration, in which both the old and the new voters need a majority.
+"""
+
+from collections.abc import Iterable
+from functools import cached_property
+from typing import Final
+
+import msgspec
+from msgspec import Struct
+from msgspec.structs import replace
+
+from wraft.core.errors import InvariantBroken
+from wraft.core.types import NodeId
+from wraft.core.wire.decoding import UNREADABLE, require_shallow
+
+MAX_TOMBSTONES: Final = 64
+"""A configuration keeps this many tombstones, the newest, and always all of the last change.
+
+A removed member without a tombstone is like a non-member: a leader can add it again by itself.
+"""
+
+
+MAX_REPLACED_CLUSTERS: Final = 16
+"""A configuration keeps this many ids of replaced clusters, the newest.
+
+The members of one without an id here are again those of another cluster: they are not told.
+"""
+
+
+MAX_CHOSEN: Final = 64
+"""A configuration keeps this many members whose roles clients have chosen, the newest, and always
+all of the last change."""
+
+
+class Configuration(Struct, frozen=True, array_like=True, dict=True):
+    """The members of a cluster, in sorted order.
+
+    ``outgoing`` are the old voters while the configuration is joint, otherwise it is empty.
+    ``demoted`` are those of them that become learners. ``tombstones`` are the members that clients
+    have removed, the newest last. ``target_size`` is the number of voters up to which the cluster
+    grows by itself; 0 means ``Config.target_size`` of the leader. ``change`` is the name of the
+    last change that a client requested.
+
+    ``cluster`` is the id of the cluster, made with its first configuration; "" in clusters that are
+    older than this field. ``survivor`` is the member that it was last recovered from, which began
+    this ``generation``. ``replaced_clusters`` are the ids of clusters in whose place this one goes
+    on, because an operator gave them up. ``precedence`` decides between clusters that replace each
+    other (``consensus.membership.removal``).
+    ``state_version`` is the version of the replicated state that every member can apply.
+    ``chosen`` are the members that a client has made voters or learners, the newest last: the
+    leader does not change that by itself (``consensus.membership.automatic``).
+    """
+
+    voters: tuple[NodeId, ...] = ()
+    learners: tuple[NodeId, ...] = ()
+    outgoing: tuple[NodeId, ...] = ()
+    demoted: tuple[NodeId, ...] = ()
+    tombstones: tuple[NodeId, ...] = ()
+    target_size: int = 0
+    change: str = ""
+    cluster: str = ""
+    generation: int = 0
+    survivor: NodeId = ""
+    replaced_clusters: tuple[str, ...] = ()
+    state_version: int = 0
+    precedence: int = 0
+    chosen: tuple[NodeId, ...] = ()
+
+    @classmethod
+    def of(
+        cls,
+        voters: Iterable[NodeId] = (),
+        learners: Iterable[NodeId] = (),
+        outgoing: Iterable[NodeId] = (),
+        demoted: Iterable[NodeId] = (),
+    ) -> "Configuration":
+        """Make a configuration from members in any order. A voter is never also a learner."""
+        voting = set(voters)
+        leaving = set(outgoing)
+        return cls(
+            tuple(sorted(voting)),
+            tuple(sorted(set(learners) - voting - leaving)),
+            tuple(sorted(leaving)),
+            tuple(sorted((leaving - voting) & set(demoted))),
+        )
+
+    @property
+    def is_joint(self) -> bool:
+        return bool(self.outgoing)
+
+    @cached_property
+    def all_voters(self) -> frozenset[NodeId]:
+        """The voters of both majorities."""
+        return frozenset(self.voters) | frozenset(self.outgoing)
+
+    @cached_property
+    def members(self) -> frozenset[NodeId]:
+        """All voters and learners."""
+        return self.all_voters | frozenset(self.learners)
+
+    def with_members(self, voters: Iterable[NodeId], learners: Iterable[NodeId]) -> "Configuration":
+        """Return a configuration with other members that is not joint."""
+        return replace(
+            self,
+            voters=tuple(sorted(set(voters))),
+            learners=tuple(sorted(set(learners) - set(voters))),
+            outgoing=(),
+            demoted=(),
+        )
+
+    def tombstones_with(self, removed: Iterable[NodeId]) -> tuple[NodeId, ...]:
+        """Return the tombstones after these members were removed, at most ``MAX_TOMBSTONES``."""
+        removed = frozenset(removed)
+        new = sorted(removed - set(self.tombstones))
+        if not new:
+            return self.tombstones
+        surplus = len(self.tombstones) + len(new) - MAX_TOMBSTONES
+        earlier = [member for member in self.tombstones if member not in removed]
+        dropped = earlier[: max(surplus, 0)]
+        return (*(member for member in self.tombstones if member not in dropped), *new)
+
+    def replaced_clusters_with(self, clusters: Iterable[str]) -> tuple[str, ...]:
+        """Return the replaced clusters after these were, too: the newest, in their order."""
+        new = [cluster for cluster in clusters if cluster not in self.replaced_clusters]
+        return (*self.replaced_clusters, *new)[-MAX_REPLACED_CLUSTERS:]
+
+    def first_step_to(self, target: "Configuration") -> "Configuration":
+        """Return the next configuration: joint if the voters change, otherwise the target."""
+        if target.voters == self.voters:
+            return target
+        leaving = set(self.voters) - set(target.voters)
+        return replace(
+            target,
+            learners=tuple(sorted(set(target.learners) - leaving)),
+            outgoing=self.voters,
+            demoted=tuple(sorted(leaving & set(target.learners))),
+        )
+
+    def leave_joint(self) -> "Configuration":
+        """Return the configuration after a joint one, without the old voters."""
+        return self.with_members(self.voters, {*self.learners, *self.demoted})
+
+
+_encode = msgspec.msgpack.Encoder().encode
+_decode = msgspec.msgpack.Decoder(Configuration).decode
+
+
+def encode_configuration(configuration: Configuration) -> bytes:
+    """Return the data of a CONFIGURATION entry."""
+    return _encode(configuration)
+
+
+def is_configuration(data: bytes) -> bool:
+    """Whether ``data`` is valid in a CONFIGURATION entry. Check it in all entries from peers."""
+    try:
+        require_shallow(data)
+        _decode(data)
+    except UNREADABLE:
+        return False
+    return True
+
+
+def decode_configuration(data: bytes) -> Configuration:
+    """Decode the data of a CONFIGURATION entry in the log.
+
+    :raises InvariantBroken: the data is invalid, although it was checked before it was appended
+    """
+    try:
+        return _decode(data)
+    except UNREADABLE as error:
+        raise InvariantBroken(f"a configuration entry cannot be read: {error}") from error

@@ -1,0 +1,210 @@
+"""A member's log in memory, the snapshot that replaces its start, and both after a restart."""
+
+from bisect import bisect_right
+from collections.abc import Sequence
+
+import msgspec
+from msgspec import Struct
+
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.errors import InvariantBroken
+from wraft.core.types import Index, NodeId, Term
+from wraft.core.wire.decoding import UNREADABLE, require_shallow
+from wraft.core.wire.entries import Entry
+from wraft.core.wire.records import Incarnation
+
+
+def follow(entries: Sequence[Entry], index: Index, term: Term) -> bool:
+    """Whether ``entries`` can follow entry ``index`` of ``term``: no gap, and no lower term."""
+    for entry in entries:
+        index += 1
+        if entry.index != index or entry.term < term:
+            return False
+        term = entry.term
+    return True
+
+
+def _term(entry: Entry) -> Term:
+    return entry.term
+
+
+class Log:
+    """The entries after ``base_index``, which is the last compacted one, or 0.
+
+    The attributes are read-only.
+
+    :raises InvariantBroken: the entries do not follow each other
+    """
+
+    __slots__ = ("_entries", "base_index", "base_term", "last_index")
+
+    def __init__(
+        self, entries: Sequence[Entry] = (), *, base_index: Index = 0, base_term: Term = 0
+    ) -> None:
+        self.base_index = base_index
+        self.base_term = base_term
+        # An attribute instead of a property: every step reads it many times.
+        self.last_index: Index = base_index
+        self._entries: list[Entry] = []
+        self.append(entries)
+
+    @property
+    def first_index(self) -> Index:
+        return self.base_index + 1
+
+    @property
+    def last_term(self) -> Term:
+        return self._entries[-1].term if self._entries else self.base_term
+
+    def term_at(self, index: Index) -> Term | None:
+        """Return the term of an entry. None if it is missing, or before the last compacted one."""
+        offset = index - self.base_index
+        if 0 < offset <= len(self._entries):
+            return self._entries[offset - 1].term
+        return self.base_term if offset == 0 else None
+
+    def terms(self) -> list[tuple[Index, Term]]:
+        """Return each term in the log with the index of its first entry."""
+        entries = self._entries
+        found: list[tuple[Index, Term]] = []
+        position = 0
+        while position < len(entries):
+            term = entries[position].term
+            found.append((self.first_index + position, term))
+            position = bisect_right(entries, term, lo=position, key=_term)
+        return found
+
+    def entry(self, index: Index) -> Entry:
+        """Return an entry.
+
+        :raises IndexError: it is compacted or missing
+        """
+        offset = index - self.base_index
+        if not 0 < offset <= len(self._entries):
+            raise IndexError(f"no entry {index}: the log has {self.first_index}..{self.last_index}")
+        return self._entries[offset - 1]
+
+    def slice(self, start: Index, stop: Index) -> list[Entry]:
+        """Return the entries from ``start``, which must not be compacted, to before ``stop``."""
+        base = self.base_index + 1
+        return self._entries[start - base : stop - base]
+
+    def append(self, entries: Sequence[Entry]) -> None:
+        """Append entries.
+
+        :raises InvariantBroken: they leave a gap, or a term decreases
+        """
+        if not follow(entries, self.last_index, self.last_term):
+            raise InvariantBroken(
+                f"entries {entries[0].index} to {entries[-1].index} cannot follow "
+                f"entry {self.last_index} of term {self.last_term}"
+            )
+        self._entries.extend(entries)
+        self.last_index += len(entries)
+
+    def truncate_from(self, index: Index) -> None:
+        """Remove entry ``index`` and all after it."""
+        del self._entries[max(index - self.base_index - 1, 0) :]
+        self.last_index = self.base_index + len(self._entries)
+
+    def compact(self, index: Index) -> None:
+        """Remove entry ``index`` and all before it, but keep its term.
+
+        :raises IndexError: it is compacted or missing
+        """
+        term = self.entry(index).term
+        del self._entries[: index - self.base_index]
+        self.base_index = index
+        self.base_term = term
+
+    def reset(self, index: Index, term: Term) -> None:
+        """Remove all entries: a snapshot up to entry ``index`` of ``term`` replaces them."""
+        self._entries.clear()
+        self.base_index = self.last_index = index
+        self.base_term = term
+
+    def is_up_to_date(self, last_index: Index, last_term: Term) -> bool:
+        """Whether a log with this last entry is at least as new as this one (paper, 5.4.1)."""
+        ours = self.last_term
+        return last_term > ours or (last_term == ours and last_index >= self.last_index)
+
+    def agreement_hint(self, index: Index, term: Term) -> Index:
+        """Return where this log may agree with one that has ``term`` at ``index``.
+
+        That is the last entry up to ``index`` whose term is not higher than ``term``. Terms never
+        decrease in a log, so no entry between the two can agree. Leader and follower both skip
+        whole terms this way, instead of one entry in each round trip (paper, end of section 5.3).
+        """
+        hint = min(index, self.last_index)
+        while hint > self.base_index and self._entries[hint - self.base_index - 1].term > term:
+            hint -= 1
+        return hint
+
+
+# --- snapshots (paper, section 7) -----------------------------------------------------------------
+
+
+class Snapshot(Struct, frozen=True, array_like=True):
+    """The result of all entries up to ``index``, which has ``term``.
+
+    ``data`` is the encoded state machine. ``configuration`` was in force at ``index``, and is from
+    entry ``configuration_index``.
+    """
+
+    index: Index
+    term: Term
+    configuration_index: Index
+    configuration: Configuration
+    data: bytes
+
+
+_encode = msgspec.msgpack.Encoder().encode
+_decode = msgspec.msgpack.Decoder(Snapshot).decode
+
+
+def encode_snapshot(snapshot: Snapshot) -> bytes:
+    """Encode a snapshot, to send or to store it."""
+    return _encode(snapshot)
+
+
+def decode_snapshot(payload: bytes) -> Snapshot | None:
+    """Decode a snapshot. None if the bytes are invalid, or if a later version encoded them."""
+    try:
+        require_shallow(payload)
+        return _decode(payload)
+    except UNREADABLE:
+        return None
+
+
+# --- after a restart ------------------------------------------------------------------------------
+
+
+class Restored(Struct):
+    """The contents of a journal. The defaults are those of an empty one.
+
+    ``journal.records.restore`` makes it, and ``Raft`` starts with it.
+    """
+
+    node_id: NodeId
+    term: Term = 0
+    voted_for: NodeId | None = None
+    entries: list[Entry] = []
+    """The log after ``base_index``."""
+    sequence: int = 0
+    """The number of the last record."""
+    commit_index: Index = 0
+    """The highest index that the member knew to be committed. The cluster may have more."""
+    torn: bool = False
+    """The last record was incomplete and is ignored. Nothing that it contains was acknowledged."""
+    bootstraps: bool = False
+    """The member must still write the record that bootstraps a cluster: it crashed before."""
+    snapshot: Snapshot | None = None
+    base_index: Index = 0
+    """The last entry that was compacted, 0 if none was."""
+    base_term: Term = 0
+    """The term of that entry."""
+    record_bytes: int = 0
+    """The size of all records after the checkpoint."""
+    checkpoint_bytes: int = 0
+    incarnation: Incarnation = Incarnation()
+    """Whether the journal may lack acknowledged records, see ``consensus.faults.amnesia``."""

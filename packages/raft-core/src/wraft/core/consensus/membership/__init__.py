@@ -1,0 +1,1 @@
+"""Which members make up the cluster: its start, its changes, and whom it refuses."""

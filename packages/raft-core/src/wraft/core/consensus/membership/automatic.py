@@ -1,0 +1,346 @@
+"""Changes that a leader makes by itself: which members vote, without a person who chooses them.
+
+A few members vote, up to the target size. All others are learners. The leader chooses so:
+
+- The cluster grows by the learners with the highest ``Config.voter_priority``; of these, by the
+  ones that it has been connected to for the longest time.
+- A voter that is gone for ``Config.replacement_timeout`` gives its place to such a learner. It is a
+  learner when it returns. A window gives it as soon as it is disconnected: people often close
+  several, and after the next one there might be no majority to change the voters.
+- A voter gives its place to a learner with a higher priority that has been connected for that time.
+  So a member that comes and goes does not. All voters must be here: while the voters change, the
+  cluster needs a majority of the old and of the new ones, and so tolerates as many failures as
+  before. A single voter gives way only to a process, because it could not continue alone any more.
+- Nobody replaces a voter for being there longer: each change costs a little.
+- If a voter is gone without a successor, and one more failure would stop the cluster, the processes
+  among the voters continue without the windows. So a process keeps the cluster available while the
+  windows are closed one after the other. The windows vote again when enough of them are back.
+
+A person's choice has priority: a member that ``Admin.change_members`` has made a voter or a learner
+stays that, until the change sets a target size. Only if such a voter is gone, it is replaced.
+
+A member whose storage was lost starts again under a new id with the same name (``types.name_of``).
+Its old id can still have a place in the configuration. The new member never uses that: it could
+vote twice in one term, or lack entries that the old one acknowledged. It catches up as a learner
+instead, and then one change swaps the two. The old id gets a tombstone, so it never votes again.
+"""
+
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from math import inf
+from typing import Final
+
+from msgspec.structs import replace
+
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.faults.state_versions import outdated_members
+from wraft.core.consensus.membership.other_clusters import is_welcome, own_header
+from wraft.core.consensus.state import RaftState
+from wraft.core.types import NodeId, name_of
+from wraft.core.wire.messages import NO_HEADER, Header
+
+PROCESS: Final = 2
+"""The ``Config.voter_priority`` of a process."""
+
+
+# --- what the leader observes of its peers --------------------------------------------------------
+
+
+def next_configuration(raft: RaftState, caught_up: Sequence[NodeId]) -> Configuration | None:
+    """Return the configuration that this leader should append now by itself, or None.
+
+    :param caught_up: the learners that can become voters
+    """
+    configuration, config = raft.configuration, raft.config
+    # A learner that has just disconnected must not become a voter: its vote may be needed soon.
+    # One that cannot apply the log could not lead.
+    ready = raft.connected.intersection(caught_up) - outdated_members(raft)
+    disconnected = configuration.all_voters - raft.connected - {raft.node_id}
+    lost = [voter for voter in disconnected if _is_silent(raft, voter, config.replacement_timeout)]
+    gone = [voter for voter in disconnected if voter in lost or _is_closed(raft, voter)]
+    if gone:
+        successors = _with_own_names(raft, ready)
+        present = set(configuration.voters) - disconnected
+        changed = (
+            next_replacement(configuration, caught_up=successors, lost=lost)
+            or next_substitution(configuration, caught_up=_candidates(raft, ready), lost=gone)
+            or next_reduction(
+                configuration,
+                present=present,
+                processes=[one for one in present if _priority(raft, one) >= PROCESS],
+            )
+        )
+        if changed is not None:
+            return changed
+    target_size = configuration.target_size or config.target_size
+    may_vote = ready if len(configuration.voters) < target_size else ()
+    new, own = raft.connected - configuration.members, own_header(raft)
+    return next_growth(
+        configuration,
+        connected=[peer for peer in new if is_welcome(raft, peer, own)],
+        caught_up=_candidates(raft, may_vote),
+        absent=[learner for learner in configuration.learners if _is_absent(raft, learner, own)],
+        target_size=target_size,
+        max_members=config.max_members,
+        disconnected=disconnected,
+    ) or _next_exchange(raft, ready)
+
+
+def _next_exchange(raft: RaftState, ready: Iterable[NodeId]) -> Configuration | None:
+    """Return the configuration with a more suitable voter, or None."""
+    voters = raft.configuration.voters
+    lowest = min(_priority(raft, voter) for voter in voters)
+    limit = raft.now - raft.config.replacement_timeout
+    better = [
+        learner
+        for learner in ready
+        if _priority(raft, learner) > lowest and raft.connected_since[learner] <= limit
+    ]
+    if not better or not _all_are_here(raft):
+        return None
+    stable = [*_best_first(raft, voters), *_candidates(raft, better)]
+    priorities = {member: _priority(raft, member) for member in stable}
+    return next_exchange(raft.configuration, stable=stable, priorities=priorities)
+
+
+def _is_closed(raft: RaftState, voter: NodeId) -> bool:
+    """Whether a disconnected voter probably does not return soon: a window, which people close.
+
+    If they close several, the next one may leave a moment later. A voter that a client has chosen
+    keeps its place for longer.
+    """
+    return _priority(raft, voter) < PROCESS and voter not in raft.configuration.chosen
+
+
+def _all_are_here(raft: RaftState) -> bool:
+    """Whether each voter could vote now: it was heard lately, and does not recover."""
+    others = set(raft.configuration.voters) - {raft.node_id}
+    return (
+        others <= raft.connected
+        and not others.intersection(raft.recovering_members)
+        and not any(_is_silent(raft, voter, raft.config.election_timeout) for voter in others)
+    )
+
+
+def _candidates(raft: RaftState, ready: Iterable[NodeId]) -> list[NodeId]:
+    """Return the learners that the leader may make voters, the best first."""
+    return [one for one in _best_first(raft, ready) if not _may_be_successor(raft, one)]
+
+
+def _best_first(raft: RaftState, members: Iterable[NodeId]) -> list[NodeId]:
+    """Sort members by how suitable they are as voters.
+
+    Of those with the same priority, the leader comes first, and then who has been connected for the
+    longest time.
+    """
+    since = raft.connected_since
+    return sorted(members, key=lambda one: (-_priority(raft, one), since.get(one, -inf), one))
+
+
+def _priority(raft: RaftState, member: NodeId) -> int:
+    if member == raft.node_id:
+        return raft.config.voter_priority
+    return raft.headers.get(member, NO_HEADER).voter_priority
+
+
+def _with_own_names(raft: RaftState, learners: Iterable[NodeId]) -> list[NodeId]:
+    """Return the learners whose names no running voter has.
+
+    Machines can have the same name by mistake. Then it does not say which one has returned.
+    """
+    running = raft.configuration.all_voters & raft.connected | {raft.node_id}
+    names = {name_of(voter) for voter in running}
+    return [learner for learner in learners if name_of(learner) not in names]
+
+
+def _is_silent(raft: RaftState, member: NodeId, seconds: float) -> bool:
+    return raft.now - raft.progress[member].last_heard > seconds
+
+
+def _may_be_successor(raft: RaftState, learner: NodeId) -> bool:
+    """Whether another member may have lost its storage and returned as this learner.
+
+    Then the learner waits for its place: as a further voter it could not replace the lost one. If
+    the other member has acknowledged a configuration with the learner, both run. If another voter
+    with the name runs, the learner could replace nobody (``_with_own_names``).
+    """
+    name = name_of(learner)
+    if not name or name == name_of(raft.node_id):
+        return False
+    joined = next(index for index, known in raft.configurations if learner in known.members)
+    others = {
+        peer: progress.match_index < joined
+        for peer, progress in raft.progress.items()
+        if peer != learner and name_of(peer) == name
+    }
+    running = {peer for peer, may_be_gone in others.items() if not may_be_gone}
+    return any(others.values()) and not running & raft.configuration.all_voters
+
+
+def _is_absent(raft: RaftState, learner: NodeId, own: Header) -> bool:
+    """Whether to drop a learner: it is gone, or of another cluster."""
+    if learner in raft.connected:
+        return not is_welcome(raft, learner, own)
+    returned = name_of(learner) and name_of(learner) in map(name_of, raft.connected)
+    timeout = raft.config.replacement_timeout if returned else raft.config.learner_timeout
+    return _is_silent(raft, learner, timeout)
+
+
+# --- the next configuration, by each rule ---------------------------------------------------------
+
+
+def next_replacement(
+    configuration: Configuration, *, caught_up: Iterable[NodeId], lost: Collection[NodeId]
+) -> Configuration | None:
+    """Return the configuration in which learners replace lost voters of the same name, or None.
+
+    The number of voters stays the same. So a majority of the new ones can be reached if one of the
+    old ones can.
+
+    :param caught_up: the learners that can become voters
+    :param lost: the voters that are gone for ``Config.replacement_timeout``
+    """
+    if configuration.is_joint or not lost:
+        return None
+    ready = sorted(set(caught_up) & set(configuration.learners))
+    new = {name_of(learner): learner for learner in ready if name_of(learner)}
+    voters = set(configuration.voters)
+    for voter in sorted(voters.intersection(lost)):
+        successor = new.pop(name_of(voter), None)
+        if successor is not None:
+            voters.remove(voter)
+            voters.add(successor)
+    removed = set(configuration.voters) - voters
+    if not removed:
+        return None
+    target = configuration.with_members(voters, configuration.learners)
+    tombstones = configuration.tombstones_with(removed)
+    return configuration.first_step_to(replace(target, tombstones=tombstones))
+
+
+def next_substitution(
+    configuration: Configuration, *, caught_up: Iterable[NodeId], lost: Collection[NodeId]
+) -> Configuration | None:
+    """Return the configuration in which learners have the places of lost voters, or None.
+
+    The lost ones become learners.
+
+    :param caught_up: the learners that can become voters, the best first
+    :param lost: the voters that are gone, windows among them also for a moment
+    """
+    if configuration.is_joint:
+        return None
+    ready = [learner for learner in caught_up if _may_change(configuration, learner)]
+    gone = sorted(set(configuration.voters).intersection(lost))
+    return _exchange(configuration, dict(zip(gone, ready, strict=False)))
+
+
+def next_reduction(
+    configuration: Configuration, *, present: Collection[NodeId], processes: Collection[NodeId]
+) -> Configuration | None:
+    """Return the configuration in which only processes vote, or None. Call it if a voter is gone.
+
+    It tolerates as many failures as the present one, which is none, and any failure of a window.
+
+    :param present: the connected voters, with this leader
+    :param processes: those of them that are processes
+    """
+    voters = set(configuration.voters)
+    if (
+        configuration.is_joint
+        or len(present) != len(voters) // 2 + 1
+        or len(processes) % 2 == 0
+        or len(processes) == len(present)
+        or voters.difference(processes).intersection(configuration.chosen)
+    ):
+        return None
+    target = configuration.with_members(processes, configuration.members.difference(processes))
+    return configuration.first_step_to(target)
+
+
+def next_exchange(
+    configuration: Configuration, *, stable: Sequence[NodeId], priorities: Mapping[NodeId, int]
+) -> Configuration | None:
+    """Return the configuration in which a learner has the place of a less suitable voter, or None.
+
+    All voters must be connected.
+
+    :param stable: the voters, and the learners that can become voters and have been connected for
+        ``Config.replacement_timeout``; the best first
+    :param priorities: the ``Config.voter_priority`` of these
+    """
+    if configuration.is_joint:
+        return None
+    learners = [one for one in stable if _may_change(configuration, one)]
+    voters = [one for one in stable if one in configuration.voters]
+    voters = [voter for voter in voters if voter not in configuration.chosen]
+    if not learners or not voters:
+        return None
+    best, worst = learners[0], voters[-1]
+    least = PROCESS if len(configuration.voters) == 1 else 0
+    if priorities[best] <= priorities[worst] or priorities[best] < least:
+        return None
+    return _exchange(configuration, {worst: best})
+
+
+def _may_change(configuration: Configuration, member: NodeId) -> bool:
+    """Whether the leader may make this member a voter."""
+    return member in configuration.learners and member not in configuration.chosen
+
+
+def _exchange(
+    configuration: Configuration, successors: Mapping[NodeId, NodeId]
+) -> Configuration | None:
+    """Return the first step to the configuration in which voters and learners are swapped."""
+    if not successors:
+        return None
+    voters = {successors.get(voter, voter) for voter in configuration.voters}
+    target = configuration.with_members(voters, {*configuration.learners, *successors})
+    chosen = tuple(member for member in configuration.chosen if member not in successors)
+    return configuration.first_step_to(replace(target, chosen=chosen))
+
+
+def next_growth(
+    configuration: Configuration,
+    *,
+    connected: Iterable[NodeId],
+    caught_up: Iterable[NodeId],
+    absent: Iterable[NodeId],
+    target_size: int,
+    max_members: int,
+    disconnected: Iterable[NodeId] = (),
+) -> Configuration | None:
+    """Return the next configuration with more voters or other learners, or None.
+
+    Voters are added in one change, and only up to an odd number. A cluster of two voters would stop
+    when either of them fails, which is worse than a cluster of one. Removed members are not added
+    again, and ``configuration.target_size`` overrides ``target_size``.
+
+    A peer with the name of a disconnected voter may soon replace that one. So it becomes a learner
+    even if there are ``max_members``.
+
+    :param connected: all connected peers, members or not
+    :param caught_up: the learners that can become voters, the best first
+    :param absent: the learners to drop
+    :param disconnected: the voters that are not connected
+    """
+    if configuration.is_joint:
+        return None
+    missing = (configuration.target_size or target_size) - len(configuration.voters)
+    able = [learner for learner in caught_up if _may_change(configuration, learner)]
+    ready = able[: max(missing, 0)]
+    if (len(configuration.voters) + len(ready)) % 2 == 0:
+        ready = ready[:-1]
+    if ready:
+        voters = {*configuration.voters, *ready}
+        target = configuration.with_members(voters, configuration.learners)
+        return configuration.first_step_to(target)
+    learners = set(configuration.learners) - set(absent)
+    free = max_members - len(configuration.voters) - len(learners)
+    new = sorted(set(connected) - configuration.members - set(configuration.tombstones))
+    learners.update(new[: max(free, 0)])
+    if new and free < len(new):
+        vacant = {name_of(voter) for voter in disconnected} - {"", *map(name_of, learners)}
+        learners.update({name_of(peer): peer for peer in new if name_of(peer) in vacant}.values())
+    if learners == set(configuration.learners):
+        return None
+    return configuration.with_members(configuration.voters, learners)

@@ -1,0 +1,325 @@
+"""Changes of the members, by a client's request or by the leader itself.
+
+One change at a time; voters change through a joint configuration (paper, section 6; thesis, chapter
+4). A new voter is a learner until it has caught up. Each requested change has a name, which is in
+the log with it. So it is made once, however often it is requested, and whoever leads then.
+"""
+
+from collections import Counter
+
+from msgspec.structs import replace
+
+from wraft.core.consensus import transfer
+from wraft.core.consensus.configuration import MAX_CHOSEN, Configuration, encode_configuration
+from wraft.core.consensus.faults import amnesia, state_versions
+from wraft.core.consensus.faults.state_versions import common_version, why_no_upgrade
+from wraft.core.consensus.leadership import CatchUpRound, PendingChange
+from wraft.core.consensus.membership.automatic import next_configuration
+from wraft.core.consensus.progress import PeerProgress
+from wraft.core.consensus.quorum import majority_value
+from wraft.core.consensus.state import RaftState
+from wraft.core.types import NodeId
+from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.wire.messages import (
+    DONE,
+    REFUSED,
+    STALE,
+    TRY_AGAIN,
+    ForwardedChange,
+    MembersChange,
+    OperationReply,
+    OperationStatus,
+)
+
+# --- changes that a client requests -------------------------------------------------------------
+
+
+def on_change(raft: RaftState, origin: NodeId, request: ForwardedChange) -> None:
+    """Start the change, or reply why not. Only a leader may call this.
+
+    :param origin: the member that forwards the request; "" is this member
+    """
+    change = raft.change
+    if change is not None and change.request.name == request.name:
+        change.origin, change.request = origin, request
+        return
+    configuration = raft.configuration
+    if configuration.change != request.name and (
+        request.expected_change != configuration.change
+        or request.expected_index not in (0, raft.configuration_index)
+    ):
+        _reply(raft, origin, request, STALE, _why_stale(raft, request))
+        return
+    settled = raft.commit_index >= max(raft.term_start, raft.configuration_index)
+    if change is not None or not settled or configuration.is_joint or raft.transfer is not None:
+        reason = "another change or a transfer is in progress, or the term has just started"
+        _reply(raft, origin, request, TRY_AGAIN, reason)
+        return
+    impossible = why_impossible(configuration, request.change)
+    if impossible is None and request.change.upgrade_state:
+        impossible = why_no_upgrade(raft)
+    if impossible is not None:
+        _reply(raft, origin, request, REFUSED, impossible)
+        return
+    raft.change = PendingChange(origin, request, raft.now + raft.config.catch_up_timeout)
+    _advance_change(raft, raft.change)
+
+
+def _why_stale(raft: RaftState, request: ForwardedChange) -> str:
+    if request.expected_change == raft.configuration.change:
+        return (
+            f"the members have changed: expected index {request.expected_index}, "
+            f"current index {raft.configuration_index}"
+        )
+    return f"another client has changed the members, in entry {raft.configuration_index}"
+
+
+def _reply(
+    raft: RaftState,
+    to: NodeId,
+    request: ForwardedChange,
+    status: OperationStatus,
+    reason: str = "",
+) -> None:
+    made = any(earlier.change == request.name for _, earlier in raft.configurations)
+    reply = OperationReply(
+        request.name,
+        request.attempt,
+        status,
+        reason,
+        raft.configuration_index,
+        request.name if made else raft.configuration.change,
+    )
+    raft.reply(to, reply)
+
+
+def _finish_change(
+    raft: RaftState, change: PendingChange, status: OperationStatus, reason: str = ""
+) -> None:
+    raft.change = None
+    _reply(raft, change.origin, change.request, status, reason)
+
+
+def _advance_change(raft: RaftState, change: PendingChange) -> None:
+    """Take the next step of a change. All configurations in the log must be committed."""
+    name = change.request.name
+    configuration = raft.configuration
+    target = apply_change(configuration, change.request.change, name)
+    if change.request.change.upgrade_state:
+        version = max(configuration.state_version, common_version(raft))
+        target = replace(target, state_version=version)
+    if replace(target, change=configuration.change) == configuration:
+        _finish_change(raft, change, DONE)
+        return
+    ready = {*configuration.voters, *caught_up(raft)}
+    behind = sorted(set(target.voters) - ready)
+    if not behind:
+        silent = _missing_voters(raft, target)
+        if silent:
+            reason = f"the new voters would have no majority: {silent} cannot be reached"
+            _finish_change(raft, change, REFUSED, reason)
+        else:
+            append(raft, configuration.first_step_to(target))
+    elif raft.now >= change.deadline:
+        reason = (
+            f"{', '.join(behind)} did not catch up within {raft.config.catch_up_timeout:g} s; "
+            "the voters are unchanged"
+        )
+        _finish_change(raft, change, REFUSED, reason)
+    elif not configuration.members.issuperset(behind):
+        learners = {*configuration.learners, *behind}
+        target = configuration.with_members(configuration.voters, learners)
+        append(raft, replace(target, change=name))
+
+
+def _missing_voters(raft: RaftState, target: Configuration) -> str:
+    """Return the new voters that were not heard lately, or "" if the others are a majority.
+
+    A recovering member counts as missing: if this leader failed, it could not vote.
+    """
+    limit = raft.now - raft.config.election_timeout - raft.idle_extension()
+
+    def heard(member: NodeId) -> float:
+        if member in raft.recovering_members:
+            return limit
+        return raft.now if member == raft.node_id else raft.progress[member].last_heard
+
+    if majority_value(target.voters, heard) > limit:
+        return ""
+    return ", ".join(member for member in target.voters if heard(member) <= limit)
+
+
+# --- changes that the leader makes itself -------------------------------------------------------
+
+
+def reconfigure(raft: RaftState) -> None:
+    """Take the next step of a change, if the last one is committed.
+
+    In this order: leave a joint configuration, advance a requested change, hand over if this member
+    should not lead, replace lost voters, grow, or raise the version of the state.
+    """
+    _update_rounds(raft)
+    if raft.commit_index < max(raft.term_start, raft.configuration_index):
+        return
+    configuration = raft.configuration
+    if configuration.is_joint:
+        append(raft, configuration.leave_joint())
+        return
+    if raft.change is not None and raft.can_apply:
+        _advance_change(raft, raft.change)
+        if raft.change is not None:
+            return
+    if transfer.should_hand_over(raft):
+        exhausted = raft.exhausted_voters()
+        if exhausted:
+            state_versions.advance_skip(raft, exhausted)
+        else:
+            transfer.hand_over(raft)
+    elif raft.transfer is None:
+        grown = next_configuration(raft, caught_up(raft))
+        if grown is not None:
+            append(raft, grown)
+        _raise_state_version(raft)
+
+
+def _raise_state_version(raft: RaftState) -> None:
+    configuration = raft.configuration
+    if (
+        configuration.state_version < raft.state_version
+        and raft.commit_index >= raft.configuration_index
+        and not raft.config.manual_upgrade
+    ):
+        version = common_version(raft)
+        if version > configuration.state_version:
+            append(raft, replace(configuration, state_version=version))
+
+
+def append(raft: RaftState, configuration: Configuration) -> None:
+    """Append a configuration. It is in force at once."""
+    index = raft.log.last_index + 1
+    data = encode_configuration(configuration)
+    raft.uncommitted_bytes += len(data)
+    raft.append((Entry(index, raft.term, CONFIGURATION, data),))
+    update_progress(raft)
+
+
+def update_progress(raft: RaftState) -> None:
+    """Track the progress of all other members of the configuration in force, and of nobody else.
+
+    The first message to a new member contains the last entry of the log, and so asks whether it has
+    all before that.
+    """
+    others = raft.configuration.members - {raft.node_id}
+    for gone in raft.progress.keys() - others:
+        del raft.progress[gone]
+    for peer in sorted(others - raft.progress.keys()):
+        next_index = max(raft.log.last_index, raft.log.first_index)
+        raft.progress[peer] = PeerProgress(next_index, raft.now)
+        amnesia.set_goal(raft, peer, raft.progress[peer])
+
+
+# --- learners that catch up ---------------------------------------------------------------------
+
+
+def _learners(raft: RaftState) -> list[NodeId]:
+    """Return the learners except this leader: a demoted leader leads until it has handed over."""
+    return [learner for learner in raft.configuration.learners if learner != raft.node_id]
+
+
+def _update_rounds(raft: RaftState) -> None:
+    limit = raft.config.election_timeout
+    rounds = raft.rounds
+    for learner in _learners(raft):
+        current = rounds.get(learner)
+        if current is None:
+            rounds[learner] = CatchUpRound(raft.log.last_index, raft.now, keeps_up=False)
+        elif raft.progress[learner].match_index >= current.goal:
+            in_time = raft.now - current.started < limit
+            rounds[learner] = CatchUpRound(raft.log.last_index, raft.now, keeps_up=in_time)
+        elif raft.now - current.started >= limit:
+            current.keeps_up = False
+
+
+def caught_up(raft: RaftState) -> list[NodeId]:
+    """Return the learners that can become voters.
+
+    They were heard lately, do not recover, and have all committed entries or keep up.
+    """
+    return [
+        learner
+        for learner in _learners(raft)
+        if learner not in raft.recovering_members
+        and raft.now - raft.progress[learner].last_heard < raft.config.election_timeout
+        and (
+            raft.progress[learner].match_index >= raft.commit_index
+            or (learner in raft.rounds and raft.rounds[learner].keeps_up)
+        )
+    ]
+
+
+# --- whether a requested change is possible, and its result ---------------------------------------
+
+
+def apply_change(configuration: Configuration, change: MembersChange, name: str) -> Configuration:
+    """Return the configuration after the change. The present one must not be joint.
+
+    The result is the same if a part of the change is already made. So another leader can finish it.
+    """
+    voters = {*configuration.voters, *change.add, *change.promote}
+    voters.difference_update(change.demote, change.remove)
+    learners = {*configuration.learners, *change.learn, *change.demote} - set(change.remove)
+    tombstones = configuration.tombstones_with(change.remove)
+    target_size = configuration.target_size
+    if change.target_size is not None:
+        target_size = change.target_size
+    elif len(voters) < len(configuration.voters):
+        # Otherwise the leader would replace the voters that the client has just removed.
+        target_size = len(voters)
+    return replace(
+        configuration.with_members(voters, learners),
+        tombstones=tombstones,
+        target_size=target_size,
+        change=name,
+        chosen=_chosen(configuration, change),
+        replaced_clusters=configuration.replaced_clusters_with(change.replace_clusters),
+        precedence=max(configuration.precedence, change.precedence),
+    )
+
+
+def _chosen(configuration: Configuration, change: MembersChange) -> tuple[NodeId, ...]:
+    """Return the members whose roles clients have chosen, since one last set a target size."""
+    named = {*change.add, *change.promote, *change.demote, *change.learn}
+    earlier = configuration.chosen if change.target_size is None else ()
+    kept = [member for member in earlier if member not in named.union(change.remove)]
+    surplus = len(kept) + len(named) - MAX_CHOSEN
+    return (*kept[max(surplus, 0) :], *sorted(named))
+
+
+def why_impossible(configuration: Configuration, change: MembersChange) -> str | None:
+    """Return why the change is impossible, or None if it is possible.
+
+    A change that is already made is possible: the client may have repeated its request.
+    """
+    named = Counter([*change.add, *change.promote, *change.demote, *change.learn, *change.remove])
+    others = change.target_size is not None or change.replace_clusters or change.upgrade_state
+    if not named and not others:
+        return "the change is empty"
+    if change.target_size is not None and change.target_size < 0:
+        return f"the target size must not be negative: {change.target_size}"
+    known = configuration.members | set(configuration.tombstones)
+    for members, reason in (
+        ({member for member, times in named.items() if times > 1}, "named more than once"),
+        (
+            (named.keys() - set(change.remove)) & set(configuration.tombstones),
+            "removed members cannot return; start again with empty storage and a new id",
+        ),
+        (
+            {*change.promote, *change.demote, *change.remove} - known,
+            "not a member of this cluster",
+        ),
+    ):
+        if members:
+            return f"{', '.join(sorted(members))}: {reason}"
+    if not apply_change(configuration, change, "").voters:
+        return "a cluster needs at least one voter"
+    return None

@@ -1,0 +1,68 @@
+"""Removed members: how they learn that they are removed, and why their messages are ignored."""
+
+from collections.abc import Iterable
+from math import inf
+
+from wraft.core.consensus.membership.other_clusters import on_replacement
+from wraft.core.consensus.state import RaftState
+from wraft.core.types import NodeId, generation_of
+from wraft.core.wire.messages import (
+    Message,
+    Removal,
+)
+
+
+def notify_removed(raft: RaftState, peers: Iterable[NodeId]) -> None:
+    """Tell removed members that they are removed: nobody replicates that entry to them.
+
+    A leader tells all that are connected with every heartbeat. Every member replies so to a removed
+    one.
+    """
+    for peer in sorted(peers):
+        raft.send((peer,), Removal(raft.commit_index, raft.term))
+
+
+def on_removed_sender(raft: RaftState, sender: NodeId, message: Message) -> None:
+    """Ignore a message from a removed member, its term included, and tell it that it is removed.
+
+    A ``Removal`` gets no reply: two members that both see the other one as removed would reply for
+    ever. It counts if its generation is newer. The sender is then the survivor of a recovery, and
+    entries that it never got may have removed it.
+    """
+    if not isinstance(message, Removal):
+        notify_removed(raft, (sender,))
+    elif generation_of(message.term) > generation_of(raft.term) or message.replaced_clusters:
+        on_removal(raft, sender, message)
+
+
+def on_removal(raft: RaftState, sender: NodeId, message: Removal) -> None:
+    """Stop this member if a peer says that it is removed, and if that is credible.
+
+    A single message must not stop a member that the cluster still needs. So two things must hold:
+
+    - The message is news: a configuration above this member's commit index, or a newer generation.
+      (An older generation may have removed the survivor of a recovery.)
+    - The sender is a member, as far as this one knows. All members that it knew may have been
+      replaced, so non-members are believed as well, if they repeat it for an election timeout in
+      which this member hears no leader.
+
+    A message from another cluster has its own rule (``consensus.membership.other_clusters``).
+    """
+    if message.replaced_clusters:
+        on_replacement(raft, sender, message)
+        return
+    if not _is_news(raft, message) and raft.node_id not in raft.tombstones:
+        return
+    if not any(sender in configuration.members for _, configuration in raft.configurations):
+        raft.removal_notice_since = (
+            inf if raft.hears_leader() else min(raft.removal_notice_since, raft.now)
+        )
+        if raft.now - raft.removal_notice_since < raft.config.election_timeout:
+            return
+    raft.removed = True
+    raft.become_follower(raft.term, None)
+
+
+def _is_news(raft: RaftState, message: Removal) -> bool:
+    theirs, ours = generation_of(message.term), generation_of(raft.term)
+    return theirs > ours or (theirs == ours and message.index > raft.commit_index)

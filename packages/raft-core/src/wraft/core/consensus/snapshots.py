@@ -1,0 +1,207 @@
+"""Snapshots: taken by each member, sent to peers that need compacted entries, and installed there.
+
+See section 7 of the paper and chapter 5 of the thesis.
+"""
+
+from typing import Final
+
+from wraft.core.consensus.effects import SnapshotTaken
+from wraft.core.consensus.faults import amnesia, state_versions
+from wraft.core.consensus.follower import follow_leader
+from wraft.core.consensus.log import Snapshot
+from wraft.core.consensus.progress import SNAPSHOT
+from wraft.core.consensus.snapshot_chunks import (
+    EncodedSnapshot,
+    IncomingSnapshot,
+    OutgoingSnapshot,
+    prepare_snapshot,
+)
+from wraft.core.consensus.state import RaftState
+from wraft.core.errors import InvariantBroken, UnsupportedVersion
+from wraft.core.types import LEADER, Index, NodeId
+from wraft.core.wire.messages import InstallSnapshot, SnapshotReply
+
+_OVERHEAD: Final = 64 * 1024
+"""Bytes that a snapshot may have in addition to the state, for example for the configuration."""
+
+
+# --- taken here ---------------------------------------------------------------------------------
+
+
+def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
+    """Store a snapshot of this member's state, and compact the log.
+
+    It is ignored if a leader's snapshot has replaced the state in the same step.
+
+    :raises InvariantBroken: the snapshot is of an entry that is not applied here
+    """
+    if item.index <= (0 if raft.snapshot is None else raft.snapshot.index):
+        return
+    term = raft.log.term_at(item.index)
+    if term is None or item.index > raft.applied_index:
+        raise InvariantBroken(f"entry {item.index} has a snapshot, but it is not applied here")
+    position, configuration = next(
+        place for place in reversed(raft.configurations) if place[0] <= item.index
+    )
+    raft.snapshot = Snapshot(item.index, term, position, configuration, item.data)
+    raft.encoded_snapshot = None
+    base = _last_to_compact(raft, item.index)
+    if raft.fast_quorum is not None:
+        base = min(base, raft.fast_quorum.sent_to_all)
+    if base > raft.log.base_index:
+        raft.log.compact(base)
+    raft.configurations = [place for place in raft.configurations if place[0] >= position]
+    raft.compact_skip_entries(raft.log.base_index)
+    raft.pending_writes.replaces_all = True
+
+
+def _last_to_compact(raft: RaftState, index: Index) -> Index:
+    """Return the last entry to compact. Some stay for peers that are slightly behind.
+
+    A peer that receives an older snapshot needs the entries after that one. They stay up to a
+    higher limit, or the peer would get one snapshot after the other for ever.
+    """
+    config = raft.config
+    lowest = index - config.trailing_entries
+    limit = config.trailing_bytes
+    size_of_state = 0 if raft.snapshot is None else len(raft.snapshot.data)
+    for progress in raft.progress.values():
+        if progress.state is SNAPSHOT:
+            lowest = min(lowest, progress.next_index - 1)
+            # As many bytes as the log gets between two snapshots (``journal.compaction``).
+            limit = max(limit, config.snapshot_bytes, size_of_state)
+    lowest = max(lowest, raft.log.base_index, state_versions.last_skip_until(raft, index))
+    size = 0
+    while index > lowest:
+        size += len(raft.log.entry(index).data)
+        if size > limit:
+            break
+        index -= 1
+    return index
+
+
+# --- sent to peers ------------------------------------------------------------------------------
+
+
+def send_snapshot(raft: RaftState, peer: NodeId, *, heartbeat: bool) -> None:
+    """Send as many chunks as the window allows, and with each heartbeat a probe."""
+    progress = raft.progress[peer]
+    outgoing = progress.snapshot
+    if outgoing is None or _is_outdated(raft, outgoing):
+        outgoing = progress.send_snapshot(_newest_snapshot(raft))
+    config = raft.config
+    encoded = outgoing.encoded
+    if heartbeat or outgoing.probes_now:
+        _send_chunk(raft, peer, encoded, outgoing.next_probe(), b"")
+    while True:
+        chunk = outgoing.next_chunk(config.snapshot_chunk_bytes, config.max_inflight_snapshot_bytes)
+        if chunk is None:
+            return
+        _send_chunk(raft, peer, encoded, *chunk)
+
+
+def _is_outdated(raft: RaftState, outgoing: OutgoingSnapshot) -> bool:
+    """Whether a reconnected peer has nothing of its snapshot, and there is a newer one."""
+    newest = raft.snapshot
+    return (
+        outgoing.probes_now
+        and outgoing.acknowledged == 0
+        and newest is not None
+        and outgoing.encoded.index < newest.index
+    )
+
+
+def _newest_snapshot(raft: RaftState) -> EncodedSnapshot:
+    if raft.snapshot is None:
+        raise InvariantBroken("entries are compacted, but there is no snapshot")
+    if raft.encoded_snapshot is None:
+        raft.encoded_snapshot = prepare_snapshot(raft.snapshot)
+    return raft.encoded_snapshot
+
+
+def _send_chunk(
+    raft: RaftState, peer: NodeId, encoded: EncodedSnapshot, offset: int, data: bytes
+) -> None:
+    """Send a chunk. Without data this is the probe with the number ``offset``."""
+    message = InstallSnapshot(
+        raft.term,
+        encoded.index,
+        encoded.term,
+        len(encoded.payload),
+        encoded.digest,
+        offset,
+        data,
+        raft.reads.round,
+    )
+    raft.send((peer,), message)
+
+
+def on_snapshot_reply(raft: RaftState, sender: NodeId, message: SnapshotReply) -> None:
+    """Note how much of its snapshot a peer has."""
+    progress = raft.progress.get(sender)
+    if progress is None or not amnesia.check_epoch(raft, sender, progress, message):
+        return
+    progress.last_heard = raft.now
+    if message.read_round:
+        raft.reads.acknowledge(sender, message.read_round)
+    outgoing = progress.snapshot
+    if outgoing is not None and outgoing.encoded.digest == message.digest:
+        outgoing.on_reply(message.offset, message.probe)
+
+
+# --- installed here -----------------------------------------------------------------------------
+
+
+def on_install_snapshot(raft: RaftState, sender: NodeId, message: InstallSnapshot) -> None:
+    """Collect the chunks of a leader's snapshot, and install it when it is complete.
+
+    If this member already has the entries, it replies as to AppendEntries. If only a later version
+    can read the snapshot, it replies that it has all bytes. Then the leader does not send it again.
+    """
+    if raft.role is LEADER or message.last_term > message.term:
+        return  # A term has one leader, and it sends valid snapshots: the sender is faulty.
+    follow_leader(raft, sender)
+    index = message.last_index
+    if index <= raft.commit_index or raft.log.term_at(index) == message.last_term:
+        raft.commit_index = max(raft.commit_index, index)
+        raft.accepted_upto = max(raft.accepted_upto or 0, index)
+        raft.accepted_round = max(raft.accepted_round, message.read_round)
+        return
+    if message.digest == raft.unreadable_digest:
+        _refuse(raft, sender, message)
+        return
+    incoming = raft.incoming
+    if incoming is None or not incoming.includes(message):
+        if not 0 < message.size <= raft.config.max_snapshot_bytes + _OVERHEAD:
+            return  # It is too large, so this member stays behind.
+        incoming = raft.incoming = IncomingSnapshot(message)
+    incoming.add(message)
+    if incoming.is_complete:
+        raft.incoming = None
+        try:
+            snapshot = incoming.decode()
+        except UnsupportedVersion:
+            raft.unreadable_digest = message.digest
+            _refuse(raft, sender, message)
+            return
+        if snapshot is not None:
+            raft.install(snapshot)
+            raft.accepted_round = max(raft.accepted_round, message.read_round)
+            return
+        offset = 0
+    else:
+        offset = incoming.offset
+    _reply(raft, sender, message, offset)
+
+
+def _refuse(raft: RaftState, sender: NodeId, message: InstallSnapshot) -> None:
+    raft.incompatible.append((sender, "its snapshot has a newer format: update this member"))
+    _reply(raft, sender, message, message.size)
+
+
+def _reply(raft: RaftState, sender: NodeId, message: InstallSnapshot, offset: int) -> None:
+    probe = 0 if message.data else message.offset
+    reply = SnapshotReply(
+        raft.term, message.digest, offset, probe, message.read_round, *raft.recovery_fields
+    )
+    raft.send((sender,), reply, durable=True)

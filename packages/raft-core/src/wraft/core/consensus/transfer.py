@@ -1,0 +1,131 @@
+"""Leadership transfer: a leader hands over to another voter (thesis, section 3.10).
+
+The leader refuses new proposals, sends its successor the rest of the log, and then tells it to
+start an election at once. Voters vote for the successor although they hear the leader. If it has
+not won after an election timeout, the leader continues. Messages can get lost or arrive late
+without harm, because the successor needs votes like any other candidate.
+"""
+
+from wraft.core.consensus.leadership import LeadershipTransfer
+from wraft.core.consensus.state import RaftState
+from wraft.core.types import LEADER, NodeId
+from wraft.core.wire.messages import (
+    REFUSED,
+    TRY_AGAIN,
+    OperationReply,
+    OperationStatus,
+    TimeoutNow,
+    TransferRequest,
+)
+
+
+def on_request(raft: RaftState, origin: NodeId, request: TransferRequest) -> None:
+    """Start the transfer, or reply why not. Only a leader may call this.
+
+    A successful transfer gets no reply: the client sees the new leader.
+    """
+    if request.to == raft.node_id:
+        return
+    transfer = raft.transfer
+    if transfer is not None:
+        if request.to not in (None, transfer.target):
+            reason = f"leadership is already being transferred to {transfer.target}"
+            _reply(raft, origin, request, TRY_AGAIN, reason)
+        return
+    target = request.to or best_successor(raft)
+    if target is None:
+        _reply(raft, origin, request, REFUSED, "no other voter is connected")
+    elif target not in raft.configuration.voters:
+        _reply(raft, origin, request, REFUSED, f"{target} is not a voter")
+    elif not raft.may_lead(target):
+        reason = f"{target} cannot apply the log: update it first"
+        _reply(raft, origin, request, REFUSED, reason)
+    else:
+        _start(raft, target, origin, request)
+
+
+def _reply(
+    raft: RaftState, to: NodeId, request: TransferRequest, status: OperationStatus, reason: str
+) -> None:
+    raft.reply(to, OperationReply(request.name, request.attempt, status, reason))
+
+
+def should_hand_over(raft: RaftState) -> bool:
+    """Whether this leader is no longer a voter, or cannot apply the log."""
+    return raft.node_id not in raft.configuration.voters or not raft.can_apply
+
+
+def hand_over(raft: RaftState) -> None:
+    """Transfer leadership to the best voter. If there is none, just step down.
+
+    A leader that cannot apply the log stays while it sends another one what that lacks.
+    """
+    if raft.transfer is not None:
+        return
+    target = best_successor(raft)
+    if target is not None:
+        _start(raft, target, "", None)
+    elif raft.can_apply or not raft.sees_able_voter():
+        raft.become_follower(raft.term, None)
+
+
+def _start(
+    raft: RaftState, target: NodeId, origin: NodeId, request: TransferRequest | None
+) -> None:
+    deadline = raft.now + raft.config.election_timeout
+    raft.transfer = LeadershipTransfer(target, deadline, origin, request)
+
+
+def advance(raft: RaftState, transfer: LeadershipTransfer, *, heartbeat: bool) -> None:
+    """In each step of a transfer: send ``TimeoutNow`` when the successor has the whole log."""
+    progress = raft.progress.get(transfer.target)
+    if progress is None or transfer.target not in raft.configuration.voters:
+        _give_up(raft, transfer, "it is no longer a voter")
+    elif not raft.may_lead(transfer.target):
+        _give_up(raft, transfer, "it cannot apply the log")
+    elif raft.now >= transfer.deadline:
+        _give_up(raft, transfer, f"it was not elected within {raft.config.election_timeout:g} s")
+    elif transfer.target in raft.recovering_members:
+        return  # It would not campaign. It recovers as soon as it has the log.
+    elif progress.match_index == raft.log.last_index and (heartbeat or not transfer.sent):
+        transfer.sent = True
+        raft.reads.lease.end()
+        raft.send((transfer.target,), TimeoutNow(raft.term))
+
+
+def _give_up(raft: RaftState, transfer: LeadershipTransfer, why: str) -> None:
+    raft.transfer = None
+    raft.reconsider = True
+    request = transfer.request
+    if request is not None:
+        reason = f"{transfer.target} did not become leader: {why}"
+        _reply(raft, transfer.origin, request, REFUSED, reason)
+    elif should_hand_over(raft) and raft.may_lead(transfer.target):
+        raft.become_follower(raft.term, None)
+
+
+def step_down(raft: RaftState) -> None:
+    """Step down because this member is about to stop. The best successor starts an election."""
+    if raft.role is not LEADER:
+        return
+    target = best_successor(raft)
+    if target is not None:
+        raft.send((target,), TimeoutNow(raft.term))
+        raft.become_follower(raft.term, None)
+
+
+def best_successor(raft: RaftState) -> NodeId | None:
+    """Return the connected voter with the longest log, or None.
+
+    It must have all committed entries, must not recover, and must be able to apply the log.
+    """
+    candidates = [
+        (progress.match_index, progress.last_heard, peer)
+        for peer, progress in raft.progress.items()
+        if peer in raft.configuration.voters
+        and peer in raft.connected
+        and peer not in raft.recovering_members
+        and raft.may_lead(peer)
+        and progress.match_index >= raft.commit_index
+    ]
+    return max(candidates)[2] if candidates else None

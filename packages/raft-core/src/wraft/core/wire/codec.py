@@ -1,0 +1,192 @@
+"""Encodes and decodes messages.
+
+A payload consists of the version 2, the size of the header, the header and the message, both in
+msgpack. Without a header it is version 1 and the message. The header stands before each message, so
+the receiver needs no handshake and no memory to recognize a member of another cluster.
+
+Messages have no checksum, because a transport delivers them unchanged or not at all.
+"""
+
+from types import GenericAlias
+from typing import Any, Final, Union, get_args
+
+import msgspec
+from msgspec import Struct
+from msgspec.structs import replace
+
+from wraft.core.errors import MalformedMessage, UnsupportedVersion
+from wraft.core.wire.decoding import (
+    MAX_MESSAGE_NESTING,
+    UNREADABLE,
+    ExtensibleField,
+    entry_kinds,
+    find_newer,
+    has_more_containers,
+    is_too_deep,
+    tags_of,
+)
+from wraft.core.wire.messages import (
+    NO_HEADER,
+    UNNAMED,
+    AnswerStatus,
+    AnyMessage,
+    AppendEntries,
+    Datagrams,
+    Forward,
+    ForwardReply,
+    Header,
+    Message,
+    OperationReply,
+    OperationStatus,
+)
+
+WITHOUT_HEADER: Final = b"\x01"
+WITH_HEADER: Final = b"\x02"
+
+
+_encode = msgspec.msgpack.Encoder().encode
+_decode_header = msgspec.msgpack.Decoder(Header).decode
+_decoder: msgspec.msgpack.Decoder[AnyMessage] = msgspec.msgpack.Decoder(AnyMessage)
+
+
+def _exact(kind: Any) -> Any:
+    """Return the same Struct without tolerance for unknown fields.
+
+    A message of this type cannot be nested more deeply than the type. Decoding it proves that
+    twenty times faster than ``is_too_deep``.
+    """
+    fields: list[Any] = []
+    for field in msgspec.structs.fields(kind):
+        items = [item for item in get_args(field.type) if isinstance(item, type)]
+        has_structs = bool(items) and issubclass(items[0], Struct)
+        exact = GenericAlias(tuple, (_exact(items[0]), ...)) if has_structs else field.type
+        fields.append((field.name, exact, None))
+    return msgspec.defstruct(
+        kind.__name__,
+        fields,
+        array_like=True,
+        tag=kind.__struct_config__.tag,
+        forbid_unknown_fields=True,
+    )
+
+
+_exact_decoder: msgspec.msgpack.Decoder[Any] = msgspec.msgpack.Decoder(
+    Union[tuple(map(_exact, (AppendEntries, Forward, ForwardReply)))]  # noqa: UP007 - of a tuple
+)
+
+
+def _is_exact(body: bytes | memoryview) -> bool:
+    """Whether this is one of the messages with many items, without unknown fields."""
+    try:
+        _exact_decoder.decode(body)
+    except UNREADABLE:
+        return False
+    return True
+
+
+_MESSAGES: Final = tags_of(
+    get_args(AnyMessage),
+    {
+        AppendEntries: entry_kinds(5),
+        ForwardReply: ExtensibleField("an answer of status", 3, get_args(AnswerStatus), 1),
+        OperationReply: ExtensibleField("a reply of status", 3, get_args(OperationStatus)),
+    },
+)
+
+
+def encode_message(message: AnyMessage, header: bytes = WITHOUT_HEADER) -> bytes:
+    """Encode a message.
+
+    :param header: the result of ``encode_header``
+    """
+    return header + _encode(message)
+
+
+def decode_message(payload: bytes) -> Message:
+    """Decode a message of the algorithm.
+
+    :raises MalformedMessage: it is none, for example ``Datagrams``
+    :raises UnsupportedVersion: see ``decode_any_message``
+    """
+    message = decode_any_message(payload)
+    if type(message) is Datagrams:
+        raise MalformedMessage("datagrams are not a message of the algorithm")
+    return message
+
+
+def decode_any_message(payload: bytes, start: int | None = None) -> AnyMessage:
+    """Decode a message. Additional fields at its end are ignored: a newer version may have them.
+
+    :param start: the size of the header, if it is known
+    :raises UnsupportedVersion: the sender has another version, or a newer one with new kinds of
+        messages, entries or statuses
+    :raises MalformedMessage: this is not a message
+    """
+    if start is None:
+        start = header_size(payload)
+    body = memoryview(payload)[start:]
+    if (
+        has_more_containers(payload, MAX_MESSAGE_NESTING)
+        and not _is_exact(body)
+        and is_too_deep(payload[start:], MAX_MESSAGE_NESTING)
+    ):
+        raise MalformedMessage(
+            f"a message of {len(payload)} bytes is nested over {MAX_MESSAGE_NESTING} levels"
+        )
+    try:
+        return _decoder.decode(body)
+    except UNREADABLE as error:
+        unknown = find_newer(body, "a message of kind", _MESSAGES)
+        if unknown is not None:
+            raise UnsupportedVersion(
+                f"a peer sent {unknown}, which is unknown here: update this member"
+            ) from error
+        raise MalformedMessage(
+            f"a message of {len(payload)} bytes cannot be decoded: {error}"
+        ) from error
+
+
+# --- headers --------------------------------------------------------------------------------------
+
+
+def encode_header(header: Header) -> bytes:
+    """Return the bytes before each message of this sender."""
+    if header.cluster == UNNAMED:
+        header = replace(header, cluster="")
+    if header == NO_HEADER:
+        return WITHOUT_HEADER
+    data = _encode(header)
+    return WITH_HEADER + bytes([len(data)]) + data
+
+
+def header_size(payload: bytes) -> int:
+    """Return how many bytes stand before the message.
+
+    :raises MalformedMessage: the payload is empty or ends within the header
+    :raises UnsupportedVersion: the sender has another version
+    """
+    version = payload[:1]
+    if version == WITHOUT_HEADER:
+        return 1
+    if version == WITH_HEADER and len(payload) > 1 and len(payload) >= 2 + payload[1]:
+        return 2 + payload[1]
+    if version in (b"", WITH_HEADER):
+        raise MalformedMessage(f"a message of {len(payload)} bytes has no complete header")
+    older = "this member" if version > WITH_HEADER else "the peer"
+    raise UnsupportedVersion(
+        f"a peer uses message version {version[0]}, this member {WITH_HEADER[0]}: update {older}"
+    )
+
+
+def decode_header(payload: bytes) -> Header:
+    """Return the header of a payload.
+
+    :raises MalformedMessage, UnsupportedVersion: see ``header_size``
+    """
+    size = header_size(payload)
+    if size == 1:
+        return NO_HEADER
+    try:
+        return _decode_header(memoryview(payload)[2:size])
+    except UNREADABLE as error:
+        raise MalformedMessage(f"the header of a message cannot be decoded: {error}") from error
