@@ -27,9 +27,9 @@ def test_the_image_is_made_of_folders_that_exist() -> None:
 def test_the_services_run_commands_that_exist() -> None:
     yaml: Any = pytest.importorskip("yaml")
     services = yaml.safe_load((FOLDER / "compose.yaml").read_text())["services"]
-    program, *arguments = shlex.split(services["introducer"]["command"])
-    assert (program, parse(arguments).port) == ("introducer", 8765)
+    program, command, *arguments = shlex.split(services["introducer"]["command"])
+    assert (program, command, parse(arguments).port) == ("wraft", "introducer", 8765)
     program, *arguments = shlex.split(services["member"]["command"])
-    assert program == "wraft-node"
+    assert program == "wraft"
     options = _parser().parse_args(arguments)
     assert options.introducer == ["ws://127.0.0.1:8765/v1"]

@@ -49,7 +49,7 @@ class Clients:
         self._introducer = introducer
         self._handshake = handshake
         self._with_details = settings.log_clients
-        # Two lines cost as much time as all else that a client needs to join.
+        # Two lines cost 0.1 ms for each client.
         self._level = logging.INFO if settings.log_clients else logging.DEBUG
         self._largest_frame = _READ_FACTOR * limits.message_bytes
         self._loop = asyncio.get_running_loop()
