@@ -22,7 +22,8 @@ made_proxies: list[Any] = []
 
 def _record_proxy(handler: object) -> object:
     proxy = create_proxy(handler)
-    made_proxies.append(proxy)
+    if callable(handler):  # not the memory for frames, which lasts as long as the page
+        made_proxies.append(proxy)
     return proxy
 
 

@@ -1,13 +1,25 @@
 """The conformance suite of wraft.core, with `BrowserTransport`."""
 
+import shutil
+from pathlib import Path
+
 import pytest
 
+from tests.browser.site import Site
 from tests.browser.transport.conftest import Window
 from tools.harness.introducer import IntroducerProcess
+from tools.harness.repository import ROOT
 from wraft.testing.conformance import TransportConformance
 
 SUITE = """
-import secrets
+import importlib, secrets, sys
+from pyodide.http import pyfetch
+
+if "/kit" not in sys.path:
+    await (await pyfetch("/kit.zip")).unpack_archive(extract_dir="/kit")
+    sys.path.append("/kit")
+    importlib.invalidate_caches()
+
 from wraft.testing.conformance import TransportConformance
 
 class Suite(TransportConformance):
@@ -17,6 +29,14 @@ class Suite(TransportConformance):
 
 await Suite().{test}()
 """
+
+
+@pytest.fixture(scope="module", autouse=True)
+def kit(served: Site, tmp_path_factory: pytest.TempPathFactory) -> None:
+    """Serve wraft.testing, which no site has."""
+    name = str(tmp_path_factory.mktemp("kit") / "kit")
+    archive = shutil.make_archive(name, "zip", ROOT / "packages/raft-testing/src")
+    served.add("/kit.zip", Path(archive).read_bytes())
 
 
 @pytest.mark.parametrize(
