@@ -11,7 +11,7 @@ import pytest
 from tests.deploy.files import DEPLOY
 from tools.harness.repository import ROOT
 from wraft.introducer.options import parse
-from wraft.node.cli.main import _parser
+from wraft.node.cli.run import run
 
 FOLDER = DEPLOY / "containers"
 
@@ -27,9 +27,9 @@ def test_the_image_is_made_of_folders_that_exist() -> None:
 def test_the_services_run_commands_that_exist() -> None:
     yaml: Any = pytest.importorskip("yaml")
     services = yaml.safe_load((FOLDER / "compose.yaml").read_text())["services"]
-    program, command, *arguments = shlex.split(services["introducer"]["command"])
-    assert (program, command, parse(arguments).port) == ("wraft", "introducer", 8765)
-    program, *arguments = shlex.split(services["member"]["command"])
-    assert program == "wraft"
-    options = _parser().parse_args(arguments)
+    program, name, *arguments = shlex.split(services["introducer"]["command"])
+    assert (program, name, parse(arguments).port) == ("wraft", "introducer", 8765)
+    program, name, *arguments = shlex.split(services["member"]["command"])
+    assert (program, name) == ("wraft", "run")
+    options = run.parser().parse_args(arguments)
     assert options.introducer == ["ws://127.0.0.1:8765/v1"]

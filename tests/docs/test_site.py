@@ -16,7 +16,7 @@ ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 PACKAGES = (
     "wraft.core",
-    "coordination",
+    "wraft.coordination",
     "wraft.node",
     "wraft.node.testing",
     "wraft.transport.tcp",

@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from tests.unit.transport.tcp.ports import free_ports
-from wraft.node.cli.main import main
+from wraft.cli import main
 
 TIMEOUT = 90.0
 """Seconds after which a test fails. Long enough for a busy machine."""

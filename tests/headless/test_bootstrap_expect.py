@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from tests.headless.processes import Cluster, MemberProcess, wait_until
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 
 def servers(new_cluster: Cluster) -> list[MemberProcess]:

@@ -8,7 +8,7 @@ import signal
 import pytest
 
 from tests.headless.processes import Cluster, MemberProcess, wait_until, wraft_process
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 pytestmark = pytest.mark.slow
 

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 from tests.headless.conftest import only_tcp, only_webrtc
 from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, wraft
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 NOWHERE = "ws://127.0.0.1:9/v1"
 """The address of no introducer."""

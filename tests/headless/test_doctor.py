@@ -7,7 +7,7 @@ import json
 import pytest
 
 from tests.headless.processes import Cluster, MemberProcess, Result
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 
 def problems(result: Result) -> list[str]:

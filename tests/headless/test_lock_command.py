@@ -12,7 +12,7 @@ import pytest
 
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, Result, wraft
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 pytestmark = only_tcp
 

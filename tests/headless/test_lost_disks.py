@@ -9,7 +9,7 @@ import pytest
 
 from tests.headless.processes import Cluster, MemberProcess, wait_until
 from wraft.core.types import name_of
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 
 def lose_disk(member: MemberProcess) -> str:

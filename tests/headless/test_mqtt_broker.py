@@ -9,7 +9,7 @@ import pytest
 
 from tests.headless.processes import Cluster, wait_until
 from tools.harness.mosquitto import Mosquitto
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 
 @pytest.fixture

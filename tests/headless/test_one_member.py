@@ -18,7 +18,7 @@ from tests.headless.processes import (
     wraft,
     wraft_process,
 )
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 NOWHERE = "ws://127.0.0.1:9/v1"
 """The address of no introducer."""

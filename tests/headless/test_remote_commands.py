@@ -6,7 +6,7 @@ import json
 
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import Cluster, Result, wraft
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 pytestmark = only_tcp
 

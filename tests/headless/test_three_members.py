@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 from tests.headless.processes import TIMEOUT, Cluster, wait_until, wraft_process
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 
 def test_values_are_replicated_to_every_member(cluster: Cluster) -> None:

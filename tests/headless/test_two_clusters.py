@@ -10,7 +10,7 @@ import pytest
 
 from tests.headless.processes import Cluster, MemberProcess, wait_until
 from tools.harness.introducer import IntroducerProcess
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 COUNTER = """
 import msgspec

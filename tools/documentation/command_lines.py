@@ -1,16 +1,22 @@
 """Writes the reference of a command from its argument parser.
 
 It replaces the line `<!-- command MODULE:FUNCTION -->` of a page. The function returns the parser.
+The line `<!-- subcommands wraft-node -->` becomes the exit codes and all subcommands for members.
 """
 
 import argparse
 import importlib
 import re
 from collections.abc import Iterator
+from importlib.metadata import entry_points
 
 from sphinx.application import Sphinx
 
+from wraft.cli import COMMANDS
+from wraft.node.cli.subcommand import EXIT_CODES
+
 MARK = re.compile(r"^<!-- command ([\w.]+):(\w+) -->$", re.MULTILINE)
+SUBCOMMANDS_MARK = "<!-- subcommands wraft-node -->"
 
 
 def write_commands(_app: Sphinx, _page: str, source: list[str]) -> None:
@@ -21,6 +27,17 @@ def write_commands(_app: Sphinx, _page: str, source: list[str]) -> None:
         return "\n".join(describe(make_parser()))
 
     source[0] = MARK.sub(text, source[0])
+    if SUBCOMMANDS_MARK in source[0]:
+        source[0] = source[0].replace(SUBCOMMANDS_MARK, "\n".join(describe_subcommands()))
+
+
+def describe_subcommands() -> Iterator[str]:
+    """Make the Markdown of the subcommands for members."""
+    yield from (_escape(EXIT_CODES), "")
+    points = entry_points(group="wraft.commands")
+    for name in COMMANDS["wraft-node"]:
+        yield from (f"## {name}", "")
+        yield from describe(points[name].load().parser(), "###")
 
 
 def describe(parser: argparse.ArgumentParser, heading: str = "##") -> Iterator[str]:

@@ -27,7 +27,8 @@ from wraft.core import Status
 from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
 from wraft.node.control import requests
 from wraft.node.control.address import socket_address
-from wraft.node.exit_codes import ExitCode
+from wraft.node.control.report import Report
+from wraft.node.errors import ExitCode
 from wraft.node.member.state_loader import reference_of
 from wraft.transport.common.cluster_key import new_key
 
@@ -174,7 +175,7 @@ class Headless(Member):
         return Answer("done", value if isinstance(value, str) else None)
 
     async def status(self) -> Status:
-        return (await self._read(requests.GetStatus(), requests.Report)).status
+        return (await self._read(requests.GetStatus(), Report)).status
 
     async def items(self) -> dict[str, str]:
         request = requests.GetState(READ_SECONDS, local=True)

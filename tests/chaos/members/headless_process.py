@@ -9,7 +9,7 @@ import sys
 import threading
 
 from tests.chaos.app.src.chaos.link_faults import LinkFaults
-from wraft.node.cli.main import main
+from wraft.cli import main
 from wraft.transport.webrtc.native.connection import NativeConnection
 
 

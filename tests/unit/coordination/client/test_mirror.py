@@ -9,7 +9,7 @@ import pytest
 from tests.unit.coordination.client.members import alone, member, three
 from tests.unit.core.cluster import eventually
 from wraft.coordination import BlockingCluster, Delete, Put
-from wraft.coordination.client import mirror
+from wraft.coordination.client import watches
 from wraft.coordination.state import store
 
 
@@ -30,7 +30,7 @@ async def test_it_follows_the_keys_with_its_prefix() -> None:
 async def test_it_goes_on_when_there_is_a_majority_again(monkeypatch: pytest.MonkeyPatch) -> None:
     """Also if the changes meanwhile are compacted, so that it reads all keys again."""
     monkeypatch.setattr(store, "MAX_EVENTS", 4)
-    monkeypatch.setattr(mirror, "_RETRY_DELAY", 0.01)
+    monkeypatch.setattr(watches, "_RETRY_DELAY", 0.01)
     async with three() as members:
         here, there = members.program(0), members.program(1)
         await there.put("a", "0")

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from wraft.node.cli.arguments import InvalidArgument, cluster_key, ice_server, ice_servers
+from wraft.node.cli.options import InvalidArgument, cluster_key
+from wraft.node.cli.run import ice_server, ice_servers
 from wraft.transport.webrtc import IceServer
 
 KEY = "0123456789abcdef0123456789abcdef"

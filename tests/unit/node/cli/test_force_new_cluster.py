@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
+from wraft.cli import main
 from wraft.core import Config
 from wraft.core.memory import MemoryNetwork
 from wraft.core.state_machine.keyvalue import KeyValue, Put
-from wraft.node.cli.main import main
-from wraft.node.exit_codes import ExitCode
-from wraft.node.member.data_directory import DataDirectory, read_identity
+from wraft.node.data_directory import DataDirectory, read_identity
+from wraft.node.errors import ExitCode
 from wraft.node.member.member import Member
 from wraft.testing.conformance.waiting import until
 

@@ -1,5 +1,6 @@
 """The command line: usage errors, exit codes and error output."""
 
+import importlib.metadata
 import json
 import subprocess
 import sys
@@ -7,13 +8,14 @@ from pathlib import Path
 
 import pytest
 
-from wraft.node.cli.main import main
-from wraft.node.exit_codes import ExitCode
+from wraft import cli
+from wraft.cli import main
+from wraft.node.errors import ExitCode
 
 
 def test_the_help_explains_every_exit_code(capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit) as stopped:
-        main(["--help"])
+        main(["get", "--help"])
     assert stopped.value.code == 0
     text = " ".join(capsys.readouterr().out.split())
     for code in ExitCode:
@@ -73,12 +75,61 @@ def test_the_package_can_be_run_as_a_module() -> None:
     assert len(process.stdout.strip()) == 32
 
 
-def test_the_command_line_does_not_load_slow_modules() -> None:
+def test_help_and_version_need_no_subcommand(capsys: pytest.CaptureFixture[str]) -> None:
+    for option in "--help", "--version":
+        with pytest.raises(SystemExit) as stopped:
+            main([option])
+        assert stopped.value.code == 0
+    *lines, version = capsys.readouterr().out.splitlines()
+    assert version == importlib.metadata.version("wraft-cli")
+    listed = dict(line.split(maxsplit=1) for line in lines[lines.index("commands:") + 1 :])
+    assert listed == cli.SUMMARIES
+
+
+@pytest.mark.parametrize(
+    "name, message",
+    [("fly", "`wraft fly` needs the package wraft-wings"), ("swim", "there is no command 'swim'")],
+)
+def test_a_missing_package_is_told_from_an_unknown_command(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, name: str, message: str
+) -> None:
+    monkeypatch.setitem(cli.COMMANDS, "wraft-wings", {"fly": ""})
+    with pytest.raises(SystemExit):
+        main([name])
+    assert message in capsys.readouterr().err
+
+
+def test_any_package_can_add_a_subcommand(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    metadata = tmp_path / "wings-1.dist-info"
+    metadata.mkdir()
+    (metadata / "entry_points.txt").write_text("[wraft.commands]\nfly = builtins:len\n")
+    monkeypatch.syspath_prepend(tmp_path)
+    assert main(["fly", "far", "away"]) == 2
+
+
+def test_our_entry_points_are_read_as_the_standard_library_reads_them() -> None:
+    for point in importlib.metadata.entry_points(group="wraft.commands"):
+        assert cli._find_ours(point.name) is point.load()
+
+
+OF_MEMBERS = {"aiortc", "importlib.metadata", "rich", "sqlite3", "wraft.core.consensus.raft"}
+
+
+@pytest.mark.parametrize(
+    "arguments, unneeded",
+    [
+        (["--help"], {"asyncio", "msgspec", "wraft.core", "wraft.node", "wraft.web"}),
+        (["get", "k", "--data", "missing"], {*OF_MEMBERS, "cryptography"}),
+        (["get", "k", "--server", "127.0.0.1:9", "--timeout", "0.01"], OF_MEMBERS),
+    ],
+)
+def test_a_command_imports_only_what_it_needs(arguments: list[str], unneeded: set[str]) -> None:
     code = (
-        "import sys; import wraft.node.cli.main; "
-        "print([name for name in ('aiortc', 'rich') if name in sys.modules])"
+        "import atexit, os, sys, wraft.cli; os.environ['WRAFT_KEY'] = 'f' * 32; "
+        "atexit.register(lambda: print(*sys.modules)); sys.exit(wraft.cli.main())"
     )
     process = subprocess.run(
-        [sys.executable, "-c", code], check=True, capture_output=True, text=True
+        [sys.executable, "-c", code, *arguments], check=False, capture_output=True, text=True
     )
-    assert process.stdout.strip() == "[]"
+    assert process.returncode in {ExitCode.DONE, ExitCode.NOT_RUNNING}, process.stderr
+    assert not unneeded.intersection(process.stdout.splitlines()[-1].split())

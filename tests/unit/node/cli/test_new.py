@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from wraft.node.cli.main import main
-from wraft.node.exit_codes import ExitCode
+from wraft.cli import main
+from wraft.node.errors import ExitCode
 from wraft.transport.common.cluster_key import durability_of, is_key, parse_invitation
 
 

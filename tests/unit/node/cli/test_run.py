@@ -4,9 +4,9 @@ from pathlib import Path
 
 import pytest
 
-from wraft.node.cli.main import main
-from wraft.node.exit_codes import ExitCode
-from wraft.node.process import logging_setup
+from wraft.cli import main
+from wraft.node.errors import ExitCode
+from wraft.node.process import log
 
 KEY = ("--key", "f" * 32)
 STATE = ("--state", "coordination")
@@ -16,7 +16,7 @@ STATE = ("--state", "coordination")
 def clean_environment(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("WRAFT_KEY", raising=False)
     monkeypatch.delenv("WRAFT_INTRODUCER", raising=False)
-    monkeypatch.setattr(logging_setup, "configure", lambda *_: None)  # it changes the root logger
+    monkeypatch.setattr(log, "configure", lambda *_: None)  # it changes the root logger
 
 
 @pytest.mark.parametrize(

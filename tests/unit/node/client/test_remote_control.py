@@ -9,7 +9,7 @@ import pytest
 from tests.unit.node.client.members import KEY, cluster
 from wraft.node.client.remote_control import RemoteControl
 from wraft.node.control.client import RequestFailed
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 
 async def test_a_member_in_a_program_takes_no_requests() -> None:

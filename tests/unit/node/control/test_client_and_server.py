@@ -27,9 +27,8 @@ from wraft.node.control.requests import (
     Transfer,
 )
 from wraft.node.control.server import ControlServer
-from wraft.node.errors import DataDirectoryRefused
-from wraft.node.exit_codes import ExitCode
-from wraft.node.member.data_directory import Identity
+from wraft.node.data_directory import Identity
+from wraft.node.errors import DataDirectoryRefused, ExitCode
 
 
 class Handler:

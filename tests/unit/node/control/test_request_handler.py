@@ -14,6 +14,7 @@ import pytest
 from wraft.core import Config, State
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.node.control.report import Report
 from wraft.node.control.request_handler import RequestHandler
 from wraft.node.control.requests import (
     ChangeMembers,
@@ -21,13 +22,12 @@ from wraft.node.control.requests import (
     GetState,
     GetStatus,
     Propose,
-    Report,
     Request,
     Succeeded,
     TakeSnapshot,
     Transfer,
 )
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 from wraft.node.member.member import Member
 from wraft.testing.conformance.waiting import until
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from wraft.node.member.member_name import default_name
+from wraft.node.data_directory import default_name
 from wraft.transport.common import is_member_name
 
 

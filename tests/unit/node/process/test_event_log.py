@@ -7,7 +7,7 @@ import pytest
 
 from wraft.core import Role
 from wraft.core.observability import events
-from wraft.node.process.event_log import TransportEvent, log_event, message_of
+from wraft.node.process.log import TransportEvent, log_event, message_of
 from wraft.transport import common as common_events
 from wraft.transport import webrtc as transport_events
 from wraft.transport.common import LossReason

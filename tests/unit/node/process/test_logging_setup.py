@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from wraft.node.process import logging_setup
+from wraft.node.process import log
 
 
 @pytest.fixture(autouse=True)
@@ -21,7 +21,7 @@ def restore_root_logger() -> Iterator[None]:
 
 def test_a_json_line_has_the_fields_and_the_exception_of_the_record() -> None:
     stream = io.StringIO()
-    logging_setup.configure("info", "json", stream)
+    log.configure("info", "json", stream)
     logger = logging.getLogger("wraft.node")
     logger.info("one\ntwo %s", 3, extra={"fields": {"event": "Thing", "number": 4}})
     logger.debug("not logged")
@@ -43,7 +43,7 @@ def test_a_json_line_has_the_fields_and_the_exception_of_the_record() -> None:
 
 def test_a_text_line_has_the_level_and_the_message() -> None:
     stream = io.StringIO()
-    logging_setup.configure("WARNING", "text", stream)
+    log.configure("WARNING", "text", stream)
     logging.getLogger("wraft.node").info("not logged")
     logging.getLogger("wraft.node").warning("look at %s", "this")
     (line,) = stream.getvalue().splitlines()
@@ -52,7 +52,7 @@ def test_a_text_line_has_the_level_and_the_message() -> None:
 
 def test_libraries_log_only_warnings() -> None:
     stream = io.StringIO()
-    logging_setup.configure("debug", "text", stream)
+    log.configure("debug", "text", stream)
     logging.getLogger("aioice.ice").info("not logged")
     logging.getLogger("aiortc").warning("logged")
     assert [line.split()[-1] for line in stream.getvalue().splitlines()] == ["logged"]

@@ -8,7 +8,8 @@ from wraft.core import Node
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.observability.metrics import Metrics
 from wraft.core.state_machine.keyvalue import KeyValue, Put
-from wraft.node.process.metrics_server import MetricsServer, PortUnavailable
+from wraft.node.errors import NodeError
+from wraft.node.process.metrics_server import MetricsServer
 
 
 async def fetch(port: int, request_line: bytes) -> tuple[str, str]:
@@ -41,5 +42,5 @@ async def test_prometheus_can_read_the_metrics_of_a_node() -> None:
         for other in (b"GET / HTTP/1.1", b"POST /metrics HTTP/1.1", b""):
             assert (await fetch(server.port, other))[0] == "HTTP/1.1 404 Not Found"
 
-        with pytest.raises(PortUnavailable, match="choose another --metrics-port"):
+        with pytest.raises(NodeError, match="choose another --metrics-port"):
             await MetricsServer(metrics, node, "127.0.0.1", server.port).__aenter__()

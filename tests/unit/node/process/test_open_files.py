@@ -2,12 +2,12 @@
 
 import resource
 
-from wraft.node.process.open_files import WANTED, raise_file_limit
+from wraft.node.process.member_process import OPEN_FILES, raise_file_limit
 
 
 def test_the_limit_is_raised_as_far_as_the_system_allows() -> None:
     before = soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    allowed = WANTED if hard == resource.RLIM_INFINITY else min(WANTED, hard)
+    allowed = OPEN_FILES if hard == resource.RLIM_INFINITY else min(OPEN_FILES, hard)
     try:
         resource.setrlimit(resource.RLIMIT_NOFILE, (min(soft, 1024), hard))
         for _ in range(2):

@@ -11,8 +11,8 @@ import pytest
 
 from tests.unit.statuses import make_status
 from wraft.core.observability import events
-from wraft.node.exit_codes import ExitCode
-from wraft.node.process.shutdown import Restart, Shutdown
+from wraft.node.errors import ExitCode
+from wraft.node.process.member_process import Restart, Shutdown
 from wraft.transport.common import OlderIncarnationSeen, SupersededBy
 
 
@@ -83,7 +83,7 @@ async def test_a_signal_ends_a_process_whose_cluster_was_replaced() -> None:
 
 BLOCKED = """
 import asyncio
-from wraft.node.process.shutdown import Shutdown
+from wraft.node.process.member_process import Shutdown
 
 async def main() -> None:
     shutdown = Shutdown()

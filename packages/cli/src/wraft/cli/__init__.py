@@ -6,8 +6,9 @@ function that takes the arguments after the subcommand's name, and returns the e
 
 import argparse
 import sys
-from collections.abc import Sequence
-from importlib.metadata import entry_points, version
+from collections.abc import Callable, Sequence
+from importlib import import_module
+from pathlib import Path
 from typing import Final
 
 COMMANDS: Final = {
@@ -37,6 +38,10 @@ COMMANDS: Final = {
 }
 """What our subcommands do, by the distribution that has them. `--help` need not import them."""
 
+SUMMARIES: Final = {name: text for commands in COMMANDS.values() for name, text in commands.items()}
+
+_GROUP: Final = "wraft.commands"
+
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run a subcommand, and return its exit code.
@@ -45,25 +50,57 @@ def main(arguments: Sequence[str] | None = None) -> int:
     :raises SystemExit: the arguments cannot be parsed, or `--help` was given
     """
     arguments = sys.argv[1:] if arguments is None else arguments
-    installed = entry_points(group="wraft.commands")
-    parser = _parser(installed.names)
-    name = parser.parse_args(arguments[:1]).command
-    if name in installed.names:
-        return int(installed[name].load()(arguments[1:]))
+    command = _find_ours(arguments[0]) if arguments else None
+    if command is None:
+        command = _find_any(arguments[:1])
+    return int(command(arguments[1:]))
+
+
+def _find_ours(name: str) -> Callable[[Sequence[str]], int] | None:
+    """Read an entry point from the metadata of our own distributions. None: it was not found.
+
+    `importlib.metadata` takes 40 ms for this, a quarter of all that `wraft get` needs.
+    """
+    for folder in sys.path:
+        for file in Path(folder).glob("wraft_*.dist-info/entry_points.txt"):
+            group = file.read_text("utf-8").partition(f"[{_GROUP}]\n")[2].partition("\n[")[0]
+            for line in group.splitlines():
+                key, _, target = line.partition(" = ")
+                if key == name and name in SUMMARIES:
+                    module, _, function = target.partition(":")
+                    command: Callable[[Sequence[str]], int]
+                    command = getattr(import_module(module), function)
+                    return command
+    return None
+
+
+def _find_any(arguments: Sequence[str]) -> Callable[[Sequence[str]], int]:
+    """Look at all distributions. Exits with the help, the version, or an error."""
+    from importlib.metadata import entry_points  # noqa: PLC0415  see `_find_ours`
+
+    parser = make_parser()
+    name = parser.parse_args(arguments).command
+    for point in entry_points(group=_GROUP, name=name):
+        command: Callable[[Sequence[str]], int] = point.load()
+        return command
     for distribution, commands in COMMANDS.items():
         if name in commands:
             parser.error(f"`wraft {name}` needs the package {distribution}, which is not installed")
     return parser.error(f"there is no command {name!r}: `wraft --help` lists them")
 
 
-def _parser(installed: set[str]) -> argparse.ArgumentParser:
-    ours = {name: text for commands in COMMANDS.values() for name, text in commands.items()}
-    names = [*(name for name in ours if name in installed), *sorted(installed - ours.keys())]
+def make_parser() -> argparse.ArgumentParser:
+    """Make the parser of the first argument. Its help lists the installed subcommands."""
+    from importlib.metadata import entry_points, version  # noqa: PLC0415  see `_find_ours`
+
+    installed = entry_points(group=_GROUP).names
+    names = [*(name for name in SUMMARIES if name in installed), *sorted(installed - {*SUMMARIES})]
+    lines = [f"  {name:19}{SUMMARIES.get(name, '')}" for name in names]
     parser = argparse.ArgumentParser(
         prog="wraft",
         usage="wraft COMMAND ...",
         description="Replicated state for servers and browser windows.",
-        epilog="\n".join(["commands:", *(f"  {name:17}{ours.get(name, '')}" for name in names)]),
+        epilog="\n".join(["commands:", *lines]),
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("command", metavar="COMMAND", help="`wraft COMMAND --help` describes it")

@@ -4,12 +4,11 @@ A program gives its member the State `Coordination`, and calls `Cluster(member.n
 """
 
 from wraft.coordination.client.blocking import BlockingCluster
+from wraft.coordination.client.claims import Lock, Queue, TakenItem
 from wraft.coordination.client.cluster import Cluster
 from wraft.coordination.client.connection import MemberConnection
-from wraft.coordination.client.lease_block import Lease
-from wraft.coordination.client.locks import Lock
-from wraft.coordination.client.mirror import Mirror
-from wraft.coordination.client.queues import Queue, TakenItem
+from wraft.coordination.client.leases import Lease
+from wraft.coordination.client.watches import Mirror
 from wraft.coordination.errors import Compacted, Conflict, CoordinationError, LeaseLost, LockLost
 from wraft.coordination.named_states import NamedNode, NamedStates
 from wraft.coordination.state.commands import Check, Delete, Holds, Put

@@ -7,15 +7,17 @@ import operator
 from collections.abc import Callable, Mapping
 from copy import deepcopy
 from dataclasses import dataclass
-from typing import Any, Generic, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar
 
 import msgspec
 from msgspec import Raw, Struct
 
-from wraft.core import Node, State, TimedState
+from wraft.core import State, TimedState
 from wraft.core.state_machine.apply_types import takes_version, types_of_apply
 from wraft.core.state_machine.serialization import serializer_of
 
+if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
+    from wraft.core import Node
 Command = TypeVar("Command")
 Result = TypeVar("Result")
 T = TypeVar("T")

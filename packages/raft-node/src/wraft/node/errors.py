@@ -1,4 +1,4 @@
-"""Errors that are raised before a member starts, or instead of it. Nothing was changed.
+"""The errors of this package, and the exit codes by which a script decides what to do next.
 
 NodeError
 |-- UnknownState             the name of a State cannot be resolved
@@ -10,9 +10,15 @@ NodeError
 Every message says what to do. Errors of a running member are in `wraft.core.errors`.
 """
 
+from __future__ import annotations
+
+from enum import IntEnum
+
+from wraft.core import errors
+
 
 class NodeError(Exception):
-    """Base class of all errors of wraft-node."""
+    """A member cannot start, or a command has failed. The base of all errors of this package."""
 
 
 class UnknownState(NodeError):
@@ -33,3 +39,47 @@ class NotConnected(NodeError):
 
 class ClientRefused(NotConnected):
     """The members have another cluster key than the client, or another State than it needs."""
+
+
+# --- exit codes -----------------------------------------------------------------------------------
+
+
+class ExitCode(IntEnum):
+    """`wraft COMMAND --help` lists them. Scripts rely on the numbers: never change them."""
+
+    DONE = 0
+    FAILED = 1
+    """Refused or failed. Nothing was changed."""
+    USAGE = 2
+    NOT_RUNNING = 3
+    """No member runs in this data directory, or is reached at this address."""
+    OUTCOME_UNKNOWN = 4
+    """The command may have been applied, may be applied later, or never."""
+    NO_LEADER = 5
+    """There was no leader in time. Nothing was changed: try again."""
+    REMOVED = 6
+    """This member was removed from the cluster."""
+    NO_SUCH_KEY = 7
+    SUPERSEDED = 8
+    """A clone of this member was started later and replaced it."""
+    LOCK_LOST = 9
+    """The lock was lost, so the command was terminated."""
+
+
+_OF_ERRORS = (
+    (errors.OutcomeUnknown, ExitCode.OUTCOME_UNKNOWN),
+    (errors.StorageFailed, ExitCode.OUTCOME_UNKNOWN),
+    (errors.NoLeader, ExitCode.NO_LEADER),
+    (errors.Removed, ExitCode.REMOVED),
+    (errors.Superseded, ExitCode.SUPERSEDED),
+    (ClientRefused, ExitCode.FAILED),
+    (NotConnected, ExitCode.NOT_RUNNING),
+)
+
+
+def exit_code_of(error: Exception) -> ExitCode:
+    """Return the exit code for an error that a node raised."""
+    for kind, code in _OF_ERRORS:
+        if isinstance(error, kind):
+            return code
+    return ExitCode.FAILED

@@ -5,18 +5,19 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator
 from types import TracebackType
-from typing import Any, Generic, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar
 
+from wraft.coordination.client.claims import Lock, TakenItem
 from wraft.coordination.client.cluster import Cluster
 from wraft.coordination.client.connection import MemberConnection, connect
-from wraft.coordination.client.lease_block import Lease
-from wraft.coordination.client.locks import Lock
-from wraft.coordination.client.mirror import Mirror
-from wraft.coordination.client.queues import TakenItem
+from wraft.coordination.client.leases import Lease
+from wraft.coordination.client.watches import Mirror
 from wraft.coordination.state.commands import Operation
 from wraft.coordination.state.queries import Entries, Holder
 from wraft.coordination.state.store import Entry
-from wraft.core import Node
+
+if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
+    from wraft.core import Node
 
 
 class _Block(Protocol):

@@ -1,17 +1,17 @@
-"""Claims of a program to something that one at a time can have: a lock, or an item of a queue."""
+"""Locks, semaphores and queues: claims to something that one program at a time can have."""
 
 from __future__ import annotations
 
 import asyncio
 from abc import ABC, abstractmethod
 from types import TracebackType
-from typing import Generic, TypeVar
+from typing import Generic, Self, TypeVar
 
-from wraft.coordination.client.guarded_block import GuardedBlock
-from wraft.coordination.client.leases import RenewedLease, SharedLease
+from wraft.coordination.client.leases import GuardedBlock, RenewedLease, SharedLease
 from wraft.coordination.errors import LockLost
-from wraft.coordination.state.commands import LEASE_GONE, Acquire, Finish, Release, Take
-from wraft.coordination.state.queries import Query
+from wraft.coordination.state.commands import LEASE_GONE, Acquire, Finish, Push, Release, Take
+from wraft.coordination.state.queries import GetItem, GetToken, Query
+from wraft.coordination.state.queues import Item
 
 T = TypeVar("T")
 
@@ -124,3 +124,116 @@ class Claim(ABC, Generic[T]):
         except LockLost:
             if error is None:
                 raise
+
+
+class Lock(Claim[int]):
+    """A lock, or with a limit above 1 a semaphore: `async with cluster.lock("backup") as lock`.
+
+    Those who wait get it in their order. A program that dies loses it after the lease's time.
+
+    **If this program is paused** for longer, by SIGSTOP or a busy machine, another one gets the
+    lock. No lock can prevent that. This program learns it when it continues: its block is cancelled
+    and ends with `LockLost`. It may still do something before that. So pass `token` to what the
+    lock protects, and let that refuse a token below the highest one that it has seen. For keys of
+    this cluster, `Cluster.transaction` does that with `Holds`.
+    """
+
+    token: int = 0
+    """The fencing token. Each holder has a higher one than all before it."""
+
+    def __init__(
+        self, shared: SharedLease, name: str, limit: int, owner: str, *, wait: bool = True
+    ) -> None:
+        super().__init__(shared, wait=wait)
+        self.name = name
+        self._limit = limit
+        self._owner = owner
+
+    async def acquire(self) -> int:
+        """Wait for the lock, and return its token. Nothing is cancelled if it is lost later."""
+        self.token = await self._acquire()
+        return self.token
+
+    async def release(self) -> None:
+        """Give the lock back.
+
+        :raises LockLost: another program may have had it meanwhile
+        """
+        await self._release()
+
+    async def __aenter__(self) -> Self:
+        """Wait for the lock."""
+        self.token = await self._enter()
+        return self
+
+    def _request(self, lease: int, number: int) -> Acquire:
+        return Acquire(self.name, lease, number, self._limit, self._owner)
+
+    def _question(self, lease: int, number: int, revision: int) -> Query[int | None]:
+        return GetToken(self.name, lease, number, revision)
+
+    def _end(self, lease: int, number: int, *, done: bool) -> Release:  # noqa: ARG002 - of queues
+        return Release(self.name, lease, number)
+
+
+class TakenItem(Claim[Item]):
+    """One item for one worker: `async with queue.take() as item`. `Queue` says what holds."""
+
+    value: str = ""
+    """What was put."""
+    _nothing_free = "no item waits in this queue"
+
+    def __init__(self, shared: SharedLease, queue: str, *, wait: bool = True) -> None:
+        super().__init__(shared, wait=wait)
+        self._queue = queue
+
+    async def acquire(self) -> str:
+        """Wait for an item, and return its value. Then call `release`."""
+        self.value = (await self._acquire()).value
+        return self.value
+
+    async def release(self, *, done: bool = True) -> None:
+        """Remove the item, or put it back if it is not done.
+
+        :raises LockLost: another program may have taken it meanwhile
+        """
+        await self._release(done=done)
+
+    async def __aenter__(self) -> Self:
+        """Wait for an item."""
+        self.value = (await self._enter()).value
+        return self
+
+    def _request(self, lease: int, number: int) -> Take:
+        return Take(self._queue, lease, number)
+
+    def _question(self, lease: int, number: int, revision: int) -> Query[Item | None]:
+        return GetItem(self._queue, lease, number, revision)
+
+    def _end(self, lease: int, number: int, *, done: bool) -> Finish:
+        return Finish(self._queue, lease, number, done)
+
+
+class Queue:
+    """Each item goes to one worker at a time, in the order in which they were put.
+
+    An item is removed when the worker's block ends. It returns to its place if the block raises an
+    exception, or if the program stops or is paused for longer than its lease. So an item is done at
+    least once, and in rare cases twice: a worker can die, or continue after a pause, when it has
+    done its work.
+    """
+
+    def __init__(self, shared: SharedLease, name: str) -> None:
+        self.name = name
+        self._shared = shared
+
+    async def put(self, value: str) -> None:
+        """Add an item at the end."""
+        await self._shared.connection.propose(Push(self.name, value))
+
+    def take(self, *, wait: bool = True) -> TakenItem:
+        """Return the next item for one task: `async with queue.take() as item`.
+
+        :param wait: False: if no item waits, the block raises `TimeoutError` at once
+        """
+        return TakenItem(self._shared, self.name, wait=wait)

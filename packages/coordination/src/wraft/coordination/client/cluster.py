@@ -3,21 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
-from typing import Any, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
+from wraft.coordination.client.claims import Lock, Queue
 from wraft.coordination.client.connection import MemberConnection, connect
-from wraft.coordination.client.lease_block import Lease
-from wraft.coordination.client.leases import SharedLease
-from wraft.coordination.client.locks import Lock
-from wraft.coordination.client.mirror import Mirror
-from wraft.coordination.client.queues import Queue
-from wraft.coordination.client.watch import Watch
+from wraft.coordination.client.leases import Lease, SharedLease
+from wraft.coordination.client.watches import Mirror, Watch
 from wraft.coordination.errors import Conflict, LockLost
 from wraft.coordination.state.commands import CONFLICT, Add, Delete, Operation, Put, Transaction
 from wraft.coordination.state.queries import Entries, GetEntries, GetEntry, GetHolders, Holder
 from wraft.coordination.state.store import Entry
-from wraft.core import Node, NoLeader, OutcomeUnknown
+from wraft.core import NoLeader, OutcomeUnknown
 
+if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
+    from wraft.core import Node
 T = TypeVar("T")
 
 
@@ -29,7 +28,7 @@ class Cluster:
 
     :param node: the member, or any other `MemberConnection`
     :param name: that of the `Coordination`, if the member has `NamedStates`
-    :param ttl: seconds without a sign of life after which this program loses its locks
+    :param ttl: seconds without a renewal after which this program loses its locks
     """
 
     def __init__(

@@ -4,17 +4,20 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine
-from typing import Any, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar, runtime_checkable
 
 from wraft.coordination.named_states import NamedNode
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.coordination import Coordination
 from wraft.coordination.state.queries import GetChanges, Query
-from wraft.core import Node, RaftError, StateFailed, Status, Stopped
+from wraft.core import RaftError, StateFailed, Stopped
 
+if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
+    from wraft.core import Node, Status
 T = TypeVar("T")
 
 
+@runtime_checkable
 class MemberConnection(Protocol):
     """The calls that all others are made of."""
 
@@ -49,7 +52,7 @@ class MemberConnection(Protocol):
 
 def connect(node: Node[Any, Any] | MemberConnection, name: str | None) -> MemberConnection:
     """Return the connection to a member in this program, or one that was made before."""
-    if isinstance(node, Node):
+    if not isinstance(node, MemberConnection):
         return NodeConnection(node, name)
     if name is not None:
         raise TypeError(f"give the name to the {type(node).__name__}, not here")

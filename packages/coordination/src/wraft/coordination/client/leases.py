@@ -1,4 +1,4 @@
-"""Leases that this program renews while it uses them.
+"""Leases: keys and locks that exist as long as this program renews them.
 
 The program counts the time of a lease from before it asked for the renewal, the leader from after
 it. So the program knows first that a lease may have ended, also without a connection.
@@ -9,11 +9,78 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable, Coroutine
 from itertools import count
+from types import TracebackType
 from typing import Any, Final, Self, TypeVar
 
 from wraft.coordination.client.connection import MemberConnection
+from wraft.coordination.errors import LeaseLost
 from wraft.coordination.state.commands import LEASE_GONE, Finish, Grant, Release, Renew, Revoke
 from wraft.core import RaftError, Stopped
+
+
+class Lease:
+    """Deletes its keys when a block ends, or some time after its program has died.
+
+    ::
+
+        async with cluster.lease() as lease:
+            await cluster.put("servers/web1", "10.0.0.7", lease=lease)
+
+    If the program is paused for longer than `ttl`, the keys are gone when it continues: then the
+    block is cancelled, and ends with `LeaseLost`.
+    """
+
+    def __init__(self, connection: MemberConnection, ttl: float) -> None:
+        self._connection = connection
+        self._ttl = ttl
+        self._lease: RenewedLease | None = None
+        self._block = GuardedBlock()
+
+    @property
+    def number(self) -> int:
+        """What commands call it."""
+        if self._lease is None:
+            raise RuntimeError("use the lease in its block")
+        return self._lease.number
+
+    async def acquire(self) -> None:
+        """Start the lease. Nothing is cancelled if it is lost later."""
+        self._lease = await RenewedLease.grant(self._connection, self._ttl)
+        self._lease.add_user(self, self._block.cancel)
+
+    async def release(self) -> None:
+        """Delete the keys.
+
+        :raises LeaseLost: they were deleted before
+        """
+        lease, self._lease = self._lease, None
+        if lease is not None:
+            lease.remove_user(self)
+            was_alive = lease.is_alive
+            ended = lease.finish(Revoke(lease.number))
+            if await asyncio.shield(ended) == LEASE_GONE or not was_alive:
+                raise LeaseLost("the lease was not renewed in time: its keys were deleted")
+
+    async def __aenter__(self) -> Self:
+        """Start the lease."""
+        await self.acquire()
+        self._block.enter()
+        return self
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        trace: TracebackType | None,
+    ) -> None:
+        """Delete the keys."""
+        is_lost = self._block.leave(error)
+        try:
+            await self.release()
+        except LeaseLost:
+            if error is None or is_lost:
+                raise
+
 
 T = TypeVar("T")
 
@@ -128,3 +195,31 @@ class SharedLease:
             if self._lease is None or not self._lease.is_alive:
                 self._lease = await RenewedLease.grant(self.connection, self._ttl)
             return self._lease
+
+
+class GuardedBlock:
+    """Cancels a task's block when what it relies on is lost, as `asyncio.timeout` does."""
+
+    def __init__(self) -> None:
+        self._task: asyncio.Task[object] | None = None
+        self._cancelling = 0
+        self._is_cancelled = False
+
+    def enter(self) -> None:
+        """The current task enters the block."""
+        self._task = asyncio.current_task()
+        self._cancelling = 0 if self._task is None else self._task.cancelling()
+        self._is_cancelled = False
+
+    def cancel(self) -> None:
+        """Cancel the block, if a task is in it."""
+        if self._task is not None and not self._is_cancelled:
+            self._is_cancelled = True
+            self._task.cancel()
+
+    def leave(self, error: BaseException | None) -> bool:
+        """The task leaves the block. Return whether `error` is only the cancellation from here."""
+        task, self._task = self._task, None
+        if task is None or not self._is_cancelled:
+            return False
+        return task.uncancel() <= self._cancelling and isinstance(error, asyncio.CancelledError)

@@ -1,5 +1,4 @@
-"""The command `wraft`: one module for each group of subcommands.
+"""The subcommands of `wraft` for members: one module for each group of them.
 
-A subcommand has a function that adds its arguments, and one that takes the parsed options and
-returns an `ExitCode`. Imports all other folders except `testing`.
+Each is an entry point in pyproject.toml, so only the module of the one that is called is imported.
 """

@@ -7,11 +7,11 @@ import sys
 import time
 from typing import Final
 
-from wraft.node.cli.arguments import InvalidArgument
-from wraft.node.cli.options import add_data_option, data_directory, write_line
+from wraft.node.cli.options import InvalidArgument, add_data_option, data_directory, write_line
+from wraft.node.cli.subcommand import subcommand
 from wraft.node.control.client import ControlClient, RequestFailed
 from wraft.node.control.requests import MakeCode, TakeCode, TakenCode
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 from wraft.transport.common import PeerState
 
 _ANSWER_TIME: Final = 900.0
@@ -32,11 +32,7 @@ One more step. Paste this code on the other device:
 """
 
 
-def add_arguments(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments of `connect`."""
-    add_data_option(parser)
-
-
+@subcommand("connect", add_data_option)
 def run(options: argparse.Namespace) -> ExitCode:
     """Print a code, read that of the other device, and wait until both are connected.
 

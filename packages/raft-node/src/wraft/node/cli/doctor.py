@@ -8,13 +8,20 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from wraft.node.cli import run as run_command
-from wraft.node.cli.arguments import DATA_VARIABLE, InvalidArgument, cluster_key
-from wraft.node.cli.network import read_network
-from wraft.node.cli.options import add_json_option, write_json, write_line
+from wraft.node.cli.options import (
+    DATA_VARIABLE,
+    InvalidArgument,
+    add_json_option,
+    cluster_key,
+    write_json,
+    write_line,
+)
+from wraft.node.cli.run import read_network
+from wraft.node.cli.subcommand import subcommand
 from wraft.node.doctor.diagnosis import examine_running, examine_stopped, is_running
 from wraft.node.doctor.finding import Finding
 from wraft.node.doctor.introducer import examine_introducers
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -27,6 +34,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     )
 
 
+@subcommand("doctor", add_arguments)
 def doctor(options: argparse.Namespace) -> ExitCode:
     """Print what was checked. `FAILED` if a person has to do something."""
     findings: list[Finding] = []

@@ -10,12 +10,17 @@ from pathlib import Path
 from typing import Final
 
 from wraft.core.journal.recovery import Recovery, Survivor, recover_from_survivor, survey
-from wraft.node.cli.arguments import InvalidArgument
-from wraft.node.cli.options import add_data_option, add_json_option, data_directory, write_json
-from wraft.node.errors import DataDirectoryRefused
-from wraft.node.exit_codes import ExitCode
-from wraft.node.member.adapters import sqlite_storage
-from wraft.node.member.data_directory import DataDirectory, Identity
+from wraft.node.cli.options import (
+    InvalidArgument,
+    add_data_option,
+    add_json_option,
+    data_directory,
+    write_json,
+)
+from wraft.node.cli.subcommand import subcommand
+from wraft.node.data_directory import DataDirectory, Identity
+from wraft.node.errors import DataDirectoryRefused, ExitCode
+from wraft.storage.sqlite import SqliteStorage
 
 _CONFIRMATION: Final = "force"
 
@@ -31,6 +36,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     )
 
 
+@subcommand("force-new-cluster", add_arguments)
 def run(options: argparse.Namespace) -> ExitCode:
     """Describe the survivor, ask for confirmation, and make it the only voter."""
     directory = DataDirectory.open(data_directory(options), create=False)
@@ -59,12 +65,12 @@ def run(options: argparse.Namespace) -> ExitCode:
 
 
 async def _survey(journal: Path, identity: Identity) -> Survivor:
-    storage = sqlite_storage(journal, cluster_name=identity.cluster_name, node_id=identity.node_id)
+    storage = SqliteStorage(journal, cluster_name=identity.cluster_name, node_id=identity.node_id)
     return await survey(storage, identity.node_id)
 
 
 async def _recover(journal: Path, identity: Identity) -> Recovery:
-    storage = sqlite_storage(journal, cluster_name=identity.cluster_name, node_id=identity.node_id)
+    storage = SqliteStorage(journal, cluster_name=identity.cluster_name, node_id=identity.node_id)
     return await recover_from_survivor(storage, identity.node_id, others_are_gone_for_ever=True)
 
 

@@ -15,8 +15,8 @@ from typing import Any, Final
 
 from wraft.coordination import Cluster, LockLost
 from wraft.node.cli.options import add_request_options, make_client, seconds
-from wraft.node.errors import NodeError
-from wraft.node.exit_codes import ExitCode
+from wraft.node.cli.subcommand import subcommand
+from wraft.node.errors import ExitCode, NodeError
 
 TOKEN_VARIABLE: Final = "WRAFT_LOCK_TOKEN"  # noqa: S105 - a fencing token is no secret
 _GRACE: Final = 10.0
@@ -24,10 +24,6 @@ _GRACE: Final = 10.0
 _PASSED_ON: Final = (signal.SIGTERM, signal.SIGHUP)
 """A terminal sends Ctrl-C to the command as well."""
 _PR_SET_PDEATHSIG: Final = 1
-
-
-class NotAcquired(NodeError):
-    """Another program had the lock all the time."""
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -63,6 +59,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     )
 
 
+@subcommand("lock", add_arguments)
 def run(options: argparse.Namespace) -> int:
     """Run the command, and return its exit code."""
     return asyncio.run(_run(options))
@@ -98,7 +95,7 @@ async def _run_with_lock(options: argparse.Namespace) -> int:
                 return await _run_command(options.name, options.command_line, lock.token)
         except TimeoutError:
             owners = ", ".join(holder.owner for holder in await cluster.holders(options.name))
-            raise NotAcquired(f"the lock {options.name} is held by {owners or 'others'}") from None
+            raise NodeError(f"the lock {options.name} is held by {owners or 'others'}") from None
         except LockLost as error:
             _say(str(error))
             return ExitCode.LOCK_LOST

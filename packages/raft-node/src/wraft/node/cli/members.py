@@ -3,11 +3,18 @@
 from __future__ import annotations
 
 import argparse
+from functools import partial
 from typing import Final
 
 from wraft.core import NodeId, Status
-from wraft.node.cli.arguments import InvalidArgument
-from wraft.node.cli.options import add_request_options, connect, write_json, write_line
+from wraft.node.cli.options import (
+    InvalidArgument,
+    add_request_options,
+    connect,
+    write_json,
+    write_line,
+)
+from wraft.node.cli.subcommand import subcommand
 from wraft.node.control.requests import (
     ChangeMembers,
     ReplaceCluster,
@@ -15,7 +22,7 @@ from wraft.node.control.requests import (
     Transfer,
     UpgradeState,
 )
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 CHANGE_TIMEOUT: Final = 60.0
 
@@ -43,6 +50,7 @@ def add_members_arguments(parser: argparse.ArgumentParser) -> None:
     change.add_argument("size", type=int, metavar="N", help="an odd number; 0: use --target-size")
 
 
+@subcommand("members", add_members_arguments)
 def members(options: argparse.Namespace) -> ExitCode:
     """List the members, or change them."""
     with connect(options) as client:
@@ -103,6 +111,7 @@ def add_transfer_arguments(parser: argparse.ArgumentParser) -> None:
     add_request_options(parser)
 
 
+@subcommand("transfer", add_transfer_arguments)
 def transfer(options: argparse.Namespace) -> ExitCode:
     """Make another voter the leader."""
     with connect(options) as client:
@@ -120,6 +129,7 @@ def add_replace_cluster_arguments(parser: argparse.ArgumentParser) -> None:
     add_request_options(parser)
 
 
+@subcommand("replace-cluster", add_replace_cluster_arguments)
 def replace_cluster(options: argparse.Namespace) -> ExitCode:
     """Let this member's cluster go on in place of another one with the same key."""
     with connect(options) as client:
@@ -134,11 +144,7 @@ def replace_cluster(options: argparse.Namespace) -> ExitCode:
     return ExitCode.DONE
 
 
-def add_upgrade_arguments(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments of `upgrade`."""
-    add_request_options(parser, timeout=CHANGE_TIMEOUT)
-
-
+@subcommand("upgrade", partial(add_request_options, timeout=CHANGE_TIMEOUT))
 def upgrade(options: argparse.Namespace) -> ExitCode:
     """Let the cluster use the latest version of the state."""
     with connect(options) as client:
@@ -150,11 +156,7 @@ def upgrade(options: argparse.Namespace) -> ExitCode:
     return ExitCode.DONE
 
 
-def add_snapshot_arguments(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments of `snapshot`."""
-    add_request_options(parser, timeout=CHANGE_TIMEOUT)
-
-
+@subcommand("snapshot", partial(add_request_options, timeout=CHANGE_TIMEOUT))
 def snapshot(options: argparse.Namespace) -> ExitCode:
     """Replace the member's journal by a snapshot."""
     with connect(options) as client:

@@ -6,9 +6,9 @@ import argparse
 import os
 from pathlib import Path
 
-from wraft.node.cli.arguments import InvalidArgument
-from wraft.node.cli.options import add_json_option, write_json, write_line
-from wraft.node.exit_codes import ExitCode
+from wraft.node.cli.options import InvalidArgument, add_json_option, write_json, write_line
+from wraft.node.cli.subcommand import subcommand
+from wraft.node.errors import ExitCode
 from wraft.transport.common.cluster_key import Durability, new_key
 
 
@@ -37,6 +37,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add_json_option(parser)
 
 
+@subcommand("new", add_arguments)
 def run(options: argparse.Namespace) -> ExitCode:
     """Create a cluster key and print it. It is stored nowhere else."""
     key = new_key(Durability(options.durability))

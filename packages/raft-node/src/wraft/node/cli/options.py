@@ -5,21 +5,82 @@ from __future__ import annotations
 import argparse
 import os
 import sys
+from collections.abc import Mapping
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, TextIO
 
 import msgspec
 
-from wraft.node.cli.arguments import (
-    DATA_VARIABLE,
-    KEY_VARIABLE,
-    InvalidArgument,
-    cluster_key,
-)
-from wraft.node.cli.certificates import add_certificate_options, certificate_files
 from wraft.node.client.client import Client
 from wraft.node.client.remote_control import RemoteControl
 from wraft.node.control.client import ControlCalls, ControlClient
+from wraft.node.errors import NodeError
+from wraft.transport.common.cluster_key import InvalidInvitationError, parse_invitation
+
+KEY_VARIABLE: Final = "WRAFT_KEY"
+INTRODUCER_VARIABLE: Final = "WRAFT_INTRODUCER"
+DATA_VARIABLE: Final = "WRAFT_DATA"
+
+
+class InvalidArgument(NodeError):
+    """An argument is missing or invalid."""
+
+
+def cluster_key(
+    text: str | None,
+    file: Path | None,
+    *,
+    environment: Mapping[str, str] = os.environ,
+    stdin: TextIO | None = None,
+) -> str:
+    """Return the cluster key from an argument, a file, or the environment.
+
+    :param text: the value of `--key`: a link, a key, or "-" for a line of standard input
+    :param file: the value of `--key-file`
+    :raises InvalidArgument: there is no key, or both arguments are given
+    """
+    if text is not None and file is not None:
+        raise InvalidArgument("give --key or --key-file, not both")
+    if file is not None:
+        try:
+            text = file.read_text()
+        except (OSError, UnicodeError) as error:
+            raise InvalidArgument(f"--key-file: {file} cannot be read: {error}") from error
+    elif text == "-":
+        text = (stdin or sys.stdin).readline()
+    elif text is None:
+        text = environment.get(KEY_VARIABLE)
+        if text is None:
+            raise InvalidArgument(
+                f"no cluster key: give --key-file FILE, or set {KEY_VARIABLE}. `wraft "
+                "new --out FILE` creates a key for a new cluster"
+            )
+    try:
+        return parse_invitation(text)
+    except InvalidInvitationError as error:
+        raise InvalidArgument(f"the cluster key is invalid: {error}") from error
+
+
+def add_certificate_options(parser: argparse._ActionsContainer) -> None:
+    """Add `--tls-cert`, `--tls-key` and `--tls-ca`."""
+    for name, what in (
+        ("cert", "a certificate of your own, in place of a generated one"),
+        ("key", "its private key"),
+        ("ca", "the authority that has issued the certificates of all members"),
+    ):
+        parser.add_argument(f"--tls-{name}", type=Path, metavar="FILE", help=f"{what} (PEM)")
+
+
+def certificate_files(options: argparse.Namespace) -> tuple[Path, Path, Path] | None:
+    """Return the files, or None.
+
+    :raises InvalidArgument: one is missing
+    """
+    files = (options.tls_cert, options.tls_key, options.tls_ca)
+    if any(files) and not all(files):
+        raise InvalidArgument("give --tls-cert, --tls-key and --tls-ca together")
+    return files if all(files) else None
+
 
 SERVER_VARIABLE: Final = "WRAFT_SERVER"
 REQUEST_TIMEOUT: Final = 10.0

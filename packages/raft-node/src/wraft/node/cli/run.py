@@ -4,20 +4,34 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import os
+from collections.abc import Sequence
 from pathlib import Path
+
+import msgspec
 
 from wraft.core import Config
 from wraft.core.checks import check_bootstrap
-from wraft.node.cli import network
-from wraft.node.cli.arguments import KEY_VARIABLE, InvalidArgument, cluster_key
-from wraft.node.cli.options import add_data_option, data_directory
-from wraft.node.exit_codes import ExitCode
-from wraft.node.member.data_directory import read_identity
+from wraft.node.cli.options import (
+    INTRODUCER_VARIABLE,
+    KEY_VARIABLE,
+    InvalidArgument,
+    add_certificate_options,
+    add_data_option,
+    certificate_files,
+    cluster_key,
+    data_directory,
+)
+from wraft.node.cli.subcommand import subcommand
+from wraft.node.data_directory import read_identity
+from wraft.node.errors import ExitCode
+from wraft.node.member.network import DEFAULT_LISTEN, Network
 from wraft.node.member.state_loader import load_state
-from wraft.node.process import logging_setup
-from wraft.node.process.member_process import Settings, run_member
-from wraft.node.process.open_files import raise_file_limit
+from wraft.node.process import log
+from wraft.node.process.member_process import Settings, raise_file_limit, run_member
 from wraft.transport.common import NAME_DESCRIPTION, is_member_name
+from wraft.transport.webrtc import IceServer, usable_servers
+from wraft.transport.webrtc.signalling import is_introducer_address
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -58,7 +72,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="use a new version of the state only after `wraft upgrade`, not as soon as all "
         "members support it. Give this to all members",
     )
-    network.add_arguments(parser)
+    _add_tcp(parser)
+    _add_webrtc(parser)
     _add_monitoring_arguments(parser)
 
 
@@ -116,16 +131,17 @@ def _port(text: str) -> int:
     return value
 
 
+@subcommand("run", add_arguments)
 def run(options: argparse.Namespace) -> ExitCode:
     """Run a member in this process."""
-    logging_setup.configure(options.log_level, options.log_format)
+    log.configure(options.log_level, options.log_format)
     directory = data_directory(options)
     state_name = _state_name(options.state, directory)
     settings = Settings(
         state=load_state(state_name),
         state_name=state_name,
         cluster_key=cluster_key(options.key, options.key_file),
-        network=network.read_network(options),
+        network=read_network(options),
         data_directory=directory,
         name=options.name,
         bootstrap=options.bootstrap,
@@ -156,3 +172,145 @@ def _state_name(name: str | None, directory: Path) -> str:
             "no state: give --state coordination, todo, another installed State, or module:Class"
         )
     return identity.state
+
+
+# --- connections to other members -----------------------------------------------------------------
+
+
+def _add_tcp(parser: argparse.ArgumentParser) -> None:
+    tcp = parser.add_argument_group(
+        "TCP, between servers", "Encrypted with the cluster key. There is nothing else to set up."
+    )
+    tcp.add_argument(
+        "--listen",
+        metavar="HOST:PORT",
+        help=f"where this member accepts connections (default with --join or --discover: "
+        f"{DEFAULT_LISTEN}, on all interfaces)",
+    )
+    tcp.add_argument(
+        "--join",
+        type=_addresses,
+        default=(),
+        metavar="HOST:PORT,...",
+        help="addresses of members. All can have the same list, with their own address in it. One "
+        "that can be reached is enough: it knows the others",
+    )
+    tcp.add_argument(
+        "--discover",
+        action="store_true",
+        help="find members in the local network, and let them find this one, by multicast DNS. "
+        "Needs the extra wraft-node[mdns]",
+    )
+    tcp.add_argument(
+        "--advertise",
+        type=_addresses,
+        default=(),
+        metavar="HOST:PORT,...",
+        help="where others reach this member, if not at its own addresses: in a container, or "
+        "behind a router",
+    )
+    add_certificate_options(tcp)
+
+
+def _add_webrtc(parser: argparse.ArgumentParser) -> None:
+    webrtc = parser.add_argument_group("WebRTC, also to browser windows")
+    webrtc.add_argument(
+        "--introducer",
+        action="append",
+        metavar="URL",
+        help="the introducer's address, like ws://localhost:8765/v1, or that of an MQTT broker, "
+        "like mqtts://broker.example/mqtt. Can be repeated: one that works is enough (default: "
+        f"${INTRODUCER_VARIABLE}, with spaces between several)",
+    )
+    webrtc.add_argument(
+        "--introducer-token-file",
+        type=Path,
+        metavar="FILE",
+        help="a file with the token that the introducer needs, if it admits only visitors of a "
+        "site. It is read before each connection",
+    )
+    webrtc.add_argument(
+        "--ice-server",
+        type=ice_server,
+        action="append",
+        default=[],
+        metavar="URL[,USERNAME,CREDENTIAL]",
+        help="a STUN or TURN server besides those of the introducer. Can be repeated",
+    )
+    webrtc.add_argument(
+        "--ice-servers-file",
+        type=Path,
+        metavar="FILE",
+        help="a JSON file with the `iceServers` of an RTCPeerConnection",
+    )
+
+
+def read_network(options: argparse.Namespace, *, may_be_empty: bool = False) -> Network:
+    """Return the network that the options describe.
+
+    :param may_be_empty: accept options that name no way to other members
+    :raises InvalidArgument: they are incomplete or malformed
+    """
+    introducers = options.introducer or os.environ.get(INTRODUCER_VARIABLE, "").split()
+    for one in introducers:
+        if not is_introducer_address(one):
+            raise InvalidArgument(
+                f"--introducer: {one} is not an address like ws://localhost:8765/v1"
+            )
+    network = Network(
+        listen=options.listen,
+        join=options.join,
+        advertise=options.advertise,
+        certificates=certificate_files(options),
+        introducer=tuple(introducers),
+        ice_servers=ice_servers(options.ice_server, options.ice_servers_file),
+        introducer_token_file=options.introducer_token_file,
+        discover=options.discover,
+    )
+    if not may_be_empty and not introducers and not network.uses_tcp:
+        raise InvalidArgument(
+            "no way to other members: give --join HOST:PORT,... or --discover for TCP, or "
+            f"--introducer ws://HOST:PORT/v1, or set {INTRODUCER_VARIABLE}"
+        )
+    return network
+
+
+def _addresses(text: str) -> tuple[str, ...]:
+    return tuple(part.strip() for part in text.split(",") if part.strip())
+
+
+def ice_server(text: str) -> IceServer:
+    """Convert the argument `URL` or `URL,USERNAME,CREDENTIAL`.
+
+    :raises ArgumentTypeError: the URL is invalid, or a TURN server has no credentials
+    """
+    url, *credentials = text.split(",", 2)
+    if not any(usable_servers([IceServer(url, "", "")])):
+        raise argparse.ArgumentTypeError(
+            f"{url} is not a STUN or TURN server: write stun:stun.example.org:3478 or "
+            "turn:turn.example.org:3478,USERNAME,CREDENTIAL"
+        )
+    if url.lower().startswith("turn") and len(credentials) != 2:
+        raise argparse.ArgumentTypeError(
+            f"{url} is a TURN server and needs credentials: {url},USERNAME,CREDENTIAL"
+        )
+    return IceServer(url, *credentials)
+
+
+def ice_servers(arguments: Sequence[IceServer], file: Path | None) -> tuple[IceServer, ...]:
+    """Return the servers of the arguments, followed by those in a JSON file.
+
+    :raises InvalidArgument: the file does not contain a list of servers
+    """
+    if file is None:
+        return tuple(arguments)
+    try:
+        in_file = msgspec.json.decode(file.read_bytes(), type=list[IceServer])
+    except OSError as error:
+        raise InvalidArgument(f"--ice-servers-file: {file}: {error.strerror}") from error
+    except msgspec.MsgspecError as error:
+        raise InvalidArgument(
+            f"--ice-servers-file: {file} must contain the `iceServers` of an RTCPeerConnection, "
+            f'like [{{"urls": "stun:stun.example.org:3478"}}]: {error}'
+        ) from error
+    return (*arguments, *in_file)

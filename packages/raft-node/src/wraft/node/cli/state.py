@@ -7,10 +7,16 @@ import sys
 
 import msgspec
 
-from wraft.node.cli.arguments import InvalidArgument
-from wraft.node.cli.options import add_local_option, add_request_options, connect, write_json
+from wraft.node.cli.options import (
+    InvalidArgument,
+    add_local_option,
+    add_request_options,
+    connect,
+    write_json,
+)
+from wraft.node.cli.subcommand import subcommand
 from wraft.node.control.requests import GetState, Propose
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 
 
 def add_propose_arguments(parser: argparse.ArgumentParser) -> None:
@@ -30,6 +36,7 @@ def add_state_arguments(parser: argparse.ArgumentParser) -> None:
     add_request_options(parser)
 
 
+@subcommand("propose", add_propose_arguments)
 def propose(options: argparse.Namespace) -> ExitCode:
     """Replicate a command, and print what the state's `apply` returned."""
     text = sys.stdin.read() if options.command_json == "-" else options.command_json
@@ -43,6 +50,7 @@ def propose(options: argparse.Namespace) -> ExitCode:
     return ExitCode.DONE
 
 
+@subcommand("state", add_state_arguments)
 def state(options: argparse.Namespace) -> ExitCode:
     """Print the replicated state."""
     with connect(options) as client:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import sys
 import time
+from functools import partial
 from typing import Final
 
 from wraft.core import Status
@@ -15,9 +16,10 @@ from wraft.node.cli.options import (
     write_json,
     write_line,
 )
+from wraft.node.cli.subcommand import subcommand
 from wraft.node.control.client import ControlCalls, RequestFailed
-from wraft.node.control.requests import Report
-from wraft.node.exit_codes import ExitCode
+from wraft.node.control.report import Report
+from wraft.node.errors import ExitCode
 
 REFRESH_INTERVAL: Final = 0.5
 """Seconds between two updates of a live status."""
@@ -32,6 +34,7 @@ def add_status_arguments(parser: argparse.ArgumentParser) -> None:
     )
 
 
+@subcommand("status", add_status_arguments)
 def status(options: argparse.Namespace) -> ExitCode:
     """Show the member."""
     with connect(options) as client:
@@ -65,11 +68,7 @@ def _show(client: ControlCalls, *, once: bool) -> None:
             return
 
 
-def add_wait_arguments(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments of `wait`."""
-    add_request_options(parser, timeout=60.0)
-
-
+@subcommand("wait", partial(add_request_options, timeout=60.0))
 def wait(options: argparse.Namespace) -> ExitCode:
     """Wait until the member belongs to a complete cluster.
 

@@ -20,7 +20,8 @@ from wraft.node.cli.options import (
     write_json,
     write_line,
 )
-from wraft.node.exit_codes import ExitCode
+from wraft.node.cli.subcommand import subcommand
+from wraft.node.errors import ExitCode
 
 
 def add_put_arguments(parser: argparse.ArgumentParser) -> None:
@@ -69,6 +70,7 @@ def add_watch_arguments(parser: argparse.ArgumentParser) -> None:
     parser.set_defaults(timeout=REQUEST_TIMEOUT)
 
 
+@subcommand("put", add_put_arguments)
 def put(options: argparse.Namespace) -> ExitCode:
     """Set a key."""
 
@@ -82,6 +84,7 @@ def put(options: argparse.Namespace) -> ExitCode:
     return ExitCode.DONE
 
 
+@subcommand("get", add_get_arguments)
 def get(options: argparse.Namespace) -> ExitCode:
     """Print the value of a key."""
 
@@ -98,6 +101,7 @@ def get(options: argparse.Namespace) -> ExitCode:
     return ExitCode.NO_SUCH_KEY if entry.value is None else ExitCode.DONE
 
 
+@subcommand("delete", add_delete_arguments)
 def delete(options: argparse.Namespace) -> ExitCode:
     """Delete a key. Succeeds if there is none."""
 
@@ -111,6 +115,7 @@ def delete(options: argparse.Namespace) -> ExitCode:
     return ExitCode.DONE
 
 
+@subcommand("watch", add_watch_arguments)
 def watch(options: argparse.Namespace) -> ExitCode:
     """Print each change, until Ctrl-C or `--timeout`."""
 

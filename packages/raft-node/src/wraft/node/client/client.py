@@ -7,21 +7,22 @@ import os
 import socket
 import threading
 from collections.abc import Callable, Coroutine, Sequence
-from contextlib import suppress
+from concurrent.futures import Future
+from contextlib import AbstractAsyncContextManager, suppress
+from functools import cache
+from itertools import count
 from pathlib import Path
 from types import TracebackType
-from typing import Any, Final, Self, TypeVar
+from typing import Any, Final, Self, TypeVar, get_type_hints
 
 import msgspec
 
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.queries import Query
-from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Stopped, StoppedMeanwhile
+from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Stopped, StoppedMeanwhile, errors
 from wraft.core.blocking import NodeThread
 from wraft.core.wire.messages import FAILED
 from wraft.node.client.batches import Batches
-from wraft.node.client.loop_thread import LoopThread
-from wraft.node.client.queries import PendingQueries
 from wraft.node.client.reconnection import Connector, Reconnection
 from wraft.node.control.local_link import LocalConnector, NotRunning
 from wraft.node.errors import ClientRefused, NotConnected
@@ -29,6 +30,8 @@ from wraft.node.service.messages import (
     Answered,
     Answers,
     Applied,
+    Ask,
+    Forget,
     Hello,
     LeaderChanged,
     Refused,
@@ -304,3 +307,107 @@ def connector(
         certificates=CertificateFiles(*map(Path, certificates)) if certificates else None,
         settings=TcpSettings(link=LinkSettings(send_limit=16 * 2**20)),
     )
+
+
+_ERRORS: Final[dict[str, Callable[[str], Exception]]] = {
+    "NoLeader": errors.NoLeader,
+    "ValueError": ValueError,
+}
+
+
+class PendingQueries:
+    """Asks each query until there is an answer: again at each member that the client connects to.
+
+    :param send: sends a message to the member, if one is connected
+    """
+
+    def __init__(self, send: Callable[[bytes], None]) -> None:
+        self._send = send
+        self._is_connected = False
+        self._numbers = count()
+        self._pending: dict[int, tuple[bytes, asyncio.Future[msgspec.Raw]]] = {}
+
+    async def ask(self, query: Any, *, wait: bool) -> Any:
+        """Return the answer. See `Ask`.
+
+        :raises NoLeader: the member has found no leader for a while
+        """
+        number = next(self._numbers)
+        message = encode(Ask(number, msgspec.Raw(encode(query)), wait))
+        answered: asyncio.Future[msgspec.Raw] = asyncio.get_running_loop().create_future()
+        self._pending[number] = (message, answered)
+        if self._is_connected:
+            self._send(message)
+        try:
+            answer = await answered
+        except asyncio.CancelledError:
+            self._send(encode(Forget(number)))
+            raise
+        finally:
+            del self._pending[number]
+        kind: Any = type(query)
+        return _decoder_for(kind).decode(answer)
+
+    def on_lost(self) -> None:
+        """No member is connected."""
+        self._is_connected = False
+
+    def fail_all(self, error: Callable[[], errors.RaftError]) -> None:
+        """End all queries."""
+        for _, answered in self._pending.values():
+            if not answered.done():
+                answered.set_exception(error())
+
+    def on_welcome(self) -> None:
+        """A member is connected: ask it everything."""
+        self._is_connected = True
+        for message, _ in self._pending.values():
+            self._send(message)
+
+    def on_answer(self, answer: Answered | Refused) -> None:
+        """Take an answer."""
+        _, answered = self._pending.get(answer.number, (b"", None))
+        if answered is None or answered.done():
+            return
+        if isinstance(answer, Answered):
+            answered.set_result(answer.answer)
+        else:
+            error = _ERRORS.get(answer.error, errors.CallerError)
+            answered.set_exception(error(answer.message))
+
+
+@cache
+def _decoder_for(query: Any) -> msgspec.msgpack.Decoder[Any]:
+    """Return the decoder for the answers to queries of this type."""
+    return msgspec.msgpack.Decoder(get_type_hints(query.answer)["return"])
+
+
+class LoopThread:
+    """Enters `context` in an event loop in a new thread. Raises what entering it raises."""
+
+    def __init__(self, context: AbstractAsyncContextManager[object]) -> None:
+        self._context = context
+        self._entered: Future[tuple[asyncio.AbstractEventLoop, asyncio.Event]] = Future()
+        # A daemon: a program that forgets `stop` can end nevertheless.
+        self._thread = threading.Thread(target=self._run, name="wraft client", daemon=True)
+        self._thread.start()
+        self._loop, self._end = self._entered.result()
+
+    def stop(self) -> None:
+        """Leave the context, and end the thread."""
+        self._loop.call_soon_threadsafe(self._end.set)
+        self._thread.join()
+
+    def _run(self) -> None:
+        try:
+            asyncio.run(self._main())
+        except BaseException as error:
+            if self._entered.done():
+                raise
+            self._entered.set_exception(error)
+
+    async def _main(self) -> None:
+        end = asyncio.Event()
+        async with self._context:
+            self._entered.set_result((asyncio.get_running_loop(), end))
+            await end.wait()

@@ -9,7 +9,7 @@ from types import TracebackType
 
 from wraft.node.client.client import connector
 from wraft.node.control.client import ControlCalls, RequestFailed
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import ExitCode
 from wraft.node.service.messages import Control, ControlResponse, decode_from_member, encode
 
 

@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
-from wraft.node.member.data_directory import SOCKET
+from wraft.node.data_directory import SOCKET
 
 _MAX_BYTES: Final = 100
 """Linux allows 108 bytes and other systems 104, with a zero byte at the end."""

@@ -6,22 +6,17 @@ import socket
 from abc import ABC, abstractmethod
 from pathlib import Path
 from types import TracebackType
-from typing import Any, Final, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Final, Self, TypeVar
 
 import msgspec
 
 from wraft.node.control.address import socket_address
-from wraft.node.control.requests import (
-    Failed,
-    GetState,
-    GetStatus,
-    Report,
-    Request,
-    Response,
-)
-from wraft.node.errors import NodeError
-from wraft.node.exit_codes import ExitCode
-from wraft.node.member.data_directory import read_identity
+from wraft.node.control.requests import Failed, GetState, GetStatus, Request, Response
+from wraft.node.data_directory import read_identity
+from wraft.node.errors import ExitCode, NodeError
+
+if TYPE_CHECKING:
+    from wraft.node.control.report import Report
 
 T = TypeVar("T")
 
@@ -67,6 +62,8 @@ class ControlCalls(ABC):
 
     def report(self) -> Report:
         """Return the status of the member and its process."""
+        from wraft.node.control.report import Report  # noqa: PLC0415  it loads the algorithm
+
         return self.call(GetStatus(), Report)
 
     def call(self, request: Request, kind: type[T]) -> T:

@@ -8,14 +8,14 @@ import os
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any, Protocol, runtime_checkable
 
 import msgspec
 
 from wraft.core import ConfigurationRefused, OutcomeUnknown, RaftError, Removed, Stopped
 from wraft.core.observability.events import Event, Halted, SnapshotStored
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
-from wraft.node.control.connection_codes import make_code, take_code
+from wraft.node.control.report import Report
 from wraft.node.control.requests import (
     ChangeMembers,
     Failed,
@@ -25,28 +25,28 @@ from wraft.node.control.requests import (
     ProbeAddresses,
     Propose,
     ReplaceCluster,
-    Report,
     Request,
     Response,
     Succeeded,
     TakeCode,
+    TakenCode,
     TakeSnapshot,
     Transfer,
     UpgradeState,
 )
-from wraft.node.errors import NodeError
-from wraft.node.exit_codes import ExitCode, exit_code_of
-from wraft.node.member.data_directory import JOURNAL
+from wraft.node.data_directory import JOURNAL
+from wraft.node.errors import ExitCode, NodeError, exit_code_of
 from wraft.node.member.introducer_problems import for_operator
 from wraft.node.member.member import Member
-from wraft.node.member.network import probe_addresses
+from wraft.node.member.network import parts_of, probe_addresses
+from wraft.transport.webrtc import CodeFault, CodeRefused, CodeText, find_code
+
+if TYPE_CHECKING:
+    from wraft.core import Transport
+    from wraft.transport.webrtc.connection_codes import CodeExchange
 
 _log = logging.getLogger("wraft.node")
 _encode = msgspec.json.Encoder().encode
-
-
-class OperationFailed(NodeError):
-    """This member cannot carry out the request."""
 
 
 class RequestHandler:
@@ -148,9 +148,7 @@ class RequestHandler:
         try:
             return msgspec.json.decode(data, type=self._member.command_type)
         except msgspec.MsgspecError as error:
-            raise OperationFailed(
-                f"not a command of {self._member.state_reference}: {error}"
-            ) from error
+            raise NodeError(f"not a command of {self._member.state_reference}: {error}") from error
 
     async def _read(self, query: Callable[[Any], Any], seconds: float, *, local: bool) -> Any:
         node = self._member.node
@@ -185,7 +183,7 @@ class RequestHandler:
                     changed.clear()
                     await changed.wait()
         except TimeoutError:
-            raise OperationFailed(
+            raise NodeError(
                 f"no snapshot was stored within {seconds:g} s: see the member's log"
             ) from None
         finally:
@@ -198,6 +196,56 @@ def _state_json(state: Any) -> msgspec.Raw:
     try:
         return msgspec.Raw(_encode(state))
     except (TypeError, ValueError) as error:
-        raise OperationFailed(
+        raise NodeError(
             f"a state of {type(state).__name__} cannot be converted to JSON: {error}"
         ) from error
+
+
+# --- codes that people carry to a device that no introducer reaches -------------------------------
+
+
+@runtime_checkable
+class _CodeTransport(Protocol):
+    @property
+    def cluster_key(self) -> str: ...
+    def codes(self) -> CodeExchange: ...
+
+
+async def make_code(transport: Transport) -> str:
+    """Make a code for any device.
+
+    :raises NodeError: this member makes no WebRTC connections
+    """
+    part = _find_part(transport)
+    try:
+        return str(CodeText(part.cluster_key, await part.codes().make_offer()))
+    except OSError as error:
+        raise NodeError(f"this machine makes no connection: {error}") from error
+
+
+async def take_code(transport: Transport, text: str) -> TakenCode:
+    """Take the code in a text that a person has copied.
+
+    :raises NodeError: the code cannot be used
+    """
+    part = _find_part(transport)
+    found = find_code(text)
+    try:
+        if found is None or found.key != part.cluster_key:
+            raise CodeRefused(CodeFault.INCOMPLETE)
+        peer, answer = await part.codes().take(found.code)
+    except CodeRefused as error:
+        raise NodeError(str(error)) from error
+    except OSError as error:
+        raise NodeError(f"this machine makes no connection: {error}") from error
+    return TakenCode(peer, None if answer is None else str(CodeText(found.key, answer)))
+
+
+def _find_part(transport: Transport) -> _CodeTransport:
+    for part in parts_of(transport):
+        if isinstance(part, _CodeTransport):
+            return part
+    raise NodeError(
+        "this member makes no WebRTC connections: run it with --introducer, even if that cannot be "
+        "reached now"
+    )

@@ -16,9 +16,8 @@ import msgspec
 from wraft.node.control.address import socket_address
 from wraft.node.control.local_link import LocalLink
 from wraft.node.control.requests import Failed, Request, Response, Serve
-from wraft.node.errors import DataDirectoryRefused
-from wraft.node.exit_codes import ExitCode
-from wraft.node.member.data_directory import SOCKET
+from wraft.node.data_directory import SOCKET
+from wraft.node.errors import DataDirectoryRefused, ExitCode
 
 MAX_REQUEST_BYTES: Final = 16 * 1024 * 1024
 

@@ -6,20 +6,22 @@ import asyncio
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
+from wraft.core import Status
+from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
 from wraft.node.control.client import ControlClient, RequestFailed
-from wraft.node.control.requests import WAITS_FOR_DISK, ProbeAddresses, Report
+from wraft.node.control.report import Report
+from wraft.node.control.requests import WAITS_FOR_DISK, ProbeAddresses
+from wraft.node.data_directory import ADDRESSES, read_identity
 from wraft.node.doctor.addresses import (
     check_addresses,
     check_certificates,
     check_clocks,
     check_listening,
 )
-from wraft.node.doctor.cluster import check_cluster, check_versions
 from wraft.node.doctor.finding import Finding
 from wraft.node.doctor.introducer import check_introducers, examine_introducers
 from wraft.node.doctor.machine import check_disk_speed, check_free_space, check_open_files
-from wraft.node.exit_codes import ExitCode
-from wraft.node.member.data_directory import ADDRESSES, read_identity
+from wraft.node.errors import ExitCode
 from wraft.node.member.network import DEFAULT_LISTEN, Network, probe_addresses
 from wraft.transport.common import AddressReport
 
@@ -119,3 +121,52 @@ def _examine_addresses(
     if answers:
         yield check_clocks(answers)
         yield check_certificates(answers)
+
+
+# --- what a running member knows about its cluster ------------------------------------------------
+
+
+def advice_without_majority(status: Status) -> str:
+    """Say what to do if a majority of the voters is gone. Empty: it is not."""
+    lost = sorted({*status.voters} - {status.node_id, *status.connected})
+    if status.leader is not None or 2 * len(lost) <= len(status.voters):
+        return ""
+    return (
+        f"Start {', '.join(lost)} again. Only if their disks are lost for ever: stop this member "
+        "and run `wraft force-new-cluster`."
+    )
+
+
+def check_cluster(report: Report) -> Finding:
+    """Say whether the cluster is complete, and whether a member may fail."""
+    status = report.status
+    level, sentence = describe_fault_tolerance(status)
+    if status.other_clusters:
+        text = "Another cluster has the same cluster key, and the two ignore each other."
+        return Finding("cluster", text, "`wraft status` says how to choose one.")
+    lost = sorted({*status.voters} - {status.node_id, *status.connected})
+    if advice := advice_without_majority(status):
+        pass
+    elif lost:
+        advice = f"Start {', '.join(lost)} again, with the same command even if its disk was lost."
+    elif level is Level.SAFE or (status.target_size == 1 and status.leader is not None):
+        advice = ""
+    elif status.leader is None and status.voters:
+        advice = "Wait a few seconds for an election, and look again."
+    else:
+        advice = "Start the other members."
+    return Finding("cluster", sentence, advice)
+
+
+def check_versions(report: Report) -> Finding:
+    """Say which members need an update."""
+    status = report.status
+    if status.state_problem is not None:
+        return Finding("versions", status.state_problem, "Update the program of this member.")
+    if status.incompatible:
+        text = " ".join(f"{peer}: {problem}" for peer, problem in status.incompatible.items())
+        return Finding("versions", text, "Update the older program.")
+    if status.outdated_members:
+        members = ", ".join(status.outdated_members)
+        return Finding("versions", f"{members} cannot apply all commands.", "Update the program.")
+    return Finding("versions", "All connected members understand each other.")

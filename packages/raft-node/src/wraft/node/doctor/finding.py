@@ -19,3 +19,16 @@ class Finding(msgspec.Struct, frozen=True):
     def is_problem(self) -> bool:
         """Whether a person has to do something."""
         return bool(self.advice)
+
+
+class StepFailed(Exception):
+    """A step of connecting through an introducer has failed.
+
+    :param step: its name, in a word
+    :param text: what is wrong, as a sentence
+    :param advice: what to do
+    """
+
+    def __init__(self, step: str, text: str, advice: str) -> None:
+        super().__init__(text)
+        self.finding = Finding(step, text, advice)

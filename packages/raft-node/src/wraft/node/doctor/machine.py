@@ -11,8 +11,8 @@ from pathlib import Path
 from statistics import median
 from typing import Final
 
+from wraft.node.data_directory import JOURNAL
 from wraft.node.doctor.finding import Finding
-from wraft.node.member.data_directory import JOURNAL
 
 SLOW_WRITE: Final = 0.05
 """Seconds for one durable write. Above this, every change of the cluster is noticeably slow."""

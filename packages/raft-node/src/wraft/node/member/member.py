@@ -18,12 +18,11 @@ from wraft.core.checks import check_bootstrap, check_methods, check_node_id, che
 from wraft.core.memory import MemoryStorage
 from wraft.core.observability.metrics import Metrics
 from wraft.core.state_machine.apply_types import types_of_apply
-from wraft.node.member.adapters import IntroducerTransport, TransportWithStats, sqlite_storage
-from wraft.node.member.data_directory import ADDRESSES, DataDirectory, Identity
-from wraft.node.member.member_name import default_name
-from wraft.node.member.network import Network, parts_of
+from wraft.node.data_directory import ADDRESSES, DataDirectory, Identity, default_name
+from wraft.node.member.network import IntroducerTransport, Network, TransportWithStats, parts_of
 from wraft.node.member.state_loader import reference_of
 from wraft.node.service.client_server import ClientServer
+from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.common import NAME_DESCRIPTION, is_member_name, new_member_id
 from wraft.transport.common.cluster_key import cluster_name, parse_invitation
 
@@ -148,7 +147,7 @@ class Member(Generic[Command, Result]):
                 stack.callback(directory.close)
                 identity = directory.match_identity(identity)
                 directory.save_identity(identity)
-                storage = sqlite_storage(
+                storage = SqliteStorage(
                     directory.journal, cluster_name=identity.cluster_name, node_id=identity.node_id
                 )
                 stack.push_async_callback(storage.close)

@@ -7,12 +7,11 @@ import logging
 import os
 from collections.abc import Callable, Collection, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Final, Protocol, runtime_checkable
 
 import msgspec
 
 from wraft.core import InvalidConfig, NodeId, Transport
-from wraft.node.member.adapters import AddressTransport
 from wraft.transport.common import AddressReport, CombinedTransport, PartTransport
 from wraft.transport.webrtc import IceServer, TransportEvent
 
@@ -21,6 +20,8 @@ if TYPE_CHECKING:
     from wraft.transport.webrtc.native.transport import NativeTransport
 
     Event = TransportEvent | TcpEvent
+    from wraft.transport.common import AddressReport, PeerStats
+    from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 DEFAULT_LISTEN: Final = ":7400"
 
@@ -181,3 +182,44 @@ async def probe_addresses(
     """
     parts = [part for part in parts_of(transport) if isinstance(part, AddressTransport)]
     return [report for part in parts for report in await part.probe(members)]
+
+
+# --- what some transports have besides ------------------------------------------------------------
+
+
+@runtime_checkable
+class IntroducerTransport(Protocol):
+    """What a transport that uses an introducer has besides the methods of `Transport`."""
+
+    @property
+    def introducer_state(self) -> IntroducerState:
+        """The state of the connection to the introducer."""
+        ...
+
+    @property
+    def introducers(self) -> Sequence[IntroducerStatus]:
+        """The state of each introducer."""
+        ...
+
+    @property
+    def problem(self) -> str | None:
+        """What is wrong with the introducer, as a sentence, or None."""
+        ...
+
+
+@runtime_checkable
+class AddressTransport(Protocol):
+    """A transport that connects to addresses."""
+
+    async def probe(self, members: Collection[str] = ()) -> list[AddressReport]:
+        """Say who answers at each known address of these members, or of all."""
+        ...
+
+
+@runtime_checkable
+class TransportWithStats(Transport, Protocol):
+    """A transport that measures its connections."""
+
+    def stats(self) -> dict[str, PeerStats]:
+        """Statistics about each peer, by member id."""
+        ...

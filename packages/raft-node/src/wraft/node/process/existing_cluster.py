@@ -16,9 +16,8 @@ from typing import Final
 from wraft.core import NodeId, RaftError, Transport
 from wraft.core.wire.codec import decode_header, decode_message
 from wraft.core.wire.messages import Greeting, RequestVote
-from wraft.node.member.adapters import IntroducerTransport, TransportWithStats
 from wraft.node.member.introducer_problems import for_operator
-from wraft.node.member.network import Network, parts_of
+from wraft.node.member.network import IntroducerTransport, Network, TransportWithStats, parts_of
 from wraft.transport.common import PeerState, new_member_id
 from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 

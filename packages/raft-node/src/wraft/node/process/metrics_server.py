@@ -15,15 +15,11 @@ from wraft.node.errors import NodeError
 _REQUEST_TIMEOUT: Final = 10.0
 
 
-class PortUnavailable(NodeError):
-    """The metrics server cannot listen on its address."""
-
-
 class MetricsServer:
     """Serves the metrics of a running node inside an `async with` block.
 
     :param port: 0 chooses a free port
-    :raises PortUnavailable: when the block is entered, if the address cannot be used
+    :raises NodeError: when the block is entered, if the address cannot be used
     """
 
     def __init__(self, metrics: Metrics, node: Node[Any, Any], host: str, port: int) -> None:
@@ -42,7 +38,7 @@ class MetricsServer:
         try:
             self._server = await asyncio.start_server(self._serve, host, port)
         except OSError as error:
-            raise PortUnavailable(
+            raise NodeError(
                 f"metrics cannot be served on {host} port {port} ({error.strerror or error}): "
                 "choose another --metrics-port"
             ) from error

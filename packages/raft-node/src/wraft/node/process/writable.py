@@ -12,8 +12,7 @@ from typing import Final
 from wraft.node.control.local_link import LocalLink
 from wraft.node.control.requests import WAITS_FOR_DISK, Failed, Request
 from wraft.node.control.server import ControlServer
-from wraft.node.errors import DataDirectoryRefused
-from wraft.node.exit_codes import ExitCode
+from wraft.node.errors import DataDirectoryRefused, ExitCode
 
 INTERVAL: Final = 5.0
 """Seconds between two attempts."""

@@ -26,7 +26,6 @@ from wraft.core.checks import check_number, check_type
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network
 from wraft.node.testing.partitions import PartitionedTransport, Partitions
-from wraft.node.testing.running_member import RunningMember, finish
 from wraft.transport.common.cluster_key import Durability, new_key
 
 Command = TypeVar("Command")
@@ -334,3 +333,54 @@ def _holds(condition: Callable[[], object]) -> bool:
         result.close()
         raise TypeError("condition must be a plain function, not an async one")
     return bool(result)
+
+
+class RunningMember(Generic[Command, Result]):
+    """A member whose block is entered and left by one task, as anyio's cancel scopes require."""
+
+    def __init__(self, member: Member[Command, Result]) -> None:
+        self._member = member
+        self._stop_requested = asyncio.Event()
+        self._started: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._task = asyncio.create_task(self._run())
+
+    @property
+    def node(self) -> Node[Command, Result]:
+        """The member's node."""
+        return self._member.node
+
+    async def start(self) -> None:
+        """Wait until the member runs. Raises the error that prevents it; then nothing is left."""
+        try:
+            await asyncio.shield(self._started)
+        except BaseException:  # also a cancellation: nobody else knows this member
+            await self.stop()
+            raise
+
+    async def stop(self) -> None:
+        """Stop the member, and wait until its task has ended."""
+        self._stop_requested.set()
+        await finish(self._task)
+
+    async def _run(self) -> None:
+        try:
+            async with self._member:
+                self._started.set_result(None)
+                await self._stop_requested.wait()
+        except Exception as error:
+            if self._started.done():
+                raise
+            self._started.set_exception(error)
+
+
+async def finish(task: asyncio.Task[None]) -> None:
+    """Wait until a task has ended. A cancellation of the caller is raised only after that."""
+    cancelled: asyncio.CancelledError | None = None
+    while not task.done():
+        try:
+            await asyncio.wait({task})
+        except asyncio.CancelledError as error:
+            cancelled = error
+    task.result()
+    if cancelled is not None:
+        raise cancelled

@@ -5,20 +5,26 @@ from __future__ import annotations
 import asyncio
 import secrets
 from collections.abc import Iterator, Sequence
+from typing import Final
 
 from websockets.proxy import get_proxy
 from websockets.uri import parse_uri
 
-from wraft.node.doctor.connection.broker import enter_room_at_broker
-from wraft.node.doctor.connection.data_channel import connect_two_members
-from wraft.node.doctor.connection.failure import StepFailed
-from wraft.node.doctor.connection.ice_urls import IceUrl, parse_ice_servers
-from wraft.node.doctor.connection.relay import use_relay
-from wraft.node.doctor.connection.room import enter_room, open_websocket
-from wraft.node.doctor.connection.server import check_certificate, connect, find_address, parse_url
-from wraft.node.doctor.connection.stun import ask_stun
-from wraft.node.doctor.finding import Finding
+from wraft.node.doctor.connection.ice import IceUrl, ask_stun, parse_ice_servers, use_relay
+from wraft.node.doctor.connection.signalling import (
+    check_certificate,
+    enter_room,
+    enter_room_at_broker,
+    find_address,
+    open_port,
+    open_websocket,
+    parse_url,
+)
+from wraft.node.doctor.finding import Finding, StepFailed
+from wraft.transport.common import new_member_id
+from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.transport.webrtc import IceServer
+from wraft.transport.webrtc.native.transport import NativeTransport
 from wraft.transport.webrtc.signalling import (
     address_for_room,
     is_broker_address,
@@ -56,7 +62,7 @@ def _reach_server(url: str) -> Iterator[Finding]:
         yield Finding("proxy", f"Connections go through the proxy {proxy}.")
         return
     yield Finding("name", f"{server.host} has the address {find_address(server)}.")
-    with connect(server) as connection:
+    with open_port(server) as connection:
         yield Finding("port", f"Port {server.port} is open.")
         if server.uses_tls:
             check_certificate(server, connection)
@@ -85,3 +91,39 @@ def _use_ice_servers(servers: Sequence[IceUrl]) -> Iterator[Finding]:
     if not any(server.is_relay for server in servers):
         text = "There is none, so members behind some routers and firewalls do not connect."
         yield Finding("TURN", text)
+
+
+_TIMEOUT: Final = 40.0
+"""Seconds. Servers that do not respond delay each of the two members by five or more, and after 15
+an attempt begins anew."""
+
+
+async def connect_two_members(url: str, ice_servers: Sequence[IceServer]) -> None:
+    """Open a data channel between two members in this process, with a key of their own.
+
+    :param ice_servers: besides those of the introducer
+    :raises StepFailed: they do not connect
+    """
+    key = new_key(Durability.BROWSER)
+    members = [NativeTransport(url, key, ice_servers=ice_servers) for _ in range(2)]
+    connected = asyncio.Event()
+
+    def on_peers(peers: frozenset[str]) -> None:
+        if peers:
+            connected.set()
+
+    try:
+        async with asyncio.timeout(_TIMEOUT):
+            for member in members:
+                await member.start(new_member_id(), lambda _peer, _message: None, on_peers)
+            await connected.wait()
+    except TimeoutError:
+        raise StepFailed(
+            "data channel",
+            "Two members on this machine do not connect to each other.",
+            "Let UDP between all ports of this machine through its firewall. It also needs a "
+            "network besides the loopback interface.",
+        ) from None
+    finally:
+        for member in members:
+            await member.stop()

@@ -1,9 +1,9 @@
 """A member's data directory. It belongs to one member, and one process at a time can open it.
 
 It contains `member.json` (the identity), the journal, the control socket, `lock` and, with TCP,
-`addresses.json`. The process
-that runs the member has an exclusive lock on `lock`. The system releases it when the process ends,
-also after SIGKILL, and although processes that it has forked go on.
+`addresses.json`. The process that runs the member has an exclusive lock on `lock`. The system
+releases it when the process ends, also after SIGKILL, and although processes that it has forked
+go on.
 
 If another cluster has replaced that of the member, its identity and journal are in `replaced-1`,
 and the directory is free for a new member.
@@ -11,16 +11,21 @@ and the directory is free for a new member.
 
 from __future__ import annotations
 
+import hashlib
 import os
+import re
+import socket
 from contextlib import suppress
 from pathlib import Path
-from typing import Final, Self
+from typing import TYPE_CHECKING, Final, Self
 
 import msgspec
 
 from wraft.core import NodeId
 from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
-from wraft.storage.sqlite import ProcessLock
+
+if TYPE_CHECKING:
+    from wraft.storage.sqlite import ProcessLock
 
 FORMAT: Final = 1
 JOURNAL: Final = "journal.sqlite"
@@ -61,6 +66,9 @@ class DataDirectory:
         :raises DataDirectoryInUse: another process has locked it
         :raises DataDirectoryRefused: it cannot be used
         """
+        # A client only looks for the socket here, and shall not load SQLite.
+        from wraft.storage.sqlite import ProcessLock  # noqa: PLC0415
+
         try:
             if create:
                 path.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -206,3 +214,19 @@ def _write(path: Path, data: bytes) -> None:
         with suppress(OSError):
             new.unlink(missing_ok=True)
         raise DataDirectoryRefused(f"{path} cannot be written: {error.strerror}") from error
+
+
+_HOST_LENGTH: Final = 24
+
+
+def default_name(data_directory: Path) -> str:
+    """Return a name made from the host's name and the path of the data directory, like "db1-3fa2".
+
+    Two members on one machine have different names, because their directories differ. The same
+    command on an empty disk makes the name again, and the cluster then lets the new member take the
+    place of the old one.
+    """
+    host = re.sub("[^a-z0-9]+", "-", socket.gethostname().partition(".")[0].lower())
+    path = os.path.abspath(data_directory)  # noqa: PTH100  `resolve` depends on what exists
+    digest = hashlib.sha256(os.fsencode(path)).hexdigest()
+    return f"{host.strip('-')[:_HOST_LENGTH] or 'member'}-{digest[:4]}"

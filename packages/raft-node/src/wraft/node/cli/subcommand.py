@@ -1,0 +1,80 @@
+"""What all subcommands do alike: parse their arguments, and turn an error into an exit code."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import Final
+
+import msgspec
+
+from wraft.cli import SUMMARIES
+from wraft.coordination import CoordinationError
+from wraft.core import InvalidConfig, RaftError
+from wraft.node.cli.options import InvalidArgument
+from wraft.node.control.client import RequestFailed
+from wraft.node.errors import ExitCode, NodeError, exit_code_of
+
+AddArguments = Callable[[argparse.ArgumentParser], None]
+Run = Callable[[argparse.Namespace], int]
+
+EXIT_CODES: Final = (
+    "Exit codes: 0 done; 1 refused or failed, nothing was changed; 2 wrong usage; 3 no member runs "
+    "there; 4 outcome unknown; 5 no leader, nothing was changed; 6 this member was removed; 7 get: "
+    "no such key; 8 a newer clone of this member replaced it; 9 the lock was lost. Otherwise "
+    "`lock` has the exit code of its command."
+)
+
+
+def subcommand(name: str, add_arguments: AddArguments) -> Callable[[Run], Subcommand]:
+    """Make a `Subcommand` of a function that takes the parsed options and returns the exit code."""
+    return partial(Subcommand, name, add_arguments)
+
+
+class Subcommand:
+    """An entry point in the group `wraft.commands`."""
+
+    def __init__(self, name: str, add_arguments: AddArguments, run: Run) -> None:
+        self._name = name
+        self._add_arguments = add_arguments
+        self._run = run
+
+    def parser(self) -> argparse.ArgumentParser:
+        """Make the parser of its arguments."""
+        parser = argparse.ArgumentParser(f"wraft {self._name}", description=SUMMARIES[self._name])
+        self._add_arguments(parser)
+        return parser
+
+    def __call__(self, arguments: Sequence[str]) -> int:
+        """Run it, and return its exit code.
+
+        :raises SystemExit: the arguments cannot be parsed, or `--help` was given
+        """
+        parser = self.parser()
+        parser.epilog = f"{parser.epilog or ''} {EXIT_CODES}"
+        options = parser.parse_args(arguments)
+        as_json = getattr(options, "json", False) or getattr(options, "log_format", "") == "json"
+        try:
+            return self._run(options)
+        except RequestFailed as error:
+            return _fail(error.code, error.error, str(error), as_json=as_json)
+        except (InvalidArgument, InvalidConfig) as error:
+            return _fail(ExitCode.USAGE, type(error).__name__, str(error), as_json=as_json)
+        except (NodeError, RaftError, CoordinationError) as error:
+            return _fail(exit_code_of(error), type(error).__name__, str(error), as_json=as_json)
+        except OSError as error:  # of the network: files have errors of their own
+            message = error.strerror or str(error)
+            return _fail(ExitCode.FAILED, type(error).__name__, message, as_json=as_json)
+        except KeyboardInterrupt:
+            return 130
+
+
+def _fail(code: int, kind: str, message: str, *, as_json: bool) -> int:
+    if as_json:
+        value = {"error": kind, "message": message, "exit": int(code)}
+        sys.stderr.write(msgspec.json.encode(value).decode() + "\n")
+    else:
+        sys.stderr.write(f"wraft: {message}\n")
+    return int(code)
