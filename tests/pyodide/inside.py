@@ -31,6 +31,7 @@ ARGUMENTS = (
 )
 
 UNITS = "tests/unit/core"
+KIT = "tests/unit/testing"
 COORDINATION = "tests/unit/coordination"
 SCENARIOS = "tests/scenarios"
 SEEDS = "tests/simulation/test_seeds.py::test_no_history_breaks_an_invariant[0]"

@@ -7,7 +7,7 @@ import zipfile
 from io import BytesIO
 from pathlib import Path
 
-from tests.pyodide.inside import ARGUMENTS, AUTHENTICATION, PACKAGES, SCENARIOS, UNITS
+from tests.pyodide.inside import ARGUMENTS, AUTHENTICATION, KIT, PACKAGES, SCENARIOS, UNITS
 from tools.in_pyodide import bundle
 
 
@@ -15,7 +15,7 @@ def test_the_bundle_has_all_modules_and_documents(tmp_path: Path) -> None:
     zipfile.ZipFile(BytesIO(bundle(PACKAGES))).extractall(tmp_path)
     repository = tmp_path / "repo"
     # This imports all modules, and runs the tests that read documents.
-    selection = ["-k", "document and not test_documented", UNITS, SCENARIOS, AUTHENTICATION]
+    selection = ["-k", "document and not test_documented", UNITS, KIT, SCENARIOS, AUTHENTICATION]
     sources = map(str, repository.glob("packages/*/src"))
     result = subprocess.run(
         [sys.executable, "-m", "pytest", *ARGUMENTS, *selection],

@@ -91,7 +91,7 @@ def is_complete(cluster: SimulatedCluster) -> bool:
 
 def write(world: SimulatedWorld, leader: NodeId) -> float:
     start = world.cluster.now
-    world.writers.write(leader)
+    world.writers.call(leader)
     while world.writers.open:
         world.cluster.schedule.run_next()
         assert world.cluster.now < start + 1.0

@@ -9,7 +9,7 @@ import pytest
 
 from wraft.testing.scripts import run
 
-DOCUMENT = (Path(__file__).resolve().parents[4] / "docs/how_to/testing.md").read_text()
+DOCUMENT = (Path(__file__).resolve().parents[3] / "docs/how_to/testing.md").read_text()
 
 
 def blocks(language: str) -> list[str]:

@@ -48,7 +48,7 @@ def before_recovery() -> ExactlyOnce:
 
 
 def test_a_recovery_keeps_the_acknowledgements_of_the_survivors_commands() -> None:
-    after = before_recovery().after_recovery([7, 8, 6], 2)
+    after = before_recovery().next_generation([7, 8, 6], 2)
     assert (after.order, after.acknowledged) == ([7, 8, 6], {7: 1, 8: 2})
     with pytest.raises(InvariantViolated, match="a has 9 at position 3, another member has 6"):
         after.applied("a", 9, 3)
@@ -62,4 +62,4 @@ def test_a_survivor_has_the_common_commands_and_no_denied_one(
     names: list[int], agreed: int, problem: str
 ) -> None:
     with pytest.raises(InvariantViolated, match=problem):
-        before_recovery().after_recovery(names, agreed)
+        before_recovery().next_generation(names, agreed)

@@ -36,14 +36,14 @@ def test_the_history_is_linearizable_at_the_end() -> None:
 
 
 def test_a_new_generation_starts_with_the_survivors_commands() -> None:
-    history = acknowledged(7, 8, 9).after_recovery([7, 8], 2)
+    history = acknowledged(7, 8, 9).next_generation([7, 8], 2)
     read(history, 1)
     with pytest.raises(InvariantViolated, match="linearizability"):
         history.end()
 
 
 def test_a_command_that_was_called_in_another_generation_may_be_applied() -> None:
-    history = acknowledged(7, 8, 9).after_recovery([7, 8], 2)
+    history = acknowledged(7, 8, 9).next_generation([7, 8], 2)
     history.applied("a", 9, 3)
     read(history, 3)
     history.linearizability.returned("elsewhere", 9)

@@ -150,9 +150,9 @@ def test_a_removed_member_is_notified_and_gets_no_replies(message: Message, allo
     ],
 )
 def test_a_recovery_removes_all_members_but_the_survivor(wrong: Configuration) -> None:
-    ConfigurationSafety().recovered(recovered())
+    ConfigurationSafety().cluster_forced(recovered())
     with pytest.raises(InvariantViolated, match="must remove all others"):
-        ConfigurationSafety().recovered(recovered(wrong))
+        ConfigurationSafety().cluster_forced(recovered(wrong))
 
 
 def test_members_of_an_older_generation_may_consider_themselves_removed() -> None:
@@ -161,7 +161,7 @@ def test_members_of_an_older_generation_may_consider_themselves_removed() -> Non
         invariant.started(FakeMember(name), durable(name))
     with pytest.raises(InvariantViolated, match="b considers itself removed"):
         invariant.stepped(FakeMember("b", removed=True), NOTHING)
-    invariant.recovered(recovered())
+    invariant.cluster_forced(recovered())
     invariant.stepped(FakeMember("b", removed=True), NOTHING)
     with pytest.raises(InvariantViolated, match="d considers itself removed"):
         invariant.stepped(FakeMember("d", term=NEW, removed=True), NOTHING)

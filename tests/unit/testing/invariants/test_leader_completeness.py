@@ -58,7 +58,7 @@ def test_one_entry_is_committed_at_an_index() -> None:
 
 def test_a_leader_of_a_new_generation_has_all_entries_of_the_survivor() -> None:
     invariant = started(FakeMember("a"), FakeMember("d"))
-    invariant.recovered(recovered())
+    invariant.cluster_forced(recovered())
     invariant.stepped(leader("a", NEW + 1, log=log(1, 1, NEW)), NOTHING)
     with pytest.raises(InvariantViolated, match="lacks entry 3"):
         invariant.stepped(leader("d", NEW + 2, log=log(1, 1)), NOTHING)
@@ -67,7 +67,7 @@ def test_a_leader_of_a_new_generation_has_all_entries_of_the_survivor() -> None:
 def test_generations_have_their_own_committed_entries() -> None:
     invariant = started(FakeMember("b"), FakeMember("c"))
     invariant.stepped(leader("b", 1, log=log(1, 1, 1), commit_index=3), NOTHING)
-    invariant.recovered(recovered())
+    invariant.cluster_forced(recovered())
     invariant.stepped(leader("c", 2, log=log(1, 1, 1, 2)), NOTHING)
     with pytest.raises(InvariantViolated, match="lacks entry 3"):
         invariant.stepped(leader("c", 3, log=log(1, 1)), NOTHING)

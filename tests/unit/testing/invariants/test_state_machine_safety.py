@@ -59,7 +59,7 @@ def test_applied_entries_are_committed_and_durable(early: FakeMember, problem: s
 
 def test_generations_apply_their_own_entries() -> None:
     invariant = StateMachineSafety()
-    invariant.recovered(recovered())
+    invariant.cluster_forced(recovered())
     old = FakeMember("b", log=log(1, 1, 2), commit_index=3, durable_index=3)
     invariant.started(old, durable("b"))
     invariant.stepped(old, applied(entry(1, 1), entry(2, 1), entry(3, 2)))

@@ -96,7 +96,7 @@ def test_a_follower_whose_clock_jumps_requests_pre_votes() -> None:
 def test_a_slow_clock_has_long_election_time_outs_for_a_while() -> None:
     cluster = running().cluster
     raft = raft_of(cluster, leader_of(cluster))
-    cluster.slow_clock(raft, 1.0)
+    cluster.slow_clock(raft.node_id, 1.0)
     assert raft.config == replace(cluster.config, **SLOW_CLOCK)
     run(cluster, 2.0)
     assert raft.config == cluster.config

@@ -1,4 +1,4 @@
-"""Opens the journal of a stopped member for a recovery, or to count a start, without an event loop.
+"""Opens a stopped member's journal to force a new cluster or count a start, without an event loop.
 
 Its records are durable at once, so the coroutines of ``wraft.core.journal`` never have to wait.
 """
@@ -62,7 +62,7 @@ class OfflineStorage:
 
 
 def recover(storage: OfflineStorage, node_id: NodeId) -> Recovery:
-    """Recover a cluster from this member's journal; all other members are lost.
+    """Force a new cluster from this member's journal; all other members are lost.
 
     :raises RecoveryRefused: see ``recover_from_survivor``
     """

@@ -54,7 +54,7 @@ def test_a_follower_of_a_newer_leader_restarts_from_an_image_before_that() -> No
     old = raft_of(cluster, leader_of(cluster))
     rng = cluster.events.rng("test")
     assert world.clones.clone_follower_of_successor(old, rng) is None, "there is no successor"
-    cluster.slow_clock(old, 10.0)
+    cluster.slow_clock(old.node_id, 10.0)
     world.clones._isolate(old.node_id)
     while len(cluster.leaders) < 2:
         cluster.schedule.run_next()

@@ -18,7 +18,7 @@ def test_a_leader_with_a_stalled_storage_steps_down() -> None:
     world = running(replace(PROFILES["slow-storage"], established=1.0), 0.0)
     cluster, leader = world.cluster, leader_of(world.cluster)
     cluster.members[leader].storage.stalled = True
-    world.writers.write(leader)
+    world.writers.call(leader)
     end = cluster.now + 4.0
     while leader in cluster.leaders and cluster.now < end:
         cluster.schedule.run_next()

@@ -1,8 +1,7 @@
 """Tests of the guarantees of ``interfaces.Storage``, also of one that loses records in a crash."""
 
 import threading
-from collections.abc import Awaitable, Callable, Sequence
-from types import TracebackType
+from collections.abc import Callable, Sequence
 from typing import Self
 from unittest import SkipTest
 
@@ -69,7 +68,7 @@ class StorageConformance:
         raise SkipTest("not tested with a torn record: override tear")
 
     def _medium(self) -> "Medium":
-        return Medium(self.open, self.crash, self.timeout)
+        return Medium(self)
 
     # --- records ----------------------------------------------------------------------------------
 
@@ -448,19 +447,9 @@ Answer = tuple[str, Exception | None]
 
 
 class Medium:
-    """A medium with a storage that is loaded. All storages are closed at the end.
+    """The medium of one test, with a storage that is loaded. All storages are closed at the end."""
 
-    :param open_storage: returns a storage on this medium, which is not loaded
-    :param crash: stops a storage, so that it writes nothing more
-    :param timeout: seconds to wait for a write
-    """
-
-    def __init__(
-        self,
-        open_storage: Callable[[], Awaitable[Storage]],
-        crash: Callable[[Storage], Awaitable[None]],
-        timeout: float,
-    ) -> None:
+    def __init__(self, suite: StorageConformance) -> None:
         self.storage: Storage
         """The current storage."""
         self.journal: LoadedJournal
@@ -468,9 +457,7 @@ class Medium:
         self.answers: list[Answer] = []
         """All calls of ``done`` since the start of this storage, in order."""
         self._faults: list[AssertionError] = []
-        self._open = open_storage
-        self._crash = crash
-        self._timeout = timeout
+        self._suite = suite
         self._storages: list[Storage] = []
         self._writes = 0
 
@@ -478,18 +465,13 @@ class Medium:
         await self.start()
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, *_: object) -> None:
         for storage in self._storages:
             await storage.close()
 
     async def start(self) -> LoadedJournal:
         """Open and load the next storage."""
-        self.storage = await self._open()
+        self.storage = await self._suite.open()
         if not any(storage is self.storage for storage in self._storages):
             self._storages.append(self.storage)
         self.answers = []
@@ -504,7 +486,7 @@ class Medium:
 
     async def restart_after_crash(self) -> LoadedJournal:
         """Crash the storage, and start the next one."""
-        await self._crash(self.storage)
+        await self._suite.crash(self.storage)
         return await self.start()
 
     def append(self, record: bytes, name: str = "", *, sync: bool = False) -> None:
@@ -538,7 +520,7 @@ class Medium:
         await until(
             lambda: len(answers) >= self._writes,
             f"done was not called for all {self._writes} writes",
-            self._timeout,
+            self._suite.timeout,
         )
         await turns()
         if self._faults:

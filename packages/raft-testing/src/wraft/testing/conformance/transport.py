@@ -3,7 +3,6 @@
 import threading
 from collections.abc import Sequence
 from random import Random
-from types import TracebackType
 from typing import Self
 
 import anyio
@@ -40,14 +39,7 @@ class TransportConformance:
     async def _network(self, count: int, *, echo: bool = False) -> "Endpoints":
         transports = await self.open(count)
         assert len(transports) == count, f"open({count}) returned {len(transports)} transports"
-        sending: list[str] = []
-        return Endpoints(
-            [
-                Endpoint(f"{number + 1:016x}", transport, sending, echo=echo and number > 0)
-                for number, transport in enumerate(transports)
-            ],
-            self.timeout,
-        )
+        return Endpoints(transports, self.timeout, echo=echo)
 
     # --- peers ------------------------------------------------------------------------------------
 
@@ -68,7 +60,7 @@ class TransportConformance:
             assert first.send(third.node_id, b"x") is False, (
                 "send to a stopped member returned True"
             )
-            await first.send_until_received(second, b"x", self.timeout)
+            await first.send_until_received(second, b"x")
 
     # --- payloads ---------------------------------------------------------------------------------
 
@@ -79,7 +71,7 @@ class TransportConformance:
                 for receiver in endpoints:
                     if sender is not receiver:
                         text = f"from {sender.node_id} to {receiver.node_id}"
-                        await sender.send_until_received(receiver, text.encode(), self.timeout)
+                        await sender.send_until_received(receiver, text.encode())
             await turns()
             for receiver in endpoints:
                 for reported, payload in receiver.received:
@@ -96,7 +88,7 @@ class TransportConformance:
             payloads = {rng.randbytes(size) for size in sorted(sizes) if size <= limit}
             payloads |= {bytes(range(256)), b"\0", b"\xff", b"\r\n", b'{"json": 1}'}
             for payload in sorted(payloads, key=len):
-                await sender.send_until_received(receiver, payload, self.timeout)
+                await sender.send_until_received(receiver, payload)
             assert {payload for _, payload in receiver.received} == payloads, (
                 "a payload arrived that was never sent"
             )
@@ -109,7 +101,7 @@ class TransportConformance:
             for payload in payloads:
                 sender.send(receiver.node_id, payload)
             for payload in payloads:
-                await sender.send_until_received(receiver, payload, self.timeout)
+                await sender.send_until_received(receiver, payload)
             assert {payload for _, payload in receiver.received} == set(payloads), (
                 "a payload arrived that was never sent"
             )
@@ -122,7 +114,7 @@ class TransportConformance:
                 assert _raises_value_error(sender, receiver, size), (
                     f"send of {size} bytes raised no ValueError, and max_payload is {limit}"
                 )
-            await sender.send_until_received(receiver, b"small", self.timeout)
+            await sender.send_until_received(receiver, b"small")
             assert {payload for _, payload in receiver.received} == {b"small"}, (
                 "a part of a refused payload arrived"
             )
@@ -133,15 +125,15 @@ class TransportConformance:
         async with await self._network(2) as network:
             first, second = await network.start()
             assert first.send("ffffffffffffffff", b"x") is False
-            await first.send_until_received(second, b"x", self.timeout)
+            await first.send_until_received(second, b"x")
 
     async def test_no_callback_is_called_from_inside_send(self) -> None:
         """A member calls ``send`` in the middle of a step."""
         async with await self._network(2) as network:
             first, second = await network.start()
             for payload in (b"a", b"b" * 1000, b"c" * first.transport.max_payload):
-                await first.send_until_received(second, payload, self.timeout)
-                await second.send_until_received(first, payload, self.timeout)
+                await first.send_until_received(second, payload)
+                await second.send_until_received(first, payload)
             assert not first.faults + second.faults, (first.faults + second.faults)[0]
 
     async def test_a_callback_can_send(self) -> None:
@@ -201,12 +193,11 @@ _FIRST_RETRY = 0.02
 class Endpoint:
     """One transport.
 
-    :param sending: the members that are inside ``send`` now, shared by all endpoints
     :param echo: send each payload back from inside ``deliver``
     """
 
     def __init__(
-        self, node_id: NodeId, transport: Transport, sending: list[NodeId], *, echo: bool = False
+        self, node_id: NodeId, transport: Transport, network: "Endpoints", *, echo: bool
     ) -> None:
         self.node_id = node_id
         self.transport = transport
@@ -218,7 +209,7 @@ class Endpoint:
         self.faults: list[str] = []
         """Calls that are not allowed."""
         self._echo = echo
-        self._sending = sending
+        self._network = network
         self._thread = 0
 
     async def start(self) -> None:
@@ -231,25 +222,20 @@ class Endpoint:
 
         :raises AssertionError: ``send`` raised an exception, or returned no bool
         """
-        self._sending.append(self.node_id)
+        self._network.sending.append(self.node_id)
         try:
             sent = self.transport.send(peer, payload)
         except Exception as error:
             raise AssertionError(f"send of {len(payload)} bytes raised {error!r}") from error
         finally:
-            self._sending.pop()
+            self._network.sending.pop()
         assert isinstance(sent, bool), f"send returned {sent!r} instead of True or False"
         return sent
 
-    async def send_until_received(
-        self,
-        receiver: "Endpoint",
-        payload: bytes,
-        timeout: float,  # noqa: ASYNC109 - it adds a message
-    ) -> None:
+    async def send_until_received(self, receiver: "Endpoint", payload: bytes) -> None:
         """Send a payload until it arrives, since the network may lose some."""
         message = (self.node_id, payload)
-        interval = _FIRST_RETRY
+        interval, timeout = _FIRST_RETRY, self._network.timeout
         with anyio.move_on_after(timeout):
             while message not in receiver.received:
                 self.send(receiver.node_id, payload)
@@ -273,28 +259,31 @@ class Endpoint:
 
     def _check_call(self, name: str) -> None:
         self.calls += 1
-        if self._sending:
+        if self._network.sending:
             self.faults.append(f"{name} was called from inside send")
         if threading.get_ident() != self._thread:
             self.faults.append(f"{name} was called in another thread than the event loop's")
 
 
 class Endpoints:
-    """All transports of one network. They are stopped at the end."""
+    """All transports of one network. They are stopped at the end.
 
-    def __init__(self, endpoints: Sequence[Endpoint], timeout: float) -> None:
-        self.endpoints = endpoints
-        self._timeout = timeout
+    :param echo: all but the first send each payload back
+    """
+
+    def __init__(self, transports: Sequence[Transport], timeout: float, *, echo: bool) -> None:
+        self.endpoints = [
+            Endpoint(f"{number:016x}", transport, self, echo=echo and number > 1)
+            for number, transport in enumerate(transports, 1)
+        ]
+        self.timeout = timeout
+        self.sending: list[NodeId] = []
+        """The members that are inside ``send`` now."""
 
     async def __aenter__(self) -> Self:
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        trace: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, *_: object) -> None:
         for endpoint in self.endpoints:
             await endpoint.transport.stop()
 
@@ -312,7 +301,7 @@ class Endpoints:
             await until(
                 lambda one=endpoint: one.peers == members - {one.node_id},  # type: ignore[misc] # mypy cannot infer `one`
                 f"{endpoint.node_id} did not report exactly the other members as its peers",
-                self._timeout,
+                self.timeout,
             )
 
 

@@ -85,10 +85,10 @@ class Invariants:
         for check in self._transmitted:
             check(durable, to, message)
 
-    def recovered(self, durable: Durable) -> None:
-        """A survivor's journal was recovered and is now this; no member has started with it."""
+    def cluster_forced(self, durable: Durable) -> None:
+        """A new cluster was forced from this survivor's journal; no member has started with it."""
         for each in self.all:
-            each.recovered(durable)
+            each.cluster_forced(durable)
 
     def cloned(self, durable: Durable) -> None:
         """The storage of a stopped member was replaced by an older image: this state."""

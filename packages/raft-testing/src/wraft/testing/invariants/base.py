@@ -103,7 +103,7 @@ class Invariant:
     def transmitted(self, durable: Durable, to: NodeId, message: Message) -> None:
         """A member sends a message now; ``durable`` is the sender's durable state."""
 
-    def recovered(self, durable: Durable) -> None:
+    def cluster_forced(self, durable: Durable) -> None:
         """A new generation starts with this state (``wraft.core.journal.recovery``)."""
 
     def cloned(self, durable: Durable) -> None:

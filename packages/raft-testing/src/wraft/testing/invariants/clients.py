@@ -1,13 +1,16 @@
-"""What clients of a simulated cluster can rely on, checked by what they have seen."""
+"""What clients of a simulated cluster can rely on, checked by what they have seen.
+
+Clients and the members' state machines report to a ``ClientHistory``, which tells these invariants.
+"""
 
 from collections.abc import Sequence
 
 from wraft.core.types import NodeId
-from wraft.testing.invariants.base import InvariantViolated
+from wraft.testing.invariants.base import Invariant, InvariantViolated
 from wraft.testing.linearizability import CounterModel, Recorder, Result, Verdict, check
 
 
-class ExactlyOnce:
+class ExactlyOnce(Invariant):
     """An acknowledged command was applied once, with the result that its client got.
 
     A command that was denied is never applied. Source: thesis, section 6.3; ``Node.propose``
@@ -19,9 +22,8 @@ class ExactlyOnce:
 
     A command with an unknown outcome may be applied later, or never. A command that was denied
     ("not applied") must never be applied. A restarted member applies all commands again; they must
-    get the same positions. All of this holds within a generation; see ``after_recovery``.
+    get the same positions. All of this holds within a generation; see ``next_generation``.
 
-    Members' state machines and clients report to it.
     """
 
     name = "exactly once"
@@ -34,7 +36,7 @@ class ExactlyOnce:
         self._positions: dict[int, int] = {}
         self._denied: set[int] = set()
 
-    def after_recovery(self, names: Sequence[int], agreed: int) -> "ExactlyOnce":
+    def next_generation(self, names: Sequence[int], agreed: int) -> "ExactlyOnce":
         """Return the state of the generation that starts with a survivor's journal.
 
         :param names: all commands in that journal, in order
@@ -43,7 +45,7 @@ class ExactlyOnce:
         :raises InvariantViolated: the survivor has other commands, or one that was denied
         """
         if list(names[:agreed]) != self.order[:agreed]:
-            raise self._fail(f"the first {agreed} commands of the survivor are not the common ones")
+            raise self.fail(f"the first {agreed} commands of the survivor are not the common ones")
         after = ExactlyOnce()
         after.order = list(names)
         after._positions = {name: position for position, name in enumerate(names, 1)}
@@ -53,26 +55,26 @@ class ExactlyOnce:
         }
         denied = after._denied.intersection(names)
         if denied:
-            raise self._fail(f"the survivor has {sorted(denied)}, which were denied")
+            raise self.fail(f"the survivor has {sorted(denied)}, which were denied")
         return after
 
     def applied(self, node_id: NodeId, name: int, position: int) -> None:
         """A member has applied a command."""
         if position <= len(self.order):
             if self.order[position - 1] != name:
-                raise self._fail(
+                raise self.fail(
                     f"{node_id} has {name} at position {position}, another member has "
                     f"{self.order[position - 1]}"
                 )
             return
         if name in self._positions:
-            raise self._fail(
+            raise self.fail(
                 f"{node_id} applies {name} at positions {self._positions[name]} and {position}"
             )
         if name in self._denied:
-            raise self._fail(f"{name} is applied, and its client was told that it is not")
+            raise self.fail(f"{name} is applied, and its client was told that it is not")
         if position != len(self.order) + 1:
-            raise self._fail(
+            raise self.fail(
                 f"{node_id} applies {name} at position {position} after {len(self.order)} commands"
             )
         self.order.append(name)
@@ -82,31 +84,26 @@ class ExactlyOnce:
         """A client got the result of its command."""
         applied = self._positions.get(name)
         if applied != position:
-            raise self._fail(f"the client of {name} got position {position}, applied at {applied}")
+            raise self.fail(f"the client of {name} got position {position}, applied at {applied}")
         self.acknowledged[name] = position
 
     def deny(self, name: int) -> None:
         """A client was told that its command is not applied."""
         if name in self._positions:
-            raise self._fail(f"{name} is applied, and its client is told that it is not")
+            raise self.fail(f"{name} is applied, and its client is told that it is not")
         self._denied.add(name)
 
-    def _fail(self, sentence: str) -> InvariantViolated:
-        return InvariantViolated(self.name, sentence)
 
-
-class LinearizableReads:
+class LinearizableReads(Invariant):
     """A read sees all commands that were acknowledged, or seen by another read, before its call.
 
     Source: thesis, section 6.4; ``Node.read`` promises it.
 
-    All commands of a simulated history have a common order (``exactly_once``), so a read sees a
+    All commands of a simulated history have a common order (``ExactlyOnce``), so a read sees a
     prefix of it, and the length of that prefix says which.
 
     The time of the call counts, not that of the reply. Concurrent reads may see different prefixes,
     in any order. A read without a reply promises nothing.
-
-    Clients report to it.
 
     :param order: all applied commands in their common order; the caller keeps it up to date
     """
@@ -132,22 +129,19 @@ class LinearizableReads:
         """
         seen = len(names)
         if seen < expected:
-            raise self._fail(f"{node_id} shows {seen} commands to a read that must see {expected}")
+            raise self.fail(f"{node_id} shows {seen} commands to a read that must see {expected}")
         if names and names[-1] != self._order[seen - 1]:
-            raise self._fail(
+            raise self.fail(
                 f"{node_id} shows {names[-1]} at position {seen}, which has {self._order[seen - 1]}"
             )
         self._visible = max(self._visible, seen)
-
-    def _fail(self, sentence: str) -> InvariantViolated:
-        return InvariantViolated(self.name, sentence)
 
 
 _LIMIT = 50_000
 """States to explore: about a hundred times what a correct history needs."""
 
 
-class Linearizability:
+class Linearizability(Invariant):
     """Clients cannot tell the cluster from a single list that grows.
 
     Source: Herlihy and Wing, "Linearizability" (1990); thesis, section 6.3.
@@ -157,8 +151,6 @@ class Linearizability:
 
     A command with an unknown outcome may be applied at any later time, or never. A search that
     takes too long proves nothing and counts as no failure; see ``gave_up``.
-
-    Clients report to it.
 
     A write adds one to the length of the list and returns the new length; a read returns the
     length.
@@ -216,13 +208,13 @@ class Linearizability:
         """
         self.verdict = check(CounterModel(self._length), self._recorder.operations, limit=_LIMIT)
         if self.violated:
-            raise InvariantViolated(self.name, str(self.verdict))
+            raise self.fail(str(self.verdict))
 
 
 class ClientHistory:
     """What the clients of one generation of a cluster have seen, and the invariants for it.
 
-    A recovery from one survivor starts a new generation (``wraft.core.journal.recovery``). Members
+    Forcing a new cluster starts a new generation (``wraft.core.journal.recovery``). Members
     of the old generation may go on without knowing it, and so may their clients. The invariants
     hold within each generation.
     """
@@ -236,9 +228,9 @@ class ClientHistory:
         self.reads = LinearizableReads(order)
         self.reads.acknowledged(len(order))
 
-    def after_recovery(self, names: Sequence[int], agreed: int) -> "ClientHistory":
-        """Start the next generation; see ``ExactlyOnce.after_recovery``."""
-        return ClientHistory(self.exactly_once.after_recovery(names, agreed))
+    def next_generation(self, names: Sequence[int], agreed: int) -> "ClientHistory":
+        """Start the next generation; see ``ExactlyOnce.next_generation``."""
+        return ClientHistory(self.exactly_once.next_generation(names, agreed))
 
     def applied(self, node_id: NodeId, name: int, position: int) -> None:
         """A member has applied a command."""

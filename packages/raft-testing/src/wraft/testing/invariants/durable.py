@@ -4,24 +4,12 @@ Invariants compare messages with it, and the simulator compares a restarted memb
 """
 
 from collections.abc import Iterable
-from typing import NamedTuple
 
+from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.log import Snapshot, decode_snapshot
 from wraft.core.types import Index, NodeId, Term
-from wraft.core.wire.entries import Entry
+from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.records import CheckpointRecord, Incarnation, Step, decode_record
-
-
-class DurableImage(NamedTuple):
-    """A copy of a durable state; see ``Durable.image``."""
-
-    term: Term
-    voted_for: NodeId | None
-    incarnation: Incarnation
-    snapshot: Snapshot | None
-    base_index: Index
-    base_term: Term
-    entries: tuple[Entry, ...]
 
 
 class Durable:
@@ -30,20 +18,6 @@ class Durable:
     The simulated storage updates it. It reads only the fields of the records and shares no code
     with ``journal.records.restore``, so it can show bugs there.
     """
-
-    __slots__ = (
-        "_lost",
-        "_lost_base",
-        "base_index",
-        "base_term",
-        "entries",
-        "incarnation",
-        "last_index_ever",
-        "node_id",
-        "snapshot",
-        "term",
-        "voted_for",
-    )
 
     def __init__(self, node_id: NodeId) -> None:
         self.node_id = node_id
@@ -78,6 +52,18 @@ class Durable:
     def held(self, index: Index, term: Term | None) -> bool:
         """Whether it has this entry, or had it before it lost records."""
         return self.holds(index, term) or (index, term) in self._lost or index <= self._lost_base
+
+    def configurations(self) -> list[tuple[Index, Configuration]]:
+        """Return the configurations in the journal, with their indexes."""
+        known: list[tuple[Index, Configuration]] = []
+        if self.snapshot is not None:
+            known.append((self.snapshot.configuration_index, self.snapshot.configuration))
+        known.extend(
+            (entry.index, decode_configuration(entry.data))
+            for entry in self.entries
+            if entry.kind == CONFIGURATION and (not known or entry.index > known[0][0])
+        )
+        return known
 
     def add(self, step: Step) -> None:
         """A record has become durable."""
@@ -120,19 +106,13 @@ class Durable:
                 self.add(step)
         self.term, self.voted_for, self.incarnation = synced
 
-    def image(self) -> DurableImage:
+    def image(self) -> "Durable":
         """Copy the state, for ``restore``."""
-        return DurableImage(
-            self.term,
-            self.voted_for,
-            self.incarnation,
-            self.snapshot,
-            self.base_index,
-            self.base_term,
-            tuple(self.entries),
-        )
+        image = Durable(self.node_id)
+        image.restore(self)
+        return image
 
-    def restore(self, image: DurableImage) -> None:
+    def restore(self, image: "Durable") -> None:
         """Replace the state by an older image. Terms and votes are lost, too."""
         self._remember_entries()
         self.term, self.voted_for, self.incarnation = image.term, image.voted_for, image.incarnation

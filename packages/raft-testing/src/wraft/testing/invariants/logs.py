@@ -162,7 +162,7 @@ class LeaderCompleteness(Invariant):
         self._leaders.pop(member.node_id, None)
         self._seen[member.node_id] = (generation_of(member.term), 0)
 
-    def recovered(self, durable: Durable) -> None:
+    def cluster_forced(self, durable: Durable) -> None:
         generation = generation_of(durable.term)
         before = self._committed[generation - 1][: durable.base_index + 1]
         entries = [(entry.term, 0) for entry in durable.entries]
@@ -264,7 +264,7 @@ class StateMachineSafety(Invariant):
         if durable.snapshot is not None:
             self._compare_snapshot(member, durable.snapshot)
 
-    def recovered(self, durable: Durable) -> None:
+    def cluster_forced(self, durable: Durable) -> None:
         generation = generation_of(durable.term)
         before = self._applied[generation - 1][: durable.base_index + 1]
         self._applied[generation] = [*before, *durable.entries]

@@ -1,7 +1,6 @@
 """The invariants of configurations: the first one, each change, and forcing a new cluster."""
 
 from collections import defaultdict
-from typing import Final
 
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Checkpoint, Output, Write
@@ -52,20 +51,20 @@ class ConfigurationSafety(Invariant):
         """The newest one."""
 
     def started(self, member: MemberView, durable: Durable) -> None:
-        self._logs[member.node_id] = _configurations(durable)
+        self._logs[member.node_id] = durable.configurations()
         self._tombstones.pop(member.node_id, None)
         self._leaders.discard(member.node_id)
 
-    def recovered(self, durable: Durable) -> None:
+    def cluster_forced(self, durable: Durable) -> None:
         entry = durable.entries[-1]
         self._first.add((entry.index, entry.term))
         self._generation = generation_of(entry.term)
-        *known, (_, after) = _configurations(durable)
+        *known, (_, after) = durable.configurations()
         self._check_change(durable.node_id, known, entry, after)
         before = known[-1][1]
         others = before.members - {durable.node_id}
         if after.members != {durable.node_id} or after.is_joint or others - {*after.tombstones}:
-            raise self.fail(f"the recovery of {durable.node_id} must remove all others: {after}")
+            raise self.fail(f"the survivor {durable.node_id} must remove all others: {after}")
 
     def stepped(self, member: MemberView, output: Output) -> None:
         if output.write is not None:
@@ -151,19 +150,6 @@ class ConfigurationSafety(Invariant):
                     raise self.fail(f"{member.node_id} replies to removed members: {sorted(heard)}")
 
 
-def _configurations(durable: Durable) -> list[tuple[Index, Configuration]]:
-    """Return the configurations in a journal, with their indexes."""
-    known: list[tuple[Index, Configuration]] = []
-    if durable.snapshot is not None:
-        known.append((durable.snapshot.configuration_index, durable.snapshot.configuration))
-    known.extend(
-        (entry.index, decode_configuration(entry.data))
-        for entry in durable.entries
-        if entry.kind == CONFIGURATION and (not known or entry.index > known[0][0])
-    )
-    return known
-
-
 class OneCluster(Invariant):
     """Members that are started to form one cluster never start two.
 
@@ -187,11 +173,8 @@ class OneCluster(Invariant):
         self._cluster = cluster
 
 
-NAME: Final = "recovery"
-
-
-def check_recovery(before: Restored, after: Durable) -> None:
-    """A recovery from one survivor keeps the survivor's journal and adds one configuration.
+def check_forced_cluster(before: Restored, after: Durable) -> None:
+    """Forcing a new cluster keeps the survivor's journal and adds one configuration.
 
     Source: ``wraft.core.journal.recovery.recover_from_survivor``.
 
@@ -199,7 +182,7 @@ def check_recovery(before: Restored, after: Durable) -> None:
     starts a new generation; in the old one, votes and entries of the lost members would still
     count.
 
-    :raises InvariantViolated: the recovery did not change exactly what it must
+    :raises InvariantViolated: it did not change exactly what it must
     """
     last = after.entries[-1] if after.entries else None
     if (
@@ -211,7 +194,7 @@ def check_recovery(before: Restored, after: Durable) -> None:
         or generation_of(after.term) != generation_of(before.term) + 1
     ):
         raise InvariantViolated(
-            NAME,
+            "forced new cluster",
             f"{after.node_id} had entries {before.entries} in term {before.term}, and has "
             f"{after.entries} in term {after.term}",
         )

@@ -11,15 +11,15 @@ joint configuration only when both majorities have that.
 Votes and entries of learners, non-members and removed members count for no quorum. Durable entries
 count, not replies: so a leader that counts a reply twice, or its own entry too early, is found out.
 Entries that a crash has deleted count as long as the leader does not know of it
-(``recovering_members``).
+(``amnesia``).
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Checkpoint, Output, Write
 from wraft.core.types import Index, NodeId, Role, Term
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.wire.entries import CONFIGURATION
 from wraft.testing.invariants.base import DurableStates, Invariant, MemberView
 from wraft.testing.invariants.durable import Durable
 
@@ -48,8 +48,7 @@ class Quorums(Invariant):
 
     def started(self, member: MemberView, durable: Durable) -> None:
         self._remember(member)
-        first = [] if durable.snapshot is None else [durable.snapshot.configuration_index]
-        self._changes[member.node_id] = [*first, *_changes_after(first, durable.entries)]
+        self._changes[member.node_id] = [index for index, _ in durable.configurations()]
 
     def stepped(self, member: MemberView, output: Output) -> None:
         role, term, commit_index, configuration = self._before[member.node_id]
@@ -131,7 +130,8 @@ class Quorums(Invariant):
             truncates = True
             while changes and changes[-1] >= write.truncate_from:
                 changes.pop()
-        for index in _changes_after(changes, write.entries):
+        last = changes[-1] if changes else 0
+        for index in (e.index for e in write.entries if e.kind == CONFIGURATION and e.index > last):
             is_new = member.role is Role.LEADER and index > before
             if is_new and changes and changes[-1] > member.commit_index:
                 raise self.fail(
@@ -148,9 +148,3 @@ class Quorums(Invariant):
                     f"{member.node_id} uses {member.configuration}, but the latest configuration "
                     f"in its log is {latest}, entry {changes[-1]}"
                 )
-
-
-def _changes_after(changes: Sequence[Index], entries: Sequence[Entry]) -> list[Index]:
-    """Return the indexes of the configurations after the last known one."""
-    last = changes[-1] if changes else 0
-    return [entry.index for entry in entries if entry.kind == CONFIGURATION and entry.index > last]

@@ -26,7 +26,6 @@ from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.interfaces import Journal
 from wraft.core.journal import records
-from wraft.core.journal import records as journal
 from wraft.core.journal.recovery import Recovery
 from wraft.core.types import NodeId, RequestId, WriteId
 from wraft.core.wire.entries import COMMAND
@@ -162,7 +161,7 @@ class ScriptedJournal:
 
     def __init__(self, node_id: NodeId) -> None:
         self.node_id = node_id
-        self.records = [journal.first_record(node_id)]
+        self.records = [records.first_record(node_id)]
         """The records after the checkpoint."""
         self._checkpoint: bytes | None = None
         self._before_checkpoint: tuple[bytes | None, list[bytes]] | None = None
@@ -186,7 +185,7 @@ class ScriptedJournal:
 
     def restore(self) -> Restored:
         """Read the journal, as a member does when it starts."""
-        return journal.restore(self._load(), self.node_id)
+        return records.restore(self._load(), self.node_id)
 
     def recover(self) -> Recovery:
         """Make the stopped member the only voter of a new generation.

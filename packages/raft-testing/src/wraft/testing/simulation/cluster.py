@@ -1,9 +1,11 @@
 """The members of a simulated cluster with their network, storages, clocks and invariants."""
 
 from collections import Counter
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Sequence
+from functools import partial
 from math import inf
 from random import Random
+from string import ascii_lowercase
 from typing import Final
 
 from msgspec.structs import replace
@@ -34,14 +36,15 @@ from wraft.testing.invariants.durable import Durable
 from wraft.testing.simulation.clone_detection import CloneDetection
 from wraft.testing.simulation.intact_quorum import IntactQuorum
 from wraft.testing.simulation.ledgers import PROGRAMS, Append, TimedLedger, TimerInvariant
-from wraft.testing.simulation.member import Environment, MemberClock, MemberTimer, SimulatedMember
+from wraft.testing.simulation.member import MemberClock, MemberTimer, SimulatedMember
 from wraft.testing.simulation.network import Network
 from wraft.testing.simulation.profiles import NARROW_LIMITS, SLOW_CLOCK, Profile
 from wraft.testing.simulation.random_events import RandomEvents, random_delay
 from wraft.testing.simulation.schedule import Schedule
 from wraft.testing.simulation.storage import SimulatedStorage
 
-_NAMES = "abcdefghijklmnopqrstuvwxyz"
+_CLUSTER: Final = "c"
+"""The id of a cluster that starts with a configuration in its journals."""
 
 
 class SimulatedCluster:
@@ -92,18 +95,13 @@ class SimulatedCluster:
             peers_changed=self._peers_changed,
             is_paused=lambda name: self.members[name].paused,
         )
-        self.config = self._choose_config(seed, rng)
+        self.config = profile.config
+        if rng.random() < profile.narrow_limits:
+            self.config = replace(self.config, **NARROW_LIMITS)
+        if self.events.rng("thrifty").random() < profile.thrifty:
+            self.config = replace(self.config, thrifty=True)
         self._few_sessions = rng.random() < profile.few_sessions
         self._create_members(rng)
-
-    def _choose_config(self, seed: int, rng: Random) -> Config:
-        profile = self.profile
-        config = profile.config
-        if rng.random() < profile.narrow_limits:
-            config = replace(config, **NARROW_LIMITS)
-        if Random(f"{seed} thrifty").random() < profile.thrifty:
-            config = replace(config, thrifty=True)
-        return config
 
     def _create_members(self, rng: Random) -> None:
         """Create the members, with a configuration in their journals, and let them start soon."""
@@ -111,35 +109,54 @@ class SimulatedCluster:
         for _ in range(profile.members + rng.randint(0, profile.spare_members)):
             self._add_member()
         names = list(self.members)
-        if Random(f"{self.events.seed} bootstraps").random() < profile.bootstraps:
+        if self.events.rng("bootstraps").random() < profile.bootstraps:
             for member in self.members.values():
                 member.bootstrap_expect = len(names)
                 self.schedule.at(rng.random() * 2.0, self.start, member.node_id)
             return
         established = rng.random() < profile.established
         voters = names[: profile.config.target_size if established else 1]
-        bootstrap(self.members, voters)
+        self._bootstrap(voters)
         for name in names:
             delay = rng.random() * (0.1 if name in voters else 1.5)
             self.schedule.at(delay, self.start, name)
 
+    def _bootstrap(self, voters: Sequence[NodeId]) -> None:
+        """Store the first configuration in the journals of its voters."""
+        version = supported_version(self.members[voters[0]].program())
+        configuration = Configuration(
+            tuple(sorted(voters)), cluster=_CLUSTER, state_version=version
+        )
+        data = encode_configuration(configuration)
+        entry = Entry(1, BOOTSTRAP_TERM, CONFIGURATION, data)
+        record = encode_record(Step(2, BOOTSTRAP_TERM, None, 0, (entry,)))
+        for name in voters:
+            self.members[name].storage.store(
+                bootstrap_record(name, _CLUSTER, version) if len(voters) == 1 else record
+            )
+
     # --- members ----------------------------------------------------------------------------------
 
     def _add_member(self, returning: NodeId | None = None) -> SimulatedMember:
-        number = len(self.members)
-        if self.profile.lose_storage_every:
-            name = _NAMES[number] if returning is None else name_of(returning)
+        """Add a member that has never started. Its journal has only its id."""
+        profile, number = self.profile, len(self.members)
+        name = ascii_lowercase[number] if returning is None else name_of(returning)
+        if profile.lose_storage_every:
             name = f"{name}-{number:08x}"
-        else:
-            name = _NAMES[number]
-        member = new_member(
+        rng = self.events.rng(name)
+        member = SimulatedMember(
             name,
-            profile=self.profile,
-            config=self._config_of(name),
-            schedule=self.schedule,
-            events=self.events,
+            self._config_of(name),
+            storage=self._new_storage(name, rng),
+            clock=MemberClock(name, self.schedule, self.events, drift=profile.clock_drift),
             environment=self,
+            rng=rng,
         )
+        member.counts_starts = bool(profile.clone_every)
+        if profile.update_every:
+            member.program = PROGRAMS[0]
+        elif profile.state_timers:
+            member.program = TimedLedger
         if self._few_sessions:
             member.max_clients = 1
         else:
@@ -152,8 +169,18 @@ class SimulatedCluster:
         self._timers[name] = MemberTimer(member, self.schedule, self.profile, self.events)
         return member
 
+    def _new_storage(self, name: NodeId, rng: Random) -> SimulatedStorage:
+        profile, crash_rng = self.profile, Random(rng.random())
+        may_tear = rng.random() < profile.torn_writes
+        storage = SimulatedStorage(name, self.schedule, crash_rng, may_tear=may_tear)
+        if rng.random() < profile.asynchronous_storage:
+            storage.delay = partial(_write_delay, storage, profile, Random(rng.random()))
+        storage.lossy = bool(profile.lossy_storage) and rng.random() < profile.lossy_storage
+        storage.store(first_record(name))
+        return storage
+
     def _config_of(self, name: NodeId) -> Config:
-        rng = Random(f"{self.events.seed} {name} priority")
+        rng = self.events.rng(f"{name} priority")
         if rng.random() < self.profile.low_priority:
             return replace(self.config, voter_priority=rng.choice([0, 1]))
         return self.config
@@ -242,11 +269,12 @@ class SimulatedCluster:
         if member.running and not member.paused:
             timer.update()
 
-    def slow_clock(self, raft: Raft, seconds: float) -> None:
-        """Let a member's clock run slowly for a while: its election time-outs become longer."""
-        raft.config = replace(raft.config, **SLOW_CLOCK)
-        config = self.members[raft.node_id].config
-        self.schedule.after(seconds, setattr, raft, "config", config)
+    def slow_clock(self, name: NodeId, seconds: float) -> None:
+        """Let a started member's clock run slowly for a while: its election time-outs grow."""
+        member = self.members[name]
+        assert member.raft is not None
+        member.raft.config = replace(member.raft.config, **SLOW_CLOCK)
+        self.schedule.after(seconds, setattr, member.raft, "config", member.config)
 
     # --- looking ----------------------------------------------------------------------------------
 
@@ -326,7 +354,7 @@ class SimulatedCluster:
             self.intact_quorum.observe(raft)
             self.clone_detection.stepped(raft)
         if self._trace is not None:
-            self.trace("step", raft.node_id, describe_member(raft), *map(describe_input, inputs))
+            self.trace("step", raft.node_id, _describe_member(raft), *map(_describe_input, inputs))
         self._count(raft, inputs, output)
         self.check(self.invariants.stepped, raft, output)
 
@@ -393,61 +421,13 @@ class SimulatedCluster:
         self.members[name].put(PeersChanged(peers))
 
 
-_CLUSTER: Final = "c"
-
-
-def new_member(
-    name: NodeId,
-    *,
-    profile: Profile,
-    config: Config,
-    schedule: Schedule,
-    events: RandomEvents,
-    environment: Environment,
-) -> SimulatedMember:
-    """Make a member that has never started. Its journal has only its id."""
-    rng = events.rng(name)
-    crash_rng = Random(rng.random())
-    storage = SimulatedStorage(
-        name, schedule, crash_rng, may_tear=rng.random() < profile.torn_writes
-    )
-    if rng.random() < profile.asynchronous_storage:
-        delays = Random(rng.random())
-        storage.delay = lambda: _write_delay(storage, profile, delays)
-    storage.lossy = bool(profile.lossy_storage) and rng.random() < profile.lossy_storage
-    storage.store(first_record(name))
-    clock = MemberClock(name, schedule, events, drift=profile.clock_drift)
-    member = SimulatedMember(
-        name, config, storage=storage, clock=clock, environment=environment, rng=rng
-    )
-    member.counts_starts = bool(profile.clone_every)
-    if profile.update_every:
-        member.program = PROGRAMS[0]
-    elif profile.state_timers:
-        member.program = TimedLedger
-    return member
-
-
 def _write_delay(storage: SimulatedStorage, profile: Profile, rng: Random) -> float:
     if storage.stalled:
         return rng.uniform(1.0, 3.0) * profile.slow_storage_length
     return random_delay(rng, profile.slow_write_delay if storage.slow else profile.write_delay)
 
 
-def bootstrap(members: Mapping[NodeId, SimulatedMember], voters: Sequence[NodeId]) -> None:
-    """Store the first configuration of a cluster in the journals of its voters."""
-    version = supported_version(members[voters[0]].program())
-    configuration = Configuration(tuple(sorted(voters)), cluster=_CLUSTER, state_version=version)
-    data = encode_configuration(configuration)
-    entry = Entry(1, BOOTSTRAP_TERM, CONFIGURATION, data)
-    record = encode_record(Step(2, BOOTSTRAP_TERM, None, 0, (entry,)))
-    for name in voters:
-        members[name].storage.store(
-            bootstrap_record(name, _CLUSTER, version) if len(voters) == 1 else record
-        )
-
-
-def describe_member(raft: Raft) -> str:
+def _describe_member(raft: Raft) -> str:
     """Describe the consensus state of a member in one line."""
     return (
         f"{raft.role} term {raft.term} vote {raft.voted_for} leader {raft.leader} "
@@ -456,7 +436,7 @@ def describe_member(raft: Raft) -> str:
     )
 
 
-def describe_input(item: Input) -> str:
+def _describe_input(item: Input) -> str:
     """Describe an input. Sets are sorted, so that the text does not depend on hashes."""
     if isinstance(item, PeersChanged):
         return f"PeersChanged({sorted(item.connected)})"

@@ -179,7 +179,7 @@ class Profile(Struct, frozen=True, kw_only=True):
     transfer_every: float = 0.0
     """A member is asked for a leadership transfer."""
     recover_every: float = 0.0
-    """All members but one are lost, and the cluster is recovered from that one."""
+    """All members but one are lost, and a new cluster is forced from that one."""
 
     def __post_init__(self) -> None:
         check_type("name", self.name, str, "a string")
@@ -385,7 +385,7 @@ _PROFILES: Final = (
         read_every=0.3,
         config=replace(CONFIG, heartbeat_interval=0.06, election_timeout_max=0.36, read_lease=0.27),
     ),
-    # Clusters lose all members but one, are recovered from that one, and old members return.
+    # Clusters lose all members but one, a new cluster is forced, and old members return.
     Profile(
         name="recovery",
         spare_members=1,

@@ -27,7 +27,7 @@ class RandomEvents:
         only: Collection[str] | None = None,
         on_event: Callable[[str], None] = lambda _: None,
     ) -> None:
-        self.seed = seed
+        self._seed = seed
         self.active = True
         """False after ``stop``."""
         self.occurred: dict[str, None] = {}
@@ -46,7 +46,7 @@ class RandomEvents:
 
     def rng(self, name: str) -> Random:
         """The random generator of an event. Other events do not influence it."""
-        return Random(f"{self.seed} {name}")
+        return Random(f"{self._seed} {name}")
 
     def repeat(self, kind: str, mean: float, action: Callable[[Random], None]) -> None:
         """Call ``action`` at random times until ``stop``, each time with its own generator.
@@ -54,27 +54,22 @@ class RandomEvents:
         :param kind: the events are called ``kind.1``, ``kind.2`` and so on
         :param mean: mean number of seconds between two events; 0: there are none
         """
-        if mean:
-            self._plan(kind, 1, mean, action, self.rng(kind))
+        if not mean:
+            return
+        times = self.rng(kind)
+
+        def run(number: int) -> None:
+            if self.active:
+                name = f"{kind}.{number}"
+                if self.occurs(name):
+                    action(self.rng(name))
+                self._schedule.after(random_delay(times, mean), run, number + 1)
+
+        self._schedule.after(random_delay(times, mean), run, 1)
 
     def stop(self) -> None:
         """Let no more events occur."""
         self.active = False
-
-    def _plan(
-        self, kind: str, number: int, mean: float, action: Callable[[Random], None], times: Random
-    ) -> None:
-        delay = random_delay(times, mean)
-        self._schedule.after(delay, self._run, kind, number, mean, action, times)
-
-    def _run(
-        self, kind: str, number: int, mean: float, action: Callable[[Random], None], times: Random
-    ) -> None:
-        if self.active:
-            name = f"{kind}.{number}"
-            if self.occurs(name):
-                action(self.rng(name))
-            self._plan(kind, number + 1, mean, action, times)
 
 
 def random_delay(rng: Random, mean: float) -> float:

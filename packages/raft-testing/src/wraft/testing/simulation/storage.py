@@ -8,7 +8,7 @@ from typing import NamedTuple
 from wraft.core.interfaces import Journal
 from wraft.core.types import NodeId
 from wraft.core.wire.records import CheckpointRecord, Identity, Step, decode_record
-from wraft.testing.invariants.durable import Durable, DurableImage
+from wraft.testing.invariants.durable import Durable
 from wraft.testing.simulation.schedule import Schedule
 
 Done = Callable[[Exception | None], None]
@@ -25,7 +25,7 @@ class StorageImage(NamedTuple):
     before_checkpoint: tuple[bytes | None, tuple[bytes, ...]] | None
     synced: bytes | None
     unclean_shutdown: bool
-    durable: DurableImage
+    durable: Durable
 
 
 class SimulatedStorage:

@@ -9,7 +9,7 @@ from wraft.core.types import Role
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.clients import Linearizability
 from wraft.testing.simulation.actors.clients import QueueWriters, Readers, Writers
-from wraft.testing.simulation.actors.data_loss import Clones, LostStorages, Recoveries
+from wraft.testing.simulation.actors.data_loss import Clones, LostMajorities, LostStorages
 from wraft.testing.simulation.actors.faults import MemberFaults, Partitions, StorageFaults
 from wraft.testing.simulation.actors.operators import Operators, Updates
 from wraft.testing.simulation.cluster import SimulatedCluster
@@ -43,7 +43,7 @@ class SimulatedWorld:
         self.writers = Writers(cluster, Random(f"{seed} callers"), self.readers.read_after_write)
         self.queue_writers = QueueWriters(cluster, self.writers.new_name)
         self.operators = Operators(cluster)
-        self.recoveries = Recoveries(cluster)
+        self.lost_majorities = LostMajorities(cluster)
         self.member_faults = MemberFaults(cluster, self.writers)
         self.storage_faults = StorageFaults(cluster, self.writers)
         self.lost_storages = LostStorages(cluster)
@@ -61,7 +61,7 @@ class SimulatedWorld:
             self.queue_writers,
             self.readers,
             self.operators,
-            self.recoveries,
+            self.lost_majorities,
             self.member_faults,
             self.storage_faults,
             self.lost_storages,
@@ -107,7 +107,7 @@ class SimulatedWorld:
         """During an update, one voter that can apply the log is enough."""
         name = self.updates.able_member()
         if name is not None:
-            self.writers.write(name)
+            self.writers.call(name)
             goal = f"a write at {name} is acknowledged during an update"
             self._run_until(lambda: not self.writers.open, goal)
 
@@ -115,9 +115,9 @@ class SimulatedWorld:
         """Without faults the members must agree, and must serve their clients."""
         self._run_until(self._has_converged, "all members have applied the same log")
         self._run_until(lambda: not self.queue_writers.waiting, "all queued commands have ended")
-        self.writers.write_everywhere()
+        self.writers.call_everywhere()
         self._run_until(lambda: not self.writers.open, "a write at every member is acknowledged")
-        self.readers.read_everywhere()
+        self.readers.call_everywhere()
         self._run_until(lambda: not self.readers.open, "a read at every member succeeds")
         if self.cluster.profile.state_timers:
             self._run_until(self._have_timers_ended, "all timers of the state have ended")

@@ -1,4 +1,4 @@
 """Everything that acts on a simulated cluster: clients, operators and faults.
 
-Each actor schedules its own actions. Actors import the cluster, and not each other.
+Each actor schedules its own actions. The cluster does not know them.
 """

@@ -1,5 +1,6 @@
 """Clients that write, read, and add commands to durable queues, at any member."""
 
+from abc import abstractmethod
 from collections.abc import Callable
 from functools import partial
 from itertools import pairwise
@@ -12,6 +13,7 @@ from wraft.core.types import NodeId
 from wraft.core.wire.messages import FAILED
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.clients import ClientHistory
+from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.ledgers import is_deep
 from wraft.testing.simulation.random_events import random_delay
@@ -20,7 +22,50 @@ _RETRY = 0.1
 """Seconds until a write or a read that must succeed is repeated."""
 
 
-class Writers:
+class _Callers(Actor):
+    """Clients that wait for replies.
+
+    After ``stop`` there are no faults, so every new request must succeed: it is repeated until it
+    does.
+    """
+
+    def __init__(self, cluster: SimulatedCluster, rng: Random) -> None:
+        super().__init__(cluster)
+        self.open: dict[int, NodeId] = {}
+        """Requests without a reply, and the members that have them."""
+        self._rng = rng
+        self._active = False
+
+    @abstractmethod
+    def call(self, member_name: NodeId) -> None:
+        """Make one request at this member, if it is running."""
+
+    def call_everywhere(self) -> None:
+        """Make one request at each member."""
+        for name in self._cluster.members:
+            self.call(name)
+
+    def stop(self) -> None:
+        """Make no more requests at random, and give up the open ones."""
+        self._active = False
+        self.open.clear()
+
+    def _call_some(self, member_name: NodeId, rng: Random) -> None:
+        for _ in range(1 if rng.random() < 0.8 else rng.randint(2, 12)):
+            self.call(member_name)
+
+    def _end(self, number: int, *, succeeded: bool) -> None:
+        if self._active or succeeded:
+            self.open.pop(number, None)
+        elif number in self.open:
+            self._cluster.schedule.after(_RETRY, self._retry, number)
+
+    def _retry(self, number: int) -> None:
+        if number in self.open:
+            self.call(self.open.pop(number))
+
+
+class Writers(_Callers):
     """Give each write its own name, and report the replies to the client invariants.
 
     :param on_acknowledged: called after a write was acknowledged
@@ -29,35 +74,24 @@ class Writers:
     def __init__(
         self, cluster: SimulatedCluster, rng: Random, on_acknowledged: Callable[[], None]
     ) -> None:
-        self.open: dict[int, NodeId] = {}
-        """Writes without a reply, and the members that have them."""
-        self._cluster = cluster
-        self._rng = rng
+        super().__init__(cluster, rng)
         self._on_acknowledged = on_acknowledged
         self._last_name = 0
         self._rounds = 0
-        self._active = False
 
     def start(self) -> None:
-        """Write at random times from now on."""
         self._active = True
         self._cluster.schedule.after(0.0, self._write_again)
-
-    def stop(self) -> None:
-        """Start no new writes, and give up the open ones."""
-        self._active = False
-        self.open.clear()
 
     def new_name(self) -> int:
         """Return the name of the next write."""
         self._last_name += 1
-        updates = self._cluster.profile.update_every
+        updates = self._profile.update_every
         if updates and is_deep(self._last_name) and not self._active:
             self._last_name += 1
         return self._last_name
 
-    def write(self, member_name: NodeId) -> None:
-        """Write once at this member, if it is running."""
+    def call(self, member_name: NodeId) -> None:
         cluster, member = self._cluster, self._cluster.members[member_name]
         if not member.running:
             return
@@ -71,22 +105,14 @@ class Writers:
 
     def restart_and_write(self, member_name: NodeId) -> None:
         """Restart a member and write there at once, unless all faults have ended."""
-        if self._cluster.events.active:
+        if self._events.active:
             self._cluster.crash(member_name)
             self._cluster.start(member_name)
-            self.write(member_name)
-
-    def write_everywhere(self) -> None:
-        """Write once at each member. A write stays open until it is acknowledged."""
-        for name in self._cluster.members:
-            self.write(name)
+            self.call(member_name)
 
     def _done(self, member_name: NodeId, name: int, reply: Outcome | RaftError) -> None:
         cluster = self._cluster
-        if self._active or isinstance(reply, Outcome):
-            self.open.pop(name, None)
-        elif name in self.open:
-            cluster.schedule.after(_RETRY, self._retry, name)
+        self._end(name, succeeded=isinstance(reply, Outcome))
         if isinstance(reply, Outcome) and reply.status == FAILED:
             if not reply.data.startswith(b"not applied"):
                 raise AssertionError(f"write {name} failed: {reply.data.decode()}")
@@ -106,9 +132,6 @@ class Writers:
         else:
             cluster.record("unknown", name)
 
-    def _retry(self, name: int) -> None:
-        self.write(self.open.pop(name))
-
     def _write_again(self) -> None:
         if not self._active:
             return
@@ -120,32 +143,19 @@ class Writers:
             name = rng.choice(running)
             if leaders and rng.random() < 0.4:
                 name = rng.choice(leaders)  # It may be deposed and not know it.
-            for _ in range(1 if rng.random() < 0.8 else rng.randint(2, 12)):
-                self.write(name)
+            self._call_some(name, rng)
         pause = random_delay(self._rng, cluster.profile.write_every)
         cluster.schedule.after(pause, self._write_again)
 
 
-class Readers:
-    """Read at random times and right after a write was acknowledged."""
+class Readers(_Callers):
+    """Read at random times and right after a write was acknowledged, most of all at leaders."""
 
-    def __init__(self, cluster: SimulatedCluster, rng: Random) -> None:
-        self.open: dict[int, NodeId] = {}
-        """Reads without a reply, and the members that have them."""
-        self._cluster = cluster
-        self._rng = rng
-        self._last_number = 0
-        self._active = False
+    _last_number = 0
 
     def start(self) -> None:
-        """Read at random times from now on."""
         self._active = True
         self._cluster.schedule.after(self._pause(), self._read_again)
-
-    def stop(self) -> None:
-        """Start no new reads, and give up the open ones."""
-        self._active = False
-        self.open.clear()
 
     def read_after_write(self) -> None:
         """A write was acknowledged: every later read must see it.
@@ -157,12 +167,11 @@ class Readers:
         leaders = self._cluster.leaders
         if len(leaders) > 1:
             for name in leaders:
-                self._cluster.schedule.after(0.0, self.read, name)
+                self._cluster.schedule.after(0.0, self.call, name)
         elif self._rng.random() < 0.2:
             self._cluster.schedule.after(0.0, self._read_somewhere)
 
-    def read(self, member_name: NodeId) -> None:
-        """Read once at this member, if it is running."""
+    def call(self, member_name: NodeId) -> None:
         cluster, member = self._cluster, self._cluster.members[member_name]
         if not member.running:
             return
@@ -177,11 +186,6 @@ class Readers:
         expected = history.reads.called()
         member.read(partial(self._done, member_name, number, history, expected))
 
-    def read_everywhere(self) -> None:
-        """Read once at each member. A read stays open until it succeeds."""
-        for name in self._cluster.members:
-            self.read(name)
-
     def _done(
         self,
         member_name: NodeId,
@@ -191,10 +195,7 @@ class Readers:
         error: RaftError | None,
     ) -> None:
         cluster, call = self._cluster, ("read", number)
-        if self._active or error is None:
-            self.open.pop(number, None)
-        elif number in self.open:
-            cluster.schedule.after(_RETRY, self._retry, number)
+        self._end(number, succeeded=error is None)
         if error is not None:
             cluster.record("read failed", number)
             history.linearizability.refused(call)
@@ -204,10 +205,6 @@ class Readers:
         if history is cluster.history_of(member_name):  # Otherwise the member has changed clusters.
             cluster.check(history.linearizability.returned, call, len(names))
             cluster.check(history.reads.replied, member_name, expected, names)
-
-    def _retry(self, number: int) -> None:
-        if number in self.open:
-            self.read(self.open.pop(number))
 
     def _read_again(self) -> None:
         if self._active:
@@ -219,16 +216,14 @@ class Readers:
         if leaders and self._rng.random() < 0.5:
             names = leaders
         if names:
-            name = self._rng.choice(names)
-            for _ in range(1 if self._rng.random() < 0.8 else self._rng.randint(2, 12)):
-                self.read(name)
+            self._call_some(self._rng.choice(names), self._rng)
 
     def _pause(self) -> float:
-        return random_delay(self._rng, self._cluster.profile.read_every)
+        return random_delay(self._rng, self._profile.read_every)
 
 
-class QueueWriters:
-    """Add commands at random times, as the profile says.
+class QueueWriters(Actor):
+    """Clients that add commands to the durable queues of their members.
 
     All commands of a queue must be applied once and in their order, whatever happens to the member.
 
@@ -236,18 +231,16 @@ class QueueWriters:
     """
 
     def __init__(self, cluster: SimulatedCluster, new_name: Callable[[], int]) -> None:
-        self._cluster = cluster
+        super().__init__(cluster)
         self._new_name = new_name
         self._added: dict[NodeId, list[int]] = {name: [] for name in cluster.members}
         self._unknown: set[int] = set()
         """Commands whose callers were told that nobody knows their outcome."""
 
     def start(self) -> None:
-        """Add commands from now on, until the random events of the cluster stop."""
         for name, member in self._cluster.members.items():
             member.on_queue_result = partial(self._on_result, name)
-        profile = self._cluster.profile
-        self._cluster.events.repeat("enqueue", profile.enqueue_every, self._enqueue)
+        self._events.repeat("enqueue", self._profile.enqueue_every, self._enqueue)
 
     def _enqueue(self, rng: Random) -> None:
         cluster = self._cluster

@@ -2,17 +2,16 @@
 
 from random import Random
 
-from wraft.core.consensus.configuration import decode_configuration
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.errors import RecoveryRefused
 from wraft.core.journal.records import restore
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId, Role, generation_of
-from wraft.core.wire.entries import COMMAND, CONFIGURATION
-from wraft.testing.invariants.durable import Durable
-from wraft.testing.invariants.membership import check_recovery
+from wraft.core.wire.entries import COMMAND
+from wraft.testing.invariants.membership import check_forced_cluster
 from wraft.testing.offline_storage import OfflineStorage, recover
+from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.actors.faults import Partitions, links_between
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.ledgers import Append, Ledger
@@ -22,15 +21,15 @@ from wraft.testing.simulation.random_events import random_delay
 from wraft.testing.simulation.storage import StorageImage
 
 
-class LostStorages:
-    """Cause such losses at random times, as the profile says.
+class LostStorages(Actor):
+    """Members lose their whole storage, and return under a new id with the same name.
 
     Sometimes the old storage comes back as well: perhaps before the leader has replaced the old
     member, perhaps after that.
     """
 
     def __init__(self, cluster: SimulatedCluster) -> None:
-        self._cluster = cluster
+        super().__init__(cluster)
         self._lost: set[NodeId] = set()
 
     @property
@@ -40,14 +39,11 @@ class LostStorages:
         return self._lost.intersection(*(raft.tombstones for raft in rafts if raft is not None))
 
     def start(self) -> None:
-        """Cause them from now on, until the random events of the cluster stop."""
-        mean = self._cluster.profile.lose_storage_every
-        self._cluster.events.repeat("lost-storage", mean, self._lose)
+        self._repeat_at_member("lost-storage", self._profile.lose_storage_every, self._lose)
 
-    def _lose(self, rng: Random) -> None:
+    def _lose(self, name: NodeId, rng: Random) -> None:
         cluster = self._cluster
-        name = cluster.pick(rng)
-        if name is None or not cluster.intact_quorum.remains_without(name):
+        if not cluster.intact_quorum.remains_without(name):
             return
         cluster.record("lost storage", name)
         cluster.counts["lost storage of a leader"] += name in cluster.leaders
@@ -72,8 +68,8 @@ _MAX_IMAGES = 4
 """Stored images of a member."""
 
 
-class Clones:
-    """Take images, and restart members from them, at random times, as the profile says.
+class Clones(Actor):
+    """Members restart from an older image of their storage.
 
     ``wraft.core.consensus.faults.clones`` has the rules for them.
 
@@ -83,27 +79,21 @@ class Clones:
     """
 
     def __init__(self, cluster: SimulatedCluster, partitions: Partitions) -> None:
-        self._cluster = cluster
+        super().__init__(cluster)
         self._partitions = partitions
         self._images: dict[NodeId, list[StorageImage]] = {}
 
     def start(self) -> None:
-        """Do so from now on, until the random events of the cluster stop."""
-        events, profile = self._cluster.events, self._cluster.profile
-        events.repeat("image", profile.image_every, self._take_random_image)
-        events.repeat("clone", profile.clone_every, self._restart_from_image)
-        events.repeat(
+        profile = self._profile
+        self._repeat_at_member("image", profile.image_every, self.take_image)
+        self._events.repeat("clone", profile.clone_every, self._restart_from_image)
+        self._events.repeat(
             "clone-beside-old-leader",
             profile.clone_beside_old_leader_every,
             self._isolate_leader,
         )
 
     # --- images -----------------------------------------------------------------------------------
-
-    def _take_random_image(self, rng: Random) -> None:
-        name = self._cluster.pick(rng)
-        if name is not None:
-            self.take_image(name, rng)
 
     def take_image(self, name: NodeId, rng: Random) -> None:
         """Copy the storage of a member."""
@@ -118,7 +108,7 @@ class Clones:
     def _restart_from_image(self, rng: Random) -> None:
         name = self.clone_random(rng)
         if name is not None:
-            down = 0.01 if rng.random() < 0.5 else self._cluster.profile.down_time
+            down = 0.01 if rng.random() < 0.5 else self._profile.down_time
             self._cluster.restart_later(name, random_delay(rng, down))
 
     def clone_random(self, rng: Random) -> NodeId | None:
@@ -186,7 +176,7 @@ class Clones:
         if raft is None or self._partitions.blocked:
             return
         cluster.record("old leader isolated", raft.node_id)
-        cluster.slow_clock(raft, random_delay(rng, cluster.profile.slow_clock_length))
+        cluster.slow_clock(raft.node_id, random_delay(rng, cluster.profile.slow_clock_length))
         self._isolate(raft.node_id)
         self._clone_when_succeeded(raft, rng, self._partitions.blocked, 40)
 
@@ -213,24 +203,19 @@ class Clones:
 
 
 _MAX_NEW_CLUSTERS = 3
-"""Recoveries in a history."""
+"""How often a new cluster is forced in a history."""
 
 
-class Recoveries:
-    """Cause losses and recoveries at random times, as the profile says.
+class LostMajorities(Actor):
+    """A majority is lost, and an operator forces a new cluster from one survivor.
 
     Some of the other members never return. Others return with their old journals, although
     operators must not allow it. Until they learn of their removal, these may go on as a cluster of
     the old generation. Members that were never in the cluster join the new generation.
     """
 
-    def __init__(self, cluster: SimulatedCluster) -> None:
-        self._cluster = cluster
-
     def start(self) -> None:
-        """Cause them from now on, until the random events of the cluster stop."""
-        mean = self._cluster.profile.recover_every
-        self._cluster.events.repeat("recovery", mean, self._lose_majority)
+        self._events.repeat("recovery", self._profile.recover_every, self._lose_majority)
 
     def _lose_majority(self, rng: Random) -> None:
         if len(self._cluster.histories) <= _MAX_NEW_CLUSTERS:
@@ -263,7 +248,8 @@ class Recoveries:
                 continue
             delay = random_delay(rng, cluster.profile.down_time)
             returns = rng.random() < 0.6
-            if _has_removed(member.storage.durable, survivor.node_id):
+            known = member.storage.durable.configurations()
+            if any(survivor.node_id in configuration.tombstones for _, configuration in known):
                 returns = False  # It would ignore the new generation for ever.
             if not recovered or member is survivor or not member.storage.durable.last_index:
                 cluster.schedule.after(delay, cluster.start, name)
@@ -278,9 +264,9 @@ class Recoveries:
                 cluster.add_new_member(random_delay(rng, 1.0))
 
     def recover(self, survivor: SimulatedMember) -> bool:
-        """Recover the cluster from a stopped member. Returns False if there is nothing to recover.
+        """Force a new cluster from a stopped member. Returns False if that is refused.
 
-        :raises InvariantViolated: the recovery changed more than it must
+        :raises InvariantViolated: it changed more than it must
         """
         cluster, name, storage = self._cluster, survivor.node_id, survivor.storage
         before = restore(storage.load(), name)
@@ -291,8 +277,8 @@ class Recoveries:
             cluster.record("recovery refused", name)
             return False
         cluster.record("recovery", name)
-        check_recovery(before, storage.durable)
-        cluster.invariants.recovered(storage.durable)
+        check_forced_cluster(before, storage.durable)
+        cluster.invariants.cluster_forced(storage.durable)
         self._start_history(survivor, before, agreed)
         return True
 
@@ -307,15 +293,7 @@ class Recoveries:
         common = len(_replay(before, agreed, survivor.max_clients))
         lost = sum(place > common for place in history.exactly_once.acknowledged.values())
         self._cluster.counts["acknowledged, and lost with a majority"] += lost
-        self._cluster.histories.append(history.after_recovery(names, common))
-
-
-def _has_removed(durable: Durable, name: NodeId) -> bool:
-    """Whether a configuration in this journal has a tombstone of ``name``."""
-    known = [decode_configuration(e.data) for e in durable.entries if e.kind == CONFIGURATION]
-    if durable.snapshot is not None:
-        known.append(durable.snapshot.configuration)
-    return any(name in configuration.tombstones for configuration in known)
+        self._cluster.histories.append(history.next_generation(names, common))
 
 
 def _replay(journal: Restored, last: Index, max_clients: int) -> list[int]:

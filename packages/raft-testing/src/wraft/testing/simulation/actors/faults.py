@@ -1,40 +1,38 @@
 """Faults of members, of their storages, and of the network."""
 
 from collections.abc import Collection
+from functools import partial
 from random import Random
 
 from wraft.core.driver import admin
 from wraft.core.types import NodeId
+from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.actors.clients import Writers
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.network import Link
 from wraft.testing.simulation.random_events import random_delay
 
 
-class MemberFaults:
-    """Cause the faults at random times, as the profile says."""
+class MemberFaults(Actor):
+    """Faults of single members: crashes, pauses, shutdowns, and clocks that are wrong."""
 
     def __init__(self, cluster: SimulatedCluster, writers: Writers) -> None:
-        self._cluster = cluster
+        super().__init__(cluster)
         self._writers = writers
 
     def start(self) -> None:
-        """Cause faults from now on, until the random events of the cluster stop."""
-        events, profile = self._cluster.events, self._cluster.profile
-        events.repeat("crash", profile.crash_every, self.crash)
-        events.repeat("reload", profile.reload_every, self._reload_while_writing)
-        events.repeat("pause", profile.pause_every, self._pause)
-        events.repeat("slow-clock", profile.slow_clock_every, self._slow_clock)
-        events.repeat("clock-jump", profile.clock_jump_every, self._jump_clock)
-        events.repeat("shutdown", profile.shutdown_every, self._shut_down)
-        events.repeat("snapshot", profile.snapshot_every, self.take_snapshot)
+        profile = self._profile
+        self._repeat_at_member("crash", profile.crash_every, self.crash)
+        self._repeat_at_member("reload", profile.reload_every, self._reload_while_writing)
+        self._repeat_at_member("pause", profile.pause_every, self._pause)
+        self._repeat_at_member("slow-clock", profile.slow_clock_every, self._slow_clock)
+        self._repeat_at_member("clock-jump", profile.clock_jump_every, self._jump_clock)
+        self._repeat_at_member("shutdown", profile.shutdown_every, self._shut_down)
+        self._repeat_at_member("snapshot", profile.snapshot_every, self._take_snapshot)
 
-    def crash(self, rng: Random) -> None:
+    def crash(self, one: NodeId, rng: Random) -> None:
         """Crash one member, or all of them."""
-        cluster, profile = self._cluster, self._cluster.profile
-        one = cluster.pick(rng)
-        if one is None:
-            return
+        cluster, profile = self._cluster, self._profile
         everyone = rng.random() < profile.crash_all
         for name in cluster.started if everyone else [one]:
             cluster.record("crash", name)
@@ -43,56 +41,42 @@ class MemberFaults:
             quick = rng.random() < 0.3
             cluster.restart_later(name, random_delay(rng, 0.01 if quick else profile.down_time))
 
-    def _reload_while_writing(self, rng: Random) -> None:
+    def _reload_while_writing(self, name: NodeId, rng: Random) -> None:
         """Write, crash before the write is complete, restart at once and write again."""
-        name = self._cluster.pick(rng)
-        if name is not None:
-            self._cluster.record("reload while writing", name)
-            self._writers.write(name)
-            delay = random_delay(rng, 0.004)
-            self._cluster.schedule.after(delay, self._writers.restart_and_write, name)
+        self._cluster.record("reload while writing", name)
+        self._writers.call(name)
+        delay = random_delay(rng, 0.004)
+        self._cluster.schedule.after(delay, self._writers.restart_and_write, name)
 
-    def _pause(self, rng: Random) -> None:
-        name = self._cluster.pick(rng)
-        if name is not None:
-            self._cluster.record("pause", name)
-            self._cluster.pause(name, random_delay(rng, self._cluster.profile.pause_length))
+    def _pause(self, name: NodeId, rng: Random) -> None:
+        self._cluster.record("pause", name)
+        self._cluster.pause(name, random_delay(rng, self._profile.pause_length))
 
-    def _slow_clock(self, rng: Random) -> None:
-        name = self._cluster.pick(rng)
-        raft = None if name is None else self._cluster.members[name].raft
-        if raft is not None:
-            self._cluster.record("slow clock", name)
-            seconds = random_delay(rng, self._cluster.profile.slow_clock_length)
-            self._cluster.slow_clock(raft, seconds)
+    def _slow_clock(self, name: NodeId, rng: Random) -> None:
+        self._cluster.record("slow clock", name)
+        self._cluster.slow_clock(name, random_delay(rng, self._profile.slow_clock_length))
 
-    def _jump_clock(self, rng: Random) -> None:
+    def _jump_clock(self, name: NodeId, rng: Random) -> None:
         """The computer was asleep, or a user has set the clock."""
-        name = self._cluster.pick(rng)
-        if name is not None:
-            seconds = random_delay(rng, self._cluster.profile.clock_jump_length)
-            self._cluster.record("clock jump", name, f"{seconds:.3f}")
-            self._cluster.jump_clock(name, seconds)
+        seconds = random_delay(rng, self._profile.clock_jump_length)
+        self._cluster.record("clock jump", name, f"{seconds:.3f}")
+        self._cluster.jump_clock(name, seconds)
 
-    def take_snapshot(self, rng: Random) -> None:
+    def _take_snapshot(self, name: NodeId, _rng: Random) -> None:
         """Ask a member for a snapshot. This is no fault, but it can come at any time."""
-        name = self._cluster.pick(rng)
-        if name is not None:
-            self._cluster.record("snapshot", name)
-            self._cluster.members[name].take_snapshot()
+        self._cluster.record("snapshot", name)
+        self._cluster.members[name].take_snapshot()
 
-    def _shut_down(self, rng: Random) -> None:
+    def _shut_down(self, name: NodeId, rng: Random) -> None:
         """Stop a member cleanly: at once, as a closed page does, or after a leadership transfer."""
-        cluster = self._cluster
-        name = cluster.pick(rng)
-        member = cluster.members.get(name or "")
-        if member is None or member.driver is None or not member.running or member.paused:
+        cluster, member = self._cluster, self._cluster.members[name]
+        if member.driver is None or not member.running or member.paused:
             return
         down = random_delay(rng, cluster.profile.down_time)
         if rng.random() < 0.5:
             has_successor = admin.step_down(member.driver)
             cluster.record("leader stops at once" if has_successor else "shutdown")
-            self._stop(member.node_id, member.incarnation, down)
+            self._stop(name, member.incarnation, down)
             return
         cluster.record("shutdown")
         limit = cluster.config.election_timeout
@@ -112,20 +96,20 @@ class MemberFaults:
             cluster.restart_later(name, down)
 
 
-class StorageFaults:
-    """Cause the faults at random times, as the profile says."""
+class StorageFaults(Actor):
+    """Faults of storages: slow, stalled and full ones, and flipped bits."""
 
     def __init__(self, cluster: SimulatedCluster, writers: Writers) -> None:
-        self._cluster = cluster
+        super().__init__(cluster)
         self._writers = writers
 
     def start(self) -> None:
-        """Cause faults from now on, until the random events of the cluster stop."""
-        events, profile = self._cluster.events, self._cluster.profile
-        events.repeat("slow-storage", profile.slow_storage_every, self._slow_down)
-        events.repeat("stalled-storage", profile.stalled_storage_every, self._stall)
-        events.repeat("full-storage", profile.full_storage_every, self._fill)
-        events.repeat("bit-flip", profile.bit_flip_every, self._flip_bit)
+        profile = self._profile
+        slow, stall = partial(self._slow_down, "slow"), partial(self._slow_down, "stalled")
+        self._repeat_at_member("slow-storage", profile.slow_storage_every, slow)
+        self._repeat_at_member("stalled-storage", profile.stalled_storage_every, stall)
+        self._repeat_at_member("full-storage", profile.full_storage_every, self._fill)
+        self._repeat_at_member("bit-flip", profile.bit_flip_every, self._flip_bit)
 
     def heal(self) -> None:
         """End all faults of storages."""
@@ -134,65 +118,52 @@ class StorageFaults:
             storage.slow = storage.stalled = storage.full = False
             storage.repair()
 
-    def _slow_down(self, rng: Random) -> None:
-        self._set_for_a_while("slow storage", "slow", rng)
+    def _slow_down(self, flag: str, name: NodeId, rng: Random) -> None:
+        """Make a storage "slow" for a while, or "stalled": for longer than an election time-out."""
+        cluster, storage = self._cluster, self._cluster.members[name].storage
+        cluster.record(f"{flag} storage", name)
+        setattr(storage, flag, True)
+        seconds = random_delay(rng, self._profile.slow_storage_length)
+        cluster.schedule.after(seconds, setattr, storage, flag, False)
 
-    def _stall(self, rng: Random) -> None:
-        """Let writes hang for longer than an election time-out."""
-        self._set_for_a_while("stalled storage", "stalled", rng)
-
-    def _set_for_a_while(self, fault: str, flag: str, rng: Random) -> None:
-        cluster, name = self._cluster, self._cluster.pick(rng)
-        if name is not None:
-            cluster.record(fault, name)
-            storage = cluster.members[name].storage
-            setattr(storage, flag, True)
-            seconds = random_delay(rng, cluster.profile.slow_storage_length)
-            cluster.schedule.after(seconds, setattr, storage, flag, False)
-
-    def _fill(self, rng: Random) -> None:
+    def _fill(self, name: NodeId, rng: Random) -> None:
         """Let a storage refuse writes; later there is space again, and the member restarts."""
-        name = self._cluster.pick(rng)
-        if name is not None:
-            self._cluster.record("full storage", name)
-            self._cluster.members[name].storage.full = True
-            seconds = random_delay(rng, 1.0)
-            self._cluster.schedule.after(seconds, self._writers.restart_and_write, name)
+        self._cluster.record("full storage", name)
+        self._cluster.members[name].storage.full = True
+        seconds = random_delay(rng, 1.0)
+        self._cluster.schedule.after(seconds, self._writers.restart_and_write, name)
 
-    def _flip_bit(self, rng: Random) -> None:
+    def _flip_bit(self, name: NodeId, rng: Random) -> None:
         """Restart a member with a flipped bit, which it must refuse; later the bit is repaired."""
-        name = self._cluster.pick(rng)
-        if name is not None:
-            self._cluster.record("bit flip", name)
-            self._cluster.crash(name)
-            self._cluster.members[name].storage.flip_bit(rng)
-            self._cluster.start(name)
-            seconds = random_delay(rng, self._cluster.profile.down_time)
-            self._cluster.schedule.after(seconds, self._repair, name)
+        self._cluster.record("bit flip", name)
+        self._cluster.crash(name)
+        self._cluster.members[name].storage.flip_bit(rng)
+        self._cluster.start(name)
+        seconds = random_delay(rng, self._profile.down_time)
+        self._cluster.schedule.after(seconds, self._repair, name)
 
     def _repair(self, name: NodeId) -> None:
-        if self._cluster.events.active:
+        if self._events.active:
             self._cluster.members[name].storage.repair()
             self._cluster.start(name)
 
 
-class Partitions:
-    """Cause partitions at random times, as the profile says. A new one replaces the one before.
+class Partitions(Actor):
+    """Some links lose all messages for a while. A new partition replaces the one before.
 
     So a leader can be isolated just when the leader before it is connected again, which brings old
     logs into elections.
     """
 
     def __init__(self, cluster: SimulatedCluster) -> None:
+        super().__init__(cluster)
         self.blocked: list[Link] = []
         """The links of the current partition."""
-        self._cluster = cluster
 
     def start(self) -> None:
-        """Cause partitions from now on, until the random events of the cluster stop."""
-        events, profile = self._cluster.events, self._cluster.profile
-        events.repeat("partition", profile.partition_every, self._partition)
-        events.repeat("isolate-leader", profile.isolate_leader_every, self.isolate_leader)
+        profile = self._profile
+        self._events.repeat("partition", profile.partition_every, self._partition)
+        self._events.repeat("isolate-leader", profile.isolate_leader_every, self.isolate_leader)
 
     def replace(self, links: list[Link]) -> None:
         """Block these links instead of the current ones."""
@@ -203,11 +174,11 @@ class Partitions:
 
     def end_later(self, rng: Random) -> None:
         """End the current partition after a random time, unless another one replaces it."""
-        seconds = random_delay(rng, self._cluster.profile.partition_length)
+        seconds = random_delay(rng, self._profile.partition_length)
         self._cluster.schedule.after(seconds, self._end, self.blocked)
 
     def _end(self, links: list[Link]) -> None:
-        if self._cluster.events.active and links is self.blocked:
+        if self._events.active and links is self.blocked:
             self._cluster.record("partition ends")
             self._cluster.network.unblock(links)
             self.blocked = []
@@ -245,10 +216,8 @@ class Partitions:
         if not leaders or self.blocked:
             return
         name = rng.choice(leaders)
-        raft = cluster.members[name].raft
-        assert raft is not None
         cluster.record("isolated leader", name)
-        cluster.slow_clock(raft, random_delay(rng, cluster.profile.slow_clock_length))
+        cluster.slow_clock(name, random_delay(rng, cluster.profile.slow_clock_length))
         peers = [other for other in cluster.members if other != name]
         rng.shuffle(peers)
         self._disconnect(name, peers, rng, self.blocked)

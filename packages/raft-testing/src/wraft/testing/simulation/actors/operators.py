@@ -1,6 +1,6 @@
 """Operators that change the members, transfer leadership, and update the members' programs."""
 
-from collections.abc import Callable
+from functools import partial
 from random import Random
 
 from msgspec.structs import replace
@@ -11,21 +11,17 @@ from wraft.core.driver.driver import Driver
 from wraft.core.errors import RaftError
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import MembersChange
-from wraft.testing.simulation.cluster import SimulatedCluster
+from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.ledgers import PROGRAMS, is_deep
 
 
-class Operators:
-    """Send their requests at random times, as the profile says."""
-
-    def __init__(self, cluster: SimulatedCluster) -> None:
-        self._cluster = cluster
+class Operators(Actor):
+    """Operators change the members and transfer leadership, at any member."""
 
     def start(self) -> None:
-        """Send requests from now on, until the random events of the cluster stop."""
-        events, profile = self._cluster.events, self._cluster.profile
-        events.repeat("change", profile.change_members_every, self._change_members)
-        events.repeat("transfer", profile.transfer_every, self._transfer)
+        profile = self._profile
+        self._events.repeat("change", profile.change_members_every, self._change_members)
+        self._events.repeat("transfer", profile.transfer_every, self._transfer)
 
     def _pick(self, rng: Random) -> Driver | None:
         """Pick a running member. Leaders are more likely."""
@@ -46,7 +42,7 @@ class Operators:
         expected = raft.configuration_index if rng.random() < 0.3 else 0
         cluster.record("change", raft.node_id, change)
         timeout = cluster.config.change_timeout
-        admin.change_members(driver, change, expected, timeout, self._recorder("change"))
+        admin.change_members(driver, change, expected, timeout, partial(self._record_end, "change"))
 
     def _random_change(self, configuration: Configuration, rng: Random) -> MembersChange:
         """Choose new voters; the old ones become learners, and sometimes one is removed."""
@@ -73,39 +69,25 @@ class Operators:
         to = rng.choice([None, *self._cluster.members])
         self._cluster.record("transfer", driver.raft.node_id, to)
         timeout = self._cluster.config.propose_timeout
-        admin.transfer_leadership(driver, to, timeout, self._recorder("transfer"))
+        admin.transfer_leadership(driver, to, timeout, partial(self._record_end, "transfer"))
 
-    def _recorder(self, request: str) -> Callable[[object], None]:
-        """Return a callback that counts how a request ended."""
-
-        def done(reply: object) -> None:
-            outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"
-            self._cluster.record(f"{request}: {outcome}")
-
-        return done
+    def _record_end(self, request: str, reply: object) -> None:
+        outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"
+        self._cluster.record(f"{request}: {outcome}")
 
 
 _MISTAKES = 0.2
 """How often a member restarts with an older program."""
 
 
-class Updates:
-    """Update the members at random times, as the profile says."""
-
-    def __init__(self, cluster: SimulatedCluster) -> None:
-        self._cluster = cluster
+class Updates(Actor):
+    """Members restart with other programs, while clients write."""
 
     def start(self) -> None:
-        """Update members from now on, until the random events of the cluster stop."""
-        events, profile = self._cluster.events, self._cluster.profile
-        events.repeat("update", profile.update_every, self._update)
+        self._repeat_at_member("update", self._profile.update_every, self._update)
 
-    def _update(self, rng: Random) -> None:
-        cluster = self._cluster
-        name = cluster.pick(rng)
-        if name is None:
-            return
-        member = cluster.members[name]
+    def _update(self, name: NodeId, rng: Random) -> None:
+        cluster, member = self._cluster, self._cluster.members[name]
         now = PROGRAMS.index(member.program)
         new = max(now - 1, 0) if rng.random() < _MISTAKES else min(now + 1, len(PROGRAMS) - 1)
         member.program = PROGRAMS[new]

@@ -38,5 +38,5 @@ def test_a_recovery_within_the_old_generation_is_a_violation(
     survivor = leader_of(world.cluster)
     monkeypatch.setattr("wraft.core.journal.recovery.next_generation", lambda term: term + 1)
     world.cluster.crash(survivor)
-    with pytest.raises(InvariantViolated, match="recovery: "):
-        world.recoveries.recover(world.cluster.members[survivor])
+    with pytest.raises(InvariantViolated, match="forced new cluster: "):
+        world.lost_majorities.recover(world.cluster.members[survivor])
