@@ -26,7 +26,7 @@ class ReleaseError(Exception):
 
 def version_files(root: Path) -> list[Path]:
     """Return the files that have the version of the packages and apps."""
-    patterns = ("pyproject.toml", "src/*/__init__.py")
+    patterns = ("pyproject.toml", "src/*/__init__.py", "src/wraft/*/__init__.py")
     return sorted(path for one in patterns for path in root.glob(f"*/*/{one}"))
 
 

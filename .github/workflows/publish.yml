@@ -19,7 +19,8 @@ jobs:
         with:
           name: release
           path: |
-            build/dist/
+            build/dist/*.whl
+            build/dist/*.tar.gz
             build/notes.md
 
   index:

@@ -14,9 +14,9 @@ from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
 from tests.headless.processes import TIMEOUT
-from tools.dist.archives import OUT, PACKAGES
+from tests.unit.test_documents import OURS
+from tools.dist.archives import CONSTRAINTS, OUT
 from tools.harness.repository import ROOT
-
 
 _PIP = ("-m", "pip", "--disable-pip-version-check")
 
@@ -30,9 +30,8 @@ def metadata(wheel: Path) -> Metadata:
 
 def third_party() -> list[str]:
     """Return all that our archives need from others, also for their extras."""
-    ours = {package.name for package in PACKAGES}
     needs = [need for wheel in OUT.glob("*.whl") for need in metadata(wheel).requires_dist or ()]
-    return sorted({_plain(need) for need in needs if canonicalize_name(need.name) not in ours})
+    return sorted({_plain(need) for need in needs if canonicalize_name(need.name) not in OURS})
 
 
 def _plain(need: Requirement) -> str:
@@ -68,8 +67,8 @@ class Installer(NamedTuple):
         """Install packages from the archives alone. What others made was downloaded before."""
         run(self.python, "-m", "venv", "--without-pip", folder)
         pip = (*_PIP, "--python", folder / "bin/python")
-        archives = ("--no-index", "--find-links", OUT, "--find-links", self.downloads)
-        run(self.pip / "bin/python", *pip, "install", "--no-compile", *archives, *packages, cwd=folder)
+        options = ("--no-compile", "--no-index", "--find-links", self.downloads, "-c", CONSTRAINTS)
+        run(self.pip / "bin/python", *pip, "install", *options, *packages, cwd=OUT)
         run(self.pip / "bin/python", *pip, "check", cwd=folder)
         return Environment(folder)
 
@@ -77,6 +76,7 @@ class Installer(NamedTuple):
 def prepare(python: Path, version: str, folder: Path) -> Installer:
     """Download what our packages need from others, from the normal index."""
     run(python, "-m", "venv", folder)
+    run(folder / "bin/python", *_PIP, "install", "--no-compile", "--upgrade", "pip", cwd=folder)
     downloads = ROOT / "build/dist-needs" / version
     downloads.mkdir(parents=True, exist_ok=True)
     with (downloads / "lock").open("w") as lock:

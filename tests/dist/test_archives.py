@@ -11,23 +11,28 @@ from zipfile import ZipFile
 import pytest
 
 from tests.dist.environment import metadata
+from tests.unit.test_documents import OURS
 from tools.dist.archives import PACKAGES
 from tools.dist.pythons import SUPPORTED
 from tools.dist.staging import repository
-from tools.dist.archives import import_name
 
 pytestmark = pytest.mark.slow
 
 each_package = pytest.mark.parametrize("package", PACKAGES, ids=lambda path: path.name)
 
 
+def stem(package: Path) -> str:
+    """The beginning of the names of a package's archives."""
+    return next(str(name) for name in OURS if OURS[name] == package).replace("-", "_")
+
+
 def wheel_of(package: Path, archives: Path) -> Path:
-    (wheel,) = archives.glob(f"{import_name(package.name)}-*.whl")
+    (wheel,) = archives.glob(f"{stem(package)}-*.whl")
     return wheel
 
 
 def test_an_index_accepts_the_archives(archives: Path) -> None:
-    files = [*archives.iterdir()]
+    files = [*archives.glob("*.whl"), *archives.glob("*.tar.gz")]
     assert len(files) == 2 * len(PACKAGES)
     check = [sys.executable, "-m", "twine", "check", "--strict", *map(str, files)]
     done = subprocess.run(check, check=False, capture_output=True, text=True)
@@ -36,7 +41,7 @@ def test_an_index_accepts_the_archives(archives: Path) -> None:
 
 @each_package
 def test_a_wheel_has_the_modules_and_the_licence(package: Path, archives: Path) -> None:
-    name = import_name(package.name)
+    name = stem(package).replace("_", "/")
     with ZipFile(wheel_of(package, archives)) as archive:
         files = {file for file in archive.namelist() if ".dist-info/" not in file}
         rest = {file.partition(".dist-info/")[2] for file in archive.namelist()} - {""}
@@ -46,16 +51,17 @@ def test_a_wheel_has_the_modules_and_the_licence(package: Path, archives: Path) 
         if path.is_file() and "__pycache__" not in path.parts
     }
     assert files == sources
-    assert f"{name}/py.typed" in files
+    assert f"{name}/py.typed" in files or name == "wraft"
     assert rest - {"entry_points.txt"} == {"METADATA", "RECORD", "WHEEL", "licenses/LICENSE"}
 
 
 @each_package
 def test_a_source_archive_has_what_a_build_needs(package: Path, archives: Path) -> None:
-    (path,) = archives.glob(f"{import_name(package.name)}-*.tar.gz")
+    (path,) = archives.glob(f"{stem(package)}-*.tar.gz")
     with tarfile.open(path) as archive:
         names = {name.partition("/")[2].partition("/")[0] for name in archive.getnames()}
-    assert names == {"LICENSE", "PKG-INFO", "README.md", "pyproject.toml", "src"}
+    sources = {"src"} if (package / "src").is_dir() else set()
+    assert names == {"LICENSE", "PKG-INFO", "README.md", "pyproject.toml", *sources}
 
 
 @each_package

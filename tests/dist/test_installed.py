@@ -9,19 +9,20 @@ import pytest
 from tests.dist.conftest import Install
 from tests.dist.environment import run
 from tests.headless.test_node_readme import run_commands
-from tests.unit.test_documents import ROOT, blocks
+from tests.unit.test_documents import OURS, ROOT, blocks
 
 pytestmark = pytest.mark.slow
 
 
 def readme(package: str, language: str = "python") -> list[str]:
-    found = blocks(ROOT / "packages" / package / "README.md", language)
+    found = blocks(OURS[package] / "README.md", language)
     assert found
     return found
 
 
 @pytest.mark.parametrize(
-    "packages", ["wraft-core", "introducer", "wraft-transport-tcp", "wraft-storage-sqlite wraft-core"]
+    "packages",
+    ["wraft-core", "wraft-introducer", "wraft-transport-tcp", "wraft-storage-sqlite wraft-core"],
 )
 def test_a_package_runs_the_programs_of_its_readme(packages: str, install: Install) -> None:
     package, *beside = packages.split()
@@ -31,9 +32,9 @@ def test_a_package_runs_the_programs_of_its_readme(packages: str, install: Insta
 
 
 def test_raft_node_starts_a_cluster_and_programs_use_it(install: Install) -> None:
-    environment = install("wraft-node")
+    environment = install("wraft")
     (commands,) = readme("wraft-node", "sh")
-    (program,) = readme("coordination")
+    (program,) = readme("wraft-coordination")
     program = program.replace("db1.example:7400,db2.example:7400", "localhost:7401")
     commands += f"python -W error - <<'PROGRAM'\n{program}PROGRAM\n"
     output = run_commands(commands, environment.folder, environment.folder / "bin")
@@ -58,13 +59,13 @@ def test_raft_web_builds_the_app_of_its_readme(install: Install, archives: Path)
     (app / "pyproject.toml").write_text(readme("wraft-web", "toml")[0])
     (app / "package.json").write_text("{}")
     (app / "node_modules").symlink_to(ROOT / "node_modules")
-    command = (environment.folder / "bin/raft-web", "build", app, "--out", "site")
-    run(*command, "--wheels", archives, "--cache", ROOT / "build/wraft-web", cwd=app)
+    command = (environment.folder / "bin/wraft", "web", "build", app, "--out", "site")
+    run(*command, "--wheels", archives, "--cache", app / "cache", cwd=app)
     assert "tally" in (app / "site/tally/index.html").read_text()
 
 
 PROGRAMS = {
-    "coordination": """
+    "wraft-coordination": """
 import asyncio
 from wraft.coordination import Cluster, Coordination
 from wraft.core import Node
@@ -120,7 +121,7 @@ from wraft.transport.common.cluster_key import Durability, durability_of, new_ke
 
 assert durability_of(new_key(Durability.DISK)) is Durability.DISK
 """,
-    "wraft-transport-webrtc[native] introducer": """
+    "wraft-transport-webrtc[native] wraft-introducer": """
 import asyncio
 from wraft import introducer
 from wraft.transport.common.cluster_key import Durability, new_key
@@ -147,3 +148,10 @@ asyncio.run(main())
 @pytest.mark.parametrize("packages", PROGRAMS)
 def test_a_package_works_alone(packages: str, install: Install) -> None:
     install(*packages.split()).python(PROGRAMS[packages])
+
+
+def test_the_extras_of_wraft_bring_their_commands_and_modules(install: Install) -> None:
+    environment = install("wraft[introducer,mdns,testing,web,webrtc]")
+    for command in ("run", "web", "introducer"):
+        run(environment.folder / "bin/wraft", command, "--help")
+    environment.python("import aiortc, pytest, uv, zeroconf, wraft.testing")

@@ -2,19 +2,22 @@
 
 import ast
 import re
-import shlex
 import subprocess
 import sys
 import tomllib
 from pathlib import Path
 
 import pytest
-from packaging.requirements import Requirement
 
 ROOT = Path(__file__).resolve().parents[2]
 PLACES = ("*.md", "docs/**/*.md", "packages/*/*.md", "apps/*/*.md", "examples/*/*.md")
 DOCUMENTS = sorted(path for place in PLACES for path in ROOT.glob(place))
-PROJECTS = {path.parent.name: path.parent for path in ROOT.glob("*/*/pyproject.toml")}
+OURS = {
+    tomllib.loads(path.read_text())["project"]["name"]: path.parent
+    for group in ("packages", "apps", "examples")
+    for path in sorted(ROOT.glob(f"{group}/*/pyproject.toml"))
+}
+CONSTRAINTS = "wraft-packages.txt"
 IN_A_PAGE = {"raft-web", "storage-indexeddb", "storage-localstorage", "transport-webrtc"}
 ARCHITECTURE = ROOT / "docs/project/architecture.md"
 TARGETS = set(re.findall(r"^([a-z-]+):.*##", (ROOT / "Makefile").read_text(), re.MULTILINE))
@@ -55,44 +58,28 @@ def test_every_target_of_make_exists(document: Path) -> None:
     assert named <= TARGETS
 
 
-@each_document
-def test_every_path_given_to_pip_exists(document: Path) -> None:
-    for line in commands(document):
-        if re.search(r"\bpip install\b", line):
-            for path in re.findall(r"(\./[^\s\[\"']+)", line):
-                assert [*ROOT.glob(f"{path}/pyproject.toml")], line
+def install_commands() -> list[str]:
+    """Each command of pip in documents, workflows, files for servers and messages."""
+    lines = [line for document in DOCUMENTS for line in commands(document)]
+    for place in ("deploy/**/*", "examples/*/*.yml", "packages/*/src/**/*.py", CONSTRAINTS):
+        files = (file for file in ROOT.glob(place) if file.is_file() and file.suffix != ".md")
+        lines += [line for file in files for line in file.read_text().splitlines()]
+    found = (re.search(r"\bpip install [^`\\]+", line) for line in lines)
+    return sorted({one[0].rstrip("', ") for one in found if one})
 
 
-def installed(line: str) -> dict[str, set[str]]:
-    """Our packages that a command of pip installs, and with which extras."""
-    found: dict[str, set[str]] = {}
-    words = shlex.split(line.partition("pip install")[2])
-    if "./packages/*" in words:
-        found = {name: set() for name, path in PROJECTS.items() if path.parent.name == "packages"}
-    for word in words:
-        name, _, extras = word.rstrip("]").partition("[")
-        if Path(name).name in PROJECTS:
-            assert name.startswith("./"), f"{name} is in no package index: {line}"
-            found[Path(name).name] = {extra for extra in extras.split(",") if extra}
-    return found
+@pytest.mark.parametrize("line", install_commands())
+def test_pip_is_told_where_our_packages_are(line: str) -> None:
+    """tests/dist runs these commands with an index of decoys."""
+    if re.search(r"raft|\./|\.whl|coordination|introducer", line):
+        assert f" -c {CONSTRAINTS} " in line
 
 
-@each_document
-def test_what_pip_installs_of_ours_is_all_here(document: Path) -> None:
-    """In no index is anything of ours: not a package, and not one that such a package needs."""
-    for line in commands(document):
-        if not re.search(r"\bpip install\b", line):
-            continue
-        given = installed(line)
-        for name, extras in given.items():
-            project = tomllib.loads((PROJECTS[name] / "pyproject.toml").read_text())["project"]
-            needed = [*project.get("dependencies", ())]
-            for extra in extras:
-                needed += project["optional-dependencies"][extra]
-            for need in map(Requirement, needed):
-                if need.name in PROJECTS:
-                    there = need.name in given and need.extras <= given[need.name]
-                    assert there, f"{need} is missing: {line}"
+def test_the_constraints_name_the_folder_of_each_package() -> None:
+    lines = (ROOT / CONSTRAINTS).read_text().splitlines()
+    assert {line for line in lines if not line.startswith("#")} == {
+        f"{name} @ file:{folder.relative_to(ROOT)}" for name, folder in OURS.items()
+    }
 
 
 def anchors(document: Path) -> set[str]:

@@ -1,4 +1,4 @@
-"""Each package can be built, installed and imported with only the dependencies that it declares."""
+"""Each package can be built and imported with only the dependencies that it declares."""
 
 import os
 import subprocess
@@ -13,15 +13,10 @@ from hatchling.builders.wheel import WheelBuilder
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
-from tools.dist.archives import import_name
+from tests.unit.test_documents import OURS, ROOT
 
-ROOT = Path(__file__).resolve().parents[2]
 PYODIDE = {"js", "pyodide", "pyodide_js", "_pyodide"}
-PROJECTS = {
-    path.parent.name: path.parent
-    for group in ("packages", "apps")
-    for path in sorted(ROOT.glob(f"{group}/*/pyproject.toml"))
-}
+PROJECTS = {name: folder for name, folder in OURS.items() if folder.parent.name != "examples"}
 
 IMPORT_ALL = """
 import importlib, pathlib, sys
@@ -35,7 +30,7 @@ for path in sorted(root.rglob("*.py")):
     try:
         importlib.import_module(".".join((name, *parts)))
     except ModuleNotFoundError as error:
-        if error.name.partition(".")[0] not in optional:
+        if not any(f"{error.name}.".startswith(f"{one}.") for one in optional):
             raise
 print(root)
 """
@@ -62,10 +57,11 @@ def wheels(tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
     }
 
 
-def install(wheel: Path, target: Path) -> None:
-    """Install `wheel` without its dependencies into `target`."""
-    pip = ("-m", "pip", "install", "--quiet", "--no-deps", "--no-compile", "--no-index")
-    run(*pip, "--target", target, wheel, cwd=target.parent)
+def import_name(name: str) -> str:
+    """Return the package that a distribution has: `wraft.core` for `wraft-core`."""
+    if name in PROJECTS and PROJECTS[name].parent.name == "apps":
+        return PROJECTS[name].name
+    return name.replace("-", ".")
 
 
 def declared(name: str, *, extras: bool = False) -> list[Requirement]:
@@ -101,14 +97,24 @@ def link(name: str, target: Path) -> None:
             path.symlink_to(Path(str(installed.locate_file(top))))
 
 
-@pytest.mark.parametrize("name", PROJECTS)
-def test_a_package_can_be_installed_and_imported_alone(
+@pytest.mark.parametrize("namespace", ["wraft", "wraft/transport", "wraft/storage"])
+def test_no_package_owns_a_namespace(namespace: str, wheels: dict[str, Path]) -> None:
+    """One such file hides all other packages of that namespace."""
+    file = f"{namespace}/__init__.py"
+    assert [*ROOT.glob(f"*/*/src/{file}")] == []
+    for wheel in wheels.values():
+        with ZipFile(wheel) as archive:
+            assert file not in archive.namelist()
+
+
+@pytest.mark.parametrize("name", sorted(PROJECTS.keys() - {"wraft"}))  # that one has no code
+def test_a_package_can_be_imported_alone(
     name: str, wheels: dict[str, Path], tmp_path: Path
 ) -> None:
     target, dependencies = tmp_path / "target", tmp_path / "dependencies"
     dependencies.mkdir()
-    install(wheels[name], target)
-    package = target / import_name(name)
+    ZipFile(wheels[name]).extractall(target)
+    package = target / import_name(name).replace(".", "/")
     assert (package / "py.typed").is_file()
 
     for needed in sorted(needed_by(name)):

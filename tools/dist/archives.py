@@ -16,13 +16,9 @@ from tools.dist.staging import repository, stage
 from tools.harness.repository import ROOT
 
 OUT: Final = ROOT / "build/dist"
+CONSTRAINTS: Final = "wraft-packages.txt"
 _STAMP: Final = ROOT / "build/dist.sha256"
 PACKAGES: Final = sorted(path.parent for path in ROOT.glob("packages/*/pyproject.toml"))
-
-
-def import_name(distribution: str) -> str:
-    """Return the package that one of our distributions has: `wraft.core` for `wraft-core`."""
-    return distribution.replace("-", ".")
 
 
 def build(say: Callable[[str], None] = print) -> Path:
@@ -47,8 +43,17 @@ def build(say: Callable[[str], None] = print) -> Path:
             )
             if done.returncode != 0:
                 sys.exit(f"{folder.name} cannot be built:\n{done.stdout}{done.stderr}")
+        (OUT / CONSTRAINTS).write_text(_constraints())
         _STAMP.write_text(digest)
     return OUT
+
+
+def _constraints() -> str:
+    """Return the file that tells pip where each wheel is, with the comments of the root's one."""
+    lines = [line for line in (ROOT / CONSTRAINTS).read_text().splitlines() if line.startswith("#")]
+    for wheel in sorted(OUT.glob("*.whl")):
+        lines.append(f"{wheel.name.partition('-')[0].replace('_', '-')} @ file:{wheel.name}")
+    return "\n".join(lines) + "\n"
 
 
 def _digest(folder: Path) -> str:

@@ -54,7 +54,7 @@ def _examine_introducer(url: str, network: Network) -> Iterator[Finding]:
     try:
         from wraft.node.doctor.connection.steps import go_all_steps  # noqa: PLC0415  loads slowly
     except ModuleNotFoundError as error:
-        advice = 'Run `pip install "wraft-transport-webrtc[native]"`.'
+        advice = "Install the extra `webrtc` of wraft: see docs/how_to/install.md."
         yield Finding("introducer", f"WebRTC needs {error.name}, which is not installed.", advice)
     else:
         address = address_with_token(url, network.read_token())

@@ -125,7 +125,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
             from wraft.transport.tcp.multicast_dns import SERVICE, MulticastDns  # noqa: PLC0415  an extra
         except ModuleNotFoundError as error:
             raise ModuleNotFoundError(
-                f"discover needs {error.name}: pip install 'wraft-transport-tcp[mdns]'",
+                f"discover needs {error.name}: install wraft[mdns], see docs/how_to/install.md",
                 name=error.name,
             ) from error
         return MulticastDns(

@@ -1,6 +1,6 @@
 """`NativeTransport`: the transport of a member in a process without a browser.
 
-It needs the extra: `pip install "wraft-transport-webrtc[native]"`.
+It needs the extra: `wraft-transport-webrtc[native]`.
 """
 
 import asyncio
@@ -20,7 +20,7 @@ try:
 except ModuleNotFoundError as error:
     missing = str(error.name).partition(".")[0]
     raise ModuleNotFoundError(
-        f"NativeTransport needs {missing}: pip install 'wraft-transport-webrtc[native]'",
+        f"NativeTransport needs {missing}: install wraft[webrtc], see docs/how_to/install.md",
         name=missing,
     ) from error
 
