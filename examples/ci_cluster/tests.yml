@@ -12,10 +12,9 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.13"
+      - run: pip install --upgrade pip
       - working-directory: wheels
-        run: |
-          pip install --upgrade pip
-          pip install -c wraft-packages.txt wraft pytest
+        run: pip install -c wraft-packages.txt wraft pytest
       - name: Start a cluster
         run: |
           wraft new --out cluster.key

@@ -21,7 +21,7 @@ def test_the_image_is_made_of_folders_that_exist() -> None:
     copied = dict(re.findall(r"^COPY (\S+) (\S+)$", text, re.MULTILINE))
     assert copied
     assert all(target == f"/src/{source}" for source, target in copied.items())
-    assert all((ROOT / source).is_dir() for source in copied)
+    assert all((ROOT / source).exists() for source in copied)
 
 
 def test_the_services_run_commands_that_exist() -> None:

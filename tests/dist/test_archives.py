@@ -47,7 +47,7 @@ def test_a_wheel_has_the_modules_and_the_licence(package: Path, archives: Path) 
         rest = {file.partition(".dist-info/")[2] for file in archive.namelist()} - {""}
     sources = {
         str(path.relative_to(package / "src"))
-        for path in (package / "src" / name).rglob("*")
+        for path in (package / "src").rglob("*")
         if path.is_file() and "__pycache__" not in path.parts
     }
     assert files == sources

@@ -1,10 +1,11 @@
 """Each package can be built and imported with only the dependencies that it declares."""
 
+import ast
 import os
 import subprocess
 import sys
 import tomllib
-from importlib.metadata import distribution
+from importlib.metadata import distribution, packages_distributions
 from pathlib import Path
 from zipfile import ZipFile
 
@@ -129,3 +130,27 @@ def test_a_package_can_be_imported_alone(
         path=f"{target}{os.pathsep}{dependencies}",
     )
     assert printed.strip() == str(package)
+
+
+def test_a_package_declares_what_it_imports() -> None:
+    """Also in functions, and also what another dependency happens to bring."""
+    owners = {top: set(map(canonicalize_name, of)) for top, of in packages_distributions().items()}
+    undeclared = set()
+    for name, folder in PROJECTS.items():
+        needs = [one.name for one in (*declared(name), *declared(name, extras=True))]
+        known = (*sys.stdlib_module_names, *PYODIDE, *map(import_name, [name, *needs]))
+        prefixes = tuple(f"{one}." for one in known)
+        for file in folder.glob("src/**/*.py"):
+            for node in ast.walk(ast.parse(file.read_text())):
+                if isinstance(node, ast.Import | ast.ImportFrom):
+                    base = f"{node.module}." if isinstance(node, ast.ImportFrom) else ""
+                    undeclared |= {
+                        (name, module)
+                        for module in (base + alias.name for alias in node.names)
+                        if not f"{module}.".startswith(prefixes)
+                        and (
+                            module.startswith("wraft.")
+                            or owners.get(module.partition(".")[0], set()).isdisjoint(needs)
+                        )
+                    }
+    assert undeclared == set()

@@ -20,9 +20,9 @@ from typing import Final, Generic, Literal, Self, TypeVar
 
 import msgspec
 
-from wraft import introducer
 from wraft.core import Config, InvalidConfig, Node, NodeId, NoLeader, Role, State, Status
 from wraft.core.checks import check_number, check_type
+from wraft.introducer import serve as serve_introducer
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network
 from wraft.node.testing.partitions import PartitionedTransport, Partitions
@@ -86,7 +86,7 @@ class Cluster(Generic[Command, Result]):
         self._directory = Path(directory)
         self._size = size
         self._config = msgspec.structs.replace(config or Config(), target_size=size)
-        self._server = introducer.serve() if transport == "webrtc" else None
+        self._server = serve_introducer() if transport == "webrtc" else None
         self._addresses: dict[int, str] = {}
         """Where each member that uses TCP has listened last."""
         self._partitions = Partitions()

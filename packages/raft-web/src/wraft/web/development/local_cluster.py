@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Final, NamedTuple, TypeVar
 
-from wraft import introducer
+from wraft.introducer import serve
 from wraft.web.builder.serve import SiteServer
 from wraft.web.page.settings import site_json
 
@@ -75,7 +75,7 @@ def _listen(make_server: Callable[[int], AnyServer], port: int) -> AnyServer:
 async def _start_introducer(stack: AsyncExitStack, port: int) -> int:
     """Start it on this port if it is free, as windows of the last time try to reach it there."""
     try:
-        server = await stack.enter_async_context(introducer.serve(HOST, port))
+        server = await stack.enter_async_context(serve(HOST, port))
     except OSError:
-        server = await stack.enter_async_context(introducer.serve(HOST, 0))
+        server = await stack.enter_async_context(serve(HOST, 0))
     return server.port
