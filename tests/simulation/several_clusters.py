@@ -23,7 +23,7 @@ from wraft.core.driver import admin
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
-from wraft.core.errors import CallerError
+from wraft.core.errors import RaftError
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import first_record, restore
 from wraft.core.state_machine.keyvalue import KeyValue, Put
@@ -194,7 +194,7 @@ class World:
             if not isinstance(answer, Exception):
                 self.with_data.add(own_header(driver.raft).cluster_id)
 
-        with suppress(CallerError):
+        with suppress(RaftError):
             driver.submit(PUT, 3.0, done)
 
     def choose_at(self, time: float) -> None:
@@ -211,7 +211,7 @@ class World:
         others = sorted({item.cluster for item in driver.peer_headers.other_clusters.values()})
         try:
             admin.replace_cluster(driver, self.rng.choice(others), 5.0, self.count_answer)
-        except CallerError:
+        except RaftError:
             return
         self.counts["chosen"] += 1
 

@@ -18,7 +18,7 @@ from pyodide.ffi import create_proxy, to_js
 from todo.page import TodoPage
 from todo.state import Command, Result, TodoState
 from todo.writes import refusal
-from wraft.core.errors import CommandFailed, RaftError, SessionExpired
+from wraft.core.errors import CommandFailed, OutcomeUnknown, RaftError
 from wraft.web.app import Person
 from wraft.web.page.urls import parse_fragment
 
@@ -128,7 +128,7 @@ class Harness:
     def lose(self) -> None:
         """Refuse the changes that wait with an unknown outcome, and apply later ones at once."""
         self.member.holding = False
-        self.member.end_waiting(SessionExpired("nobody knows"))
+        self.member.end_waiting(OutcomeUnknown("nobody knows"))
 
     def proposed(self) -> str:
         """The proposals of this window, as JSON."""

@@ -16,11 +16,11 @@ from wraft.core import blocking
 from wraft.core.blocking import BlockingNode, NodeThread
 from wraft.core.errors import (
     CommandFailed,
-    MessageTooLarge,
     NoLeader,
     RaftError,
     Stopped,
     StoppedMeanwhile,
+    TooLarge,
     WrongThread,
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -179,7 +179,7 @@ def test_the_end_of_the_event_loop_cancels_a_call() -> None:
 
 
 async def test_another_thread_can_send_a_message(node: Node[int, int]) -> None:
-    with pytest.raises(MessageTooLarge):
+    with pytest.raises(TooLarge):
         await run_sync(node.blocking().send_message, b"x" * 100_000)
 
 

@@ -7,12 +7,11 @@ from wraft.core.errors import (
     ClusterVersionTooLow,
     InvalidConfig,
     InvalidState,
-    MessageTooLarge,
     NoLeader,
     Overloaded,
-    ProposalTooLarge,
     RaftError,
     Superseded,
+    TooLarge,
 )
 
 
@@ -46,8 +45,7 @@ def test_the_documented_tree_is_that_of_the_classes() -> None:
     "error,builtin",
     [
         (InvalidConfig, ValueError),
-        (ProposalTooLarge, ValueError),
-        (MessageTooLarge, ValueError),
+        (TooLarge, ValueError),
         (InvalidState, TypeError),
     ],
 )
@@ -58,12 +56,7 @@ def test_wrong_arguments_raise_builtin_errors_too(
 
 
 def test_messages_name_values_and_limits() -> None:
-    too_large = ProposalTooLarge(300, 256)
-    assert (too_large.size, too_large.limit) == (300, 256)
-    assert str(too_large) == "the command has 300 bytes, but max_proposal_bytes is 256"
-    overloaded = Overloaded("proposals", 16)
-    assert (overloaded.what, overloaded.limit) == ("proposals", 16)
-    assert "too many proposals are pending, the limit is 16" in str(overloaded)
+    assert "too many proposals are pending, the limit is 16" in str(Overloaded("proposals", 16))
     assert "new id" in str(Superseded())
 
 
@@ -79,12 +72,3 @@ def test_a_command_that_is_too_new_says_what_to_update() -> None:
     assert "uses version 1: update b (version 1)" in str(error)
     assert "try again, or upgrade the state" in str(ClusterVersionTooLow(2, 1, {"a": 2}))
     assert "the leader cannot read this command" in str(ClusterVersionTooLow(0, 0, {"a": 0}))
-
-
-def test_a_message_that_is_too_large_has_its_size_and_the_limit() -> None:
-    error = MessageTooLarge(17, 16)
-    assert (error.size, error.limit, str(error)) == (
-        17,
-        16,
-        "the message has 17 bytes, but the limit is 16",
-    )

@@ -23,14 +23,13 @@ from tests.unit.core.cluster import (
     three,
 )
 from wraft.core.errors import (
-    ConfigurationRefused,
     InvalidConfig,
     NoLeader,
+    OperationRefused,
     OutcomeUnknown,
     Removed,
     Stopped,
     StorageFailed,
-    TransferRefused,
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
@@ -113,11 +112,11 @@ async def test_a_smaller_cluster_stays_smaller_until_its_target_size_is_raised()
 
 async def test_refused_changes() -> None:
     async with member(config=replace(QUICK, catch_up_timeout=0.2), bootstrap=True) as node:
-        with pytest.raises(ConfigurationRefused, match="not a member of this cluster"):
+        with pytest.raises(OperationRefused, match="not a member of this cluster"):
             await node.admin.change_members(remove=["x"])
-        with pytest.raises(ConfigurationRefused, match="expected index 9"):
+        with pytest.raises(OperationRefused, match="expected index 9"):
             await node.admin.change_members(learn=[B], expected_index=9)
-        with pytest.raises(ConfigurationRefused, match="x did not catch up within"):
+        with pytest.raises(OperationRefused, match="x did not catch up within"):
             await node.admin.change_members(add=["x"])
         assert node.status().voters == (A,)
     with pytest.raises(Stopped):
@@ -183,10 +182,10 @@ async def test_any_member_can_transfer_the_leadership() -> None:
 
 async def test_refused_transfers() -> None:
     async with four() as members:
-        with pytest.raises(TransferRefused, match="is not a voter"):
+        with pytest.raises(OperationRefused, match="is not a voter"):
             await members[1].admin.transfer_leadership(D)
     async with member(bootstrap=True) as alone:
-        with pytest.raises(TransferRefused, match="no other voter is connected"):
+        with pytest.raises(OperationRefused, match="no other voter is connected"):
             await alone.admin.transfer_leadership()
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from tests.unit.core.cluster import A, B, C, Member, eventually, items, member, three
-from wraft.core.errors import ClusterReplaced, ConfigurationRefused, InvalidConfig
+from wraft.core.errors import InvalidConfig, OperationRefused, Removed
 from wraft.core.journal.recovery import recover_from_survivor
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
@@ -80,13 +80,13 @@ async def test_one_cluster_goes_on_in_place_of_the_other_one() -> None:
     async with member(A, network=network, bootstrap=True) as one:
         async with member(B, network=network, bootstrap=True) as other:
             await stay_separate(network, one, other)
-            with pytest.raises(ConfigurationRefused, match="no member of a cluster nowhere"):
+            with pytest.raises(OperationRefused, match="no member of a cluster nowhere"):
                 await one.admin.replace_cluster("nowhere")
             with pytest.raises(InvalidConfig, match="cluster is 7"):
                 await one.admin.replace_cluster(7)  # type: ignore[arg-type]
             await one.admin.replace_cluster(other.status().cluster)
             await eventually(lambda: other.status().replaced_by == one.status().cluster)
-            with pytest.raises(ClusterReplaced):
+            with pytest.raises(Removed, match="goes on in place of"):
                 await other.propose(Put("x", "too late"))
             assert items(other)["x"] == "other", "it can still be read"
         async with member(C, network=network) as new:

@@ -16,7 +16,7 @@ from tests.unit.core.cluster import (
     three,
 )
 from wraft.core.config import Config
-from wraft.core.errors import InvalidConfig, MessageTooLarge, Stopped
+from wraft.core.errors import InvalidConfig, Stopped, TooLarge
 from wraft.core.memory import MemoryNetwork
 
 LEARNERS = ["d" * 16, "e" * 16]
@@ -83,7 +83,7 @@ async def test_a_wrong_call_sends_nothing() -> None:
         node.send_message(b"x")
     async with node:
         node.send_message(b"nobody is here")
-        with pytest.raises(MessageTooLarge, match=r"16385 bytes.* 16384"):
+        with pytest.raises(TooLarge, match=r"16385 bytes.* 16384"):
             node.send_message(b"x" * 16385)
         with pytest.raises(InvalidConfig, match="must be bytes"):
             node.send_message("text")  # type: ignore[arg-type]

@@ -14,7 +14,7 @@ from wraft.core.config import Config
 from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
-    ConfigurationRefused,
+    OperationRefused,
     OutcomeUnknown,
     StateFailed,
 )
@@ -208,7 +208,7 @@ async def test_an_operator_decides_when_the_cluster_uses_a_new_version() -> None
     async with running(Old, Config(**asdict(QUICK) | {"manual_upgrade": True})) as cluster:
         for name in (A, B):
             await cluster.start(name, New())
-        with pytest.raises(ConfigurationRefused, match=f"first update {C}"):
+        with pytest.raises(OperationRefused, match=f"first update {C}"):
             await cluster.nodes[B].admin.upgrade_state()
         await cluster.start(C, New())
         with pytest.raises(ClusterVersionTooLow, match="all members are updated"):

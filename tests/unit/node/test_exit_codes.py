@@ -10,7 +10,6 @@ from wraft.node.errors import ExitCode, exit_code_of
     "error, code",
     [
         (errors.OutcomeUnknown(""), ExitCode.OUTCOME_UNKNOWN),
-        (errors.SessionExpired(""), ExitCode.OUTCOME_UNKNOWN),
         (errors.StorageFailed(""), ExitCode.OUTCOME_UNKNOWN),
         (errors.StateFailed(""), ExitCode.FAILED),
         (errors.NoLeader(""), ExitCode.NO_LEADER),

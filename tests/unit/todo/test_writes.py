@@ -31,11 +31,11 @@ from todo.writes import (
     refusal,
     restores,
 )
-from wraft.core.errors import ClusterVersionTooLow, CommandFailed, RaftError, SessionExpired
+from wraft.core.errors import ClusterVersionTooLow, CommandFailed, OutcomeUnknown, RaftError
 from wraft.web.app import Person
 
 A, B, C = "000000000000000a", "000000000000000b", "000000000000000c"
-EXPIRED = SessionExpired("nobody knows")
+EXPIRED = OutcomeUnknown("nobody knows")
 
 
 class Change:

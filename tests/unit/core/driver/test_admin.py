@@ -10,7 +10,7 @@ from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import HeaderReceived, PeersChanged
 from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.driver import admin
-from wraft.core.errors import ConfigurationRefused, NoLeader, Stopped, TransferRefused
+from wraft.core.errors import NoLeader, OperationRefused, Stopped
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
     DONE,
@@ -65,7 +65,7 @@ def test_another_cluster_is_replaced_with_a_higher_precedence_than_it_has() -> N
 @pytest.mark.parametrize("cluster, reason", [("c1", "in the cluster c1 itself"), ("c3", "no mem")])
 def test_only_a_cluster_that_is_seen_can_be_replaced(cluster: str, reason: str) -> None:
     rig = with_other_cluster(0)
-    with pytest.raises(ConfigurationRefused, match=reason):
+    with pytest.raises(OperationRefused, match=reason):
         admin.replace_cluster(rig.driver, cluster, 10.0, lambda _: None)
 
 
@@ -126,5 +126,5 @@ def test_without_a_cluster_an_error_says_how_to_start_one() -> None:
     rig.raft.expected_bootstrap = ExpectedBootstrap(3, "c1")
     assert "waits for 2 more to start a cluster of 3" in str(admin.add_advice(rig.driver, error))
     assert admin.add_advice(Rig("abc").driver, error) is error
-    other = TransferRefused("too slow")
+    other = OperationRefused("too slow")
     assert admin.add_advice(Rig("").driver, other) is other

@@ -9,15 +9,14 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.errors import (
-    ClusterReplaced,
     NoLeader,
     OutcomeUnknown,
     Overloaded,
-    ProposalTooLarge,
     RaftError,
     Removed,
     Stopped,
     Superseded,
+    TooLarge,
 )
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome, decode_session_commands
@@ -131,7 +130,7 @@ def test_a_forgotten_proposal_has_no_answer() -> None:
 def test_a_proposal_can_be_too_large() -> None:
     rig = Rig("abc", config=Config(max_proposal_bytes=100))
     rig.driver.submit(bytes(100 - SESSION_OVERHEAD), 1.0, lambda _: None)
-    with pytest.raises(ProposalTooLarge, match="has 101 bytes"):
+    with pytest.raises(TooLarge, match="has 101 bytes"):
         rig.driver.submit(bytes(101 - SESSION_OVERHEAD), 1.0, lambda _: None)
 
 
@@ -341,6 +340,6 @@ def test_messages_of_another_cluster_are_ignored() -> None:
 def test_a_member_whose_cluster_was_replaced_says_so() -> None:
     rig = alone()
     rig.raft.removed, rig.raft.replaced_by = True, "c2"
-    rig.driver.halt(ClusterReplaced("another cluster goes on"))
-    with pytest.raises(ClusterReplaced, match="another cluster goes on"):
+    rig.driver.halt(Removed("another cluster goes on"))
+    with pytest.raises(Removed, match="another cluster goes on"):
         rig.submit()

@@ -11,8 +11,8 @@ from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
     Overloaded,
-    ProposalTooLarge,
     StorageFailed,
+    TooLarge,
 )
 from wraft.core.state_machine.sessions import decode_session_commands
 from wraft.core.wire.messages import NOT_LEADER, TOO_NEW, Answer, StateVersions, encode_versions
@@ -206,7 +206,7 @@ def test_an_exception_of_a_callback_is_logged(caplog: pytest.LogCaptureFixture) 
 
 def test_the_queue_is_limited() -> None:
     rig = QueueRig(Config(max_inbox=1, max_proposal_bytes=1000))
-    with pytest.raises(ProposalTooLarge):
+    with pytest.raises(TooLarge):
         rig.add("a" * 1000)
     rig.add("a")
     with pytest.raises(Overloaded):

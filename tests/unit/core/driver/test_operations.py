@@ -7,12 +7,11 @@ import pytest
 from wraft.core.consensus.effects import OperationRequested
 from wraft.core.driver.operations import Operations
 from wraft.core.errors import (
-    ConfigurationRefused,
     NoLeader,
+    OperationRefused,
     OutcomeUnknown,
     RaftError,
     Stopped,
-    TransferRefused,
 )
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import (
@@ -100,7 +99,7 @@ def test_a_successful_change_returns_the_index_of_the_configuration() -> None:
 def test_a_refused_change_has_the_leaders_reason() -> None:
     client = Client().change()
     client.reply(1, REFUSED, "not allowed")
-    client.expect_error(ConfigurationRefused, "not allowed")
+    client.expect_error(OperationRefused, "not allowed")
 
 
 def test_without_an_answer_a_change_is_requested_again_under_the_same_name() -> None:
@@ -124,7 +123,7 @@ def test_a_temporary_refusal_is_retried_soon() -> None:
     assert client.operations.due(0.6) == [client.changing(2)]
 
 
-@pytest.mark.parametrize("status,error", [(NO_LEADER, NoLeader), (TRY_AGAIN, ConfigurationRefused)])
+@pytest.mark.parametrize("status,error", [(NO_LEADER, NoLeader), (TRY_AGAIN, OperationRefused)])
 def test_after_the_timeout_a_change_that_reached_no_log_was_certainly_not_made(
     status: OperationStatus, error: type[RaftError]
 ) -> None:
@@ -141,7 +140,7 @@ def test_after_another_change_it_is_requested_again_based_on_that_one() -> None:
 def test_a_change_of_an_expected_configuration_is_not_repeated_after_another_one() -> None:
     client = Client().change(expected_index=5)
     assert client.reply(1, STALE, "another change came first") == []
-    client.expect_error(ConfigurationRefused, "another change came first")
+    client.expect_error(OperationRefused, "another change came first")
 
 
 def test_if_an_earlier_attempt_may_have_succeeded_the_outcome_is_unknown() -> None:
@@ -191,8 +190,8 @@ def test_a_transfer_to_any_member_succeeds_when_another_one_leads(leader: NodeId
 def test_a_failed_transfer_says_why() -> None:
     refused = Client().transfer("c", "a")
     refused.reply(1, REFUSED, "not a voter")
-    refused.expect_error(TransferRefused, "not a voter")
-    Client().transfer("c", "a").expect_error(TransferRefused, "a is still the leader")
+    refused.expect_error(OperationRefused, "not a voter")
+    Client().transfer("c", "a").expect_error(OperationRefused, "a is still the leader")
     Client().transfer("c", None).expect_error(NoLeader)
 
 

@@ -9,7 +9,7 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.driver.peer_headers import OtherCluster
-from wraft.core.errors import ClusterReplaced
+from wraft.core.errors import Removed
 from wraft.core.wire.codec import decode_header, encode_message
 from wraft.core.wire.messages import (
     UNNAMED,
@@ -121,7 +121,7 @@ def test_a_member_of_a_replaced_cluster_that_connects_is_told_and_stops() -> Non
     assert other.driver.problem is None
     other.deliver("x", replace(removal, replaced_clusters=("c1",), precedence=1), Header("c2"))
     assert "the cluster c2 goes on in place of" in str(other.driver.problem)
-    with pytest.raises(ClusterReplaced, match="the cluster c2 goes on"):
+    with pytest.raises(Removed, match="the cluster c2 goes on"):
         other.submit()
 
 

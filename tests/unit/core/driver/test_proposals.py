@@ -15,7 +15,6 @@ from wraft.core.errors import (
     OutcomeUnknown,
     Overloaded,
     RaftError,
-    SessionExpired,
     Stopped,
 )
 from wraft.core.state_machine.sessions import Outcome, SessionCommands, decode_session_commands
@@ -209,7 +208,7 @@ def test_after_a_snapshot_nobody_knows_whether_an_expired_batch_was_applied() ->
     after = client.propose()
     for proposed in (before, after):
         client.proposals.on_applied(proposed.request, [Outcome(EXPIRED, b"")], proposed.data, 9)
-    assert client.errors(before.request, after.request) == [SessionExpired]
+    assert client.errors(before.request, after.request) == [OutcomeUnknown]
 
 
 # --- retries ------------------------------------------------------------------------------------

@@ -10,7 +10,7 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot, decode_snapshot
 from wraft.core.consensus.snapshot_chunks import prepare_snapshot
-from wraft.core.errors import SessionExpired
+from wraft.core.errors import OutcomeUnknown
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome, decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
@@ -85,7 +85,7 @@ def test_the_leaders_snapshot_replaces_the_state() -> None:
     assert rig.state.items == {"k": "v"}
     assert rig.to("b") == [AppendReply(1, True, 9)]
     rig.deliver("b", AppendEntries(1, 9, 1, 10, (entry(10, 1, forward.proposals[0].data),)))
-    assert [type(answer) for answer in answers] == [SessionExpired]
+    assert [type(answer) for answer in answers] == [OutcomeUnknown]
 
 
 def test_an_expired_proposal_is_proposed_again_and_applied_once() -> None:

@@ -6,7 +6,7 @@ from tests.unit.core.support import entry
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot
 from wraft.core.consensus.snapshot_chunks import prepare_snapshot
-from wraft.core.errors import SessionExpired
+from wraft.core.errors import OutcomeUnknown
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
@@ -132,7 +132,7 @@ def test_after_a_snapshot_nobody_knows_what_an_expired_session_had_applied() -> 
     size = len(image.payload)
     rig.deliver("b", InstallSnapshot(1, 9, 1, size, image.digest, 0, image.payload))
     rig.deliver("b", AppendEntries(1, 9, 1, 10, (entry(10, 1, batch.data),)))
-    assert [type(result) for result in client.results] == [SessionExpired]
+    assert [type(result) for result in client.results] == [OutcomeUnknown]
 
 
 def test_without_a_snapshot_an_expired_command_was_not_applied() -> None:

@@ -10,7 +10,7 @@ from tests.unit.core.cluster import A, B, C, eventually, items, member, three
 from tests.unit.core.storages import LossyStorage
 from tests.unit.core.support import configured
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.errors import JournalDamaged, RecoveryRefused, StorageFailed, WrongJournal
+from wraft.core.errors import JournalDamaged, OperationRefused, StorageFailed, WrongJournal
 from wraft.core.journal.records import bootstrap_record, first_record
 from wraft.core.journal.recovery import Recovery, recover_from_survivor, survey
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -91,7 +91,7 @@ async def test_the_survivor_keeps_its_data_and_new_members_join(
 
 async def test_a_recovery_must_be_confirmed() -> None:
     storage = stored(journal(Configuration.of([A, B])))
-    with pytest.raises(RecoveryRefused, match="others_are_gone_for_ever=True"):
+    with pytest.raises(OperationRefused, match="others_are_gone_for_ever=True"):
         await recover_from_survivor(storage, A, others_are_gone_for_ever=False)
     assert len(storage.records) == 3
 
@@ -107,7 +107,7 @@ async def test_a_recovery_must_be_confirmed() -> None:
 )
 async def test_without_need_or_right_nothing_is_changed(records: list[bytes], error: str) -> None:
     storage = stored(list(records))
-    with pytest.raises(RecoveryRefused, match=error):
+    with pytest.raises(OperationRefused, match=error):
         await recover(storage, A)
     assert storage.records == records
 

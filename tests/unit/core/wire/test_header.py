@@ -3,7 +3,7 @@
 import msgspec
 import pytest
 
-from wraft.core.errors import MalformedMessage, PeerError, UnsupportedVersion
+from wraft.core.errors import MalformedMessage, RaftError, UnsupportedVersion
 from wraft.core.wire.codec import (
     decode_header,
     decode_message,
@@ -49,7 +49,7 @@ def test_fields_of_a_later_version_are_ignored() -> None:
     ],
 )
 def test_an_unreadable_header_is_an_error(
-    payload: bytes, error: type[PeerError], reason: str
+    payload: bytes, error: type[RaftError], reason: str
 ) -> None:
     with pytest.raises(error, match=reason):
         decode_header(payload)

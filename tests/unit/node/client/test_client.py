@@ -15,7 +15,7 @@ from tests.unit.node.client.memory_links import MemoryConnector
 from tests.unit.transport.tcp.authority import Authority
 from tests.unit.transport.tcp.ports import free_ports
 from wraft.coordination import BlockingCluster, Cluster, Coordination, Entry, NamedStates
-from wraft.core import CommandFailed, NoLeader, ProposalTooLarge, StateFailed, Stopped
+from wraft.core import CommandFailed, NoLeader, StateFailed, Stopped, TooLarge
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import MAX_CLIENTS
 from wraft.node import Client, ClientRefused, Member, NotConnected
@@ -212,7 +212,7 @@ async def test_without_a_member_calls_say_so() -> None:
 
 async def test_a_large_value_is_refused_before_it_is_sent() -> None:
     async with cluster() as members, members.client() as client:
-        with pytest.raises(ProposalTooLarge):
+        with pytest.raises(TooLarge):
             await Cluster(client).put("k", "v" * 2**20)
         assert await Cluster(client).get("k") is None
 

@@ -189,7 +189,7 @@ async def test_members_and_the_leader_can_be_changed(tmp_path: Path) -> None:
             await result(handler, ChangeMembers(30, remove=(a.node_id,)))
             assert c.node.status().tombstones == (a.node_id,)
         failed = await failure(handler, ChangeMembers(30, remove=("0" * 16,)))
-        assert failed.error == "ConfigurationRefused"
+        assert failed.error == "OperationRefused"
         assert "there is no member 0000000000000000" in failed.message
 
 

@@ -6,7 +6,7 @@ import pytest
 
 from tests.unit.statuses import make_status
 from wraft.core import Admin
-from wraft.core.errors import ConfigurationRefused, NoLeader, OutcomeUnknown, RaftError
+from wraft.core.errors import NoLeader, OperationRefused, OutcomeUnknown, RaftError
 from wraft.web.administration.membership import (
     MemberAction,
     change_member,
@@ -104,7 +104,7 @@ async def test_a_change_is_made_and_reported(
 @pytest.mark.parametrize(
     "error, text",
     [
-        (ConfigurationRefused("x is too slow"), "Nothing was changed: x is too slow."),
+        (OperationRefused("x is too slow"), "Nothing was changed: x is too slow."),
         (NoLeader("none"), "too few devices are here"),
         (OutcomeUnknown("late"), "may be done or not"),
     ],

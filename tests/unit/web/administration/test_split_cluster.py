@@ -37,7 +37,7 @@ def test_the_question_names_the_windows_that_lose_their_data() -> None:
     [
         (errors.OutcomeUnknown("late"), "No answer came in time."),
         (errors.NoLeader("none"), "too few devices with this version are here"),
-        (errors.ConfigurationRefused("not connected"), "open a device with the other version"),
+        (errors.OperationRefused("not connected"), "open a device with the other version"),
         (errors.Stopped("it has stopped"), "Nothing was changed: it has stopped."),
     ],
 )

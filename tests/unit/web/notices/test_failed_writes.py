@@ -10,8 +10,8 @@ from wraft.web.notices.errors import failed_write
     "error, text",
     [
         (errors.Overloaded("inputs", 5), "not saved: too many changes are waiting."),
-        (errors.SessionExpired("expired"), "nobody knows whether it was saved."),
-        (errors.ProposalTooLarge(9, 5), "it is too large: the command has 9 bytes"),
+        (errors.OutcomeUnknown("expired"), "nobody knows whether it was saved."),
+        (errors.TooLarge("the command has 9 bytes"), "it is too large: the command has 9 bytes"),
         (
             errors.CommandFailed("no such item."),
             "was refused, so nothing has changed: no such item.",

@@ -30,11 +30,11 @@ from wraft.core import (
     InvariantBroken,
     NoLeader,
     Overloaded,
-    ProposalTooLarge,
     RaftError,
     StateFailed,
     Stopped,
     StorageFailed,
+    TooLarge,
 )
 
 SLICE: Final = 0.016
@@ -49,7 +49,7 @@ DRAIN: Final = 2.0
 SPARSE_FROM: Final = 64
 """With so many outstanding operations the history starts with a sample of one in 16."""
 
-_REFUSED: Final = (NoLeader, Overloaded, ProposalTooLarge, CommandFailed)
+_REFUSED: Final = (NoLeader, Overloaded, TooLarge, CommandFailed)
 """After these errors a write has no effect and never will."""
 
 _FATAL: Final = (Stopped, StorageFailed, StateFailed, InvariantBroken)

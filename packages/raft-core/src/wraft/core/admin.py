@@ -63,7 +63,7 @@ class Admin:
         :param expected_index: refuse the change if ``Status.configuration_index`` is another by
             then. Without it, a change is still refused after one that this member does not know
         :param timeout: in seconds; the default is ``Config.change_timeout``
-        :raises ConfigurationRefused: not allowed, or a new voter was too slow; no voter was changed
+        :raises OperationRefused: not allowed, or a new voter was too slow; no voter was changed
         :raises NoLeader: no leader was found in time; nothing was changed
         :raises OutcomeUnknown: no answer in time. Look at ``Node.status`` before you try again
         :raises StoppedMeanwhile: this member stopped before the answer; likewise
@@ -110,7 +110,7 @@ class Admin:
 
         Two clusters can have started in one network, or two survivors of a lost majority were both
         chosen. They ignore each other: see ``Status.other_clusters``. After this call the members
-        of the other cluster stop with ``ClusterReplaced``, also those that connect later. Start
+        of the other cluster stop with ``Removed``, also those that connect later. Start
         them with empty storages and new ids: they join this cluster. It gets none of their data.
 
         Any member of the cluster that goes on can request this. If both clusters are chosen at the
@@ -118,7 +118,7 @@ class Admin:
 
         :param cluster: the id of the other cluster, from ``Status.other_clusters``
         :param timeout: in seconds; the default is ``Config.change_timeout``
-        :raises ConfigurationRefused: no member of such a cluster is connected to this one
+        :raises OperationRefused: no member of such a cluster is connected to this one
         :raises NoLeader: no leader was found in time; nothing was changed
         :raises OutcomeUnknown: no answer in time. You can repeat the request
         :raises Stopped: this member does not run. If it stopped meanwhile, the outcome is unknown
@@ -143,7 +143,7 @@ class Admin:
         undone. Returns the index of the configuration with the version.
 
         :param timeout: in seconds; the default is ``Config.change_timeout``
-        :raises ConfigurationRefused: a member must be updated first; the message names it
+        :raises OperationRefused: a member must be updated first; the message names it
         :raises NoLeader, OutcomeUnknown, Stopped: see ``change_members``
         """
         seconds = self._config.change_timeout if timeout is None else timeout
@@ -166,7 +166,7 @@ class Admin:
 
         :param to: a voter; None: the one that is most up to date
         :param timeout: in seconds; the default is ``Config.propose_timeout``
-        :raises TransferRefused: ``to`` is not a voter, not connected or too slow
+        :raises OperationRefused: ``to`` is not a voter, not connected or too slow
         :raises NoLeader: no leader was found in time
         :raises Stopped: this member does not run
         :raises InvalidConfig: ``to`` is not an id

@@ -1,31 +1,24 @@
 """All errors of this package.
 
 RaftError
-|-- CallerError                the call was wrong, or cannot be served now
-|   |-- InvalidConfig          an argument or setting has a wrong type or value
-|   |-- WrongThread            a node was called from another thread or event loop
-|   |-- InvalidState           the State cannot be used, for example without annotations
-|   |-- ProposalTooLarge       the command is larger than allowed
-|   |-- MessageTooLarge        the data of a message is larger than allowed
-|   |-- Overloaded             too much is pending; try again later
-|   |-- CommandFailed          State.apply raised an exception for this command
-|   |-- ConfigurationRefused   a change of members was refused
-|   |-- TransferRefused        a transfer of leadership was refused or failed
-|   |-- RecoveryRefused        there is nothing to recover, or it was not confirmed
-|   |-- StateFailed            this member cannot apply an entry, so it answers no reads
-|   |-- ClusterVersionTooLow   a member must be updated before the cluster can take this command
-|   |-- NoLeader               no leader was found in time; nothing was done
-|   |-- OutcomeUnknown         no answer in time: the command may be applied or not
-|   |   |-- SessionExpired     as above, because the client's session has expired
-|   |   `-- StoppedMeanwhile   as above, because the member stopped. Also a Stopped
-|   `-- Stopped                the member does not run
-|       |-- Removed            it was removed from the cluster
-|       |   `-- ClusterReplaced  another cluster goes on in place of its cluster
-|       `-- Superseded         a newer incarnation runs from a clone of its journal
-|-- PeerError                  a peer sent an invalid message, which was dropped
-|   |-- MalformedMessage       it cannot be decoded
-|   `-- UnsupportedVersion     a later version wrote it. Also a StorageError, for journals
+|-- InvalidConfig              an argument or setting has a wrong type or value
+|-- InvalidState               the State cannot be used, for example without annotations
+|-- WrongThread                a node was called from another thread or event loop
+|-- TooLarge                   a command or a message is larger than allowed
+|-- Overloaded                 too much is pending; try again later
+|-- NoLeader                   no leader was found in time; nothing was done
+|-- OperationRefused           an operator's request was refused
+|-- ClusterVersionTooLow       a member must be updated before the cluster can take this command
+|-- CommandFailed              State.apply raised an exception for this command
+|-- StateFailed                this member cannot apply an entry, so it answers no reads
+|-- OutcomeUnknown             the command may be applied or not
+|   `-- StoppedMeanwhile       as above, because the member stopped. Also a Stopped
+|-- Stopped                    the member does not run
+|   |-- Removed                it was removed, or another cluster goes on in place of its cluster
+|   `-- Superseded             a newer incarnation runs from a clone of its journal
+|-- MalformedMessage           a peer's message cannot be decoded, and was dropped
 |-- StorageError               the journal cannot be used or written; the member stops
+|   |-- UnsupportedVersion     a later version wrote it. Also for snapshots and peers' messages
 |   |-- JournalDamaged         a record is damaged or missing
 |   |-- WrongJournal           the journal belongs to another member or cluster
 |   |-- StorageInUse           another process or tab has the journal open
@@ -42,75 +35,51 @@ class RaftError(Exception):
     """The base of all errors of wraft-core."""
 
 
-class CallerError(RaftError):
-    """The call was wrong, or cannot be served now."""
-
-
-class InvalidConfig(CallerError, ValueError):
+class InvalidConfig(RaftError, ValueError):
     """An argument or setting has a wrong type or value. The message says what is allowed."""
 
 
-class WrongThread(CallerError, RuntimeError):
+class WrongThread(RaftError, RuntimeError):
     """A node was called from another thread or event loop. Nothing was done.
 
     Other threads can use ``Node.blocking``.
     """
 
 
-class InvalidState(CallerError, TypeError):
+class InvalidState(RaftError, TypeError):
     """The State cannot be used. The message says what to change."""
 
 
-class ProposalTooLarge(CallerError, ValueError):
-    """The encoded command is larger than ``Config.max_proposal_bytes``. It was not proposed."""
+class TooLarge(RaftError, ValueError):
+    """A command or a message is too large. It was not proposed or sent.
 
-    def __init__(self, size: int, limit: int) -> None:
-        super().__init__(f"the command has {size} bytes, but max_proposal_bytes is {limit}")
-        self.size = size
-        self.limit = limit
+    See ``Config.max_proposal_bytes`` and ``Node.send_message``.
+    """
 
 
-class MessageTooLarge(CallerError, ValueError):
-    """The data for ``Node.send_message`` is too large. It was not sent."""
-
-    def __init__(self, size: int, limit: int) -> None:
-        super().__init__(f"the message has {size} bytes, but the limit is {limit}")
-        self.size = size
-        self.limit = limit
-
-
-class Overloaded(CallerError):
+class Overloaded(RaftError):
     """Too much is pending, so nothing was done. Try again after earlier requests have ended."""
 
     def __init__(self, what: str, limit: int) -> None:
         super().__init__(f"too many {what} are pending, the limit is {limit}: try again later")
-        self.what = what
-        self.limit = limit
 
 
-class CommandFailed(CallerError):
+class CommandFailed(RaftError):
     """``State.apply`` raised an exception for this command, on every member.
 
     The message contains it. Also raised if the result has another type than ``apply`` says.
     """
 
 
-class ConfigurationRefused(CallerError):
-    """The change of members was refused. The message says why.
+class OperationRefused(RaftError):
+    """An operator's request was refused: see ``Admin`` and ``force_new_cluster``.
 
-    No voter was changed. There may be new learners, if they could not catch up in time.
+    The message says why. The voters and the leader are the same as before. A change of members may
+    leave new learners, if they could not catch up in time.
     """
 
 
-class TransferRefused(CallerError):
-    """The leadership was not transferred. The message says why. You can try again."""
-
-
-class RecoveryRefused(CallerError):
-    """The cluster was not recovered from a survivor. The message says why. Nothing was changed."""
-
-
-class ClusterVersionTooLow(CallerError):
+class ClusterVersionTooLow(RaftError):
     """Some members could not apply this command, so it was not proposed. Update them first.
 
     ``needed`` is the version of the state that the command needs, ``version`` the one that the
@@ -141,7 +110,7 @@ class ClusterVersionTooLow(CallerError):
         )
 
 
-class StateFailed(CallerError):
+class StateFailed(RaftError):
     """This member cannot apply an entry or a snapshot, so its state is out of date.
 
     Either a newer program wrote it, or ``State.apply`` ran out of memory or stack. The member still
@@ -153,7 +122,7 @@ class StateFailed(CallerError):
     """
 
 
-class NoLeader(CallerError):
+class NoLeader(RaftError):
     """No leader was found in time. The command is not applied, or nothing was read.
 
     ``leader`` is the last known leader, or None.
@@ -165,15 +134,14 @@ class NoLeader(CallerError):
         self.leader = leader
 
 
-class OutcomeUnknown(CallerError):
-    """There was no answer in time. The command may be applied already, later or never."""
+class OutcomeUnknown(RaftError):
+    """The command may be applied already, later or never.
+
+    There was no answer in time, or the client's session has expired.
+    """
 
 
-class SessionExpired(OutcomeUnknown):
-    """The client's session has expired. The command may have been applied before that."""
-
-
-class Stopped(CallerError):
+class Stopped(RaftError):
     """The member does not run: it was not started yet, or it has stopped."""
 
 
@@ -184,14 +152,8 @@ class StoppedMeanwhile(OutcomeUnknown, Stopped):
 class Removed(Stopped):
     """This member was removed from the cluster and has stopped. Its state stays readable.
 
+    Also if another cluster goes on in place of its cluster: see ``Admin.replace_cluster``.
     To rejoin, start it with an empty storage and a new id.
-    """
-
-
-class ClusterReplaced(Removed):
-    """Another cluster goes on in place of this member's: see ``Admin.replace_cluster``.
-
-    Its state stays readable. The other cluster has none of its data.
     """
 
 
@@ -211,12 +173,8 @@ class Superseded(Stopped):
         super().__init__(sentence)
 
 
-class PeerError(RaftError):
-    """A peer sent an invalid message. It was dropped."""
-
-
-class MalformedMessage(PeerError):
-    """A message cannot be decoded."""
+class MalformedMessage(RaftError):
+    """A peer sent a message that cannot be decoded. It was dropped."""
 
 
 class StorageError(RaftError):
@@ -227,7 +185,7 @@ class StorageError(RaftError):
     """
 
 
-class UnsupportedVersion(PeerError, StorageError):
+class UnsupportedVersion(StorageError):
     """A message, journal or snapshot was written by a later version. Update this program."""
 
 

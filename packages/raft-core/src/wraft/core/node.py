@@ -32,9 +32,9 @@ from wraft.core.driver.remote_clients import RemoteClient
 from wraft.core.errors import (
     CommandFailed,
     InvalidConfig,
-    MessageTooLarge,
     RaftError,
     Stopped,
+    TooLarge,
     WrongThread,
 )
 from wraft.core.interfaces import (
@@ -240,7 +240,7 @@ class Node(Generic[Command, Result]):
         :raises StateFailed: no member can apply the log, perhaps because of this command. It
             may be applied later
         :raises Overloaded: too much is pending; nothing was proposed
-        :raises ProposalTooLarge: see ``Config.max_proposal_bytes``; nothing was proposed
+        :raises TooLarge: see ``Config.max_proposal_bytes``; nothing was proposed
         :raises TypeError: ``apply`` does not take this command; nothing was proposed
         :raises StorageFailed: this member stopped meanwhile; the outcome is unknown
         :raises StoppedMeanwhile: likewise, because the program stopped it
@@ -275,7 +275,7 @@ class Node(Generic[Command, Result]):
 
         ``done`` is called once, perhaps before this returns. What it raises is logged.
 
-        :raises Overloaded, ProposalTooLarge, Stopped, TypeError: see ``propose``; ``done`` is not
+        :raises Overloaded, TooLarge, Stopped, TypeError: see ``propose``; ``done`` is not
             called
         """
 
@@ -315,9 +315,9 @@ class Node(Generic[Command, Result]):
 
         :param done: called once, perhaps before this returns, when this member has applied the
             command, or with an error if it was refused: ``CommandFailed``,
-            ``ClusterVersionTooLow``, or ``SessionExpired`` if nobody knows whether it was applied.
+            ``ClusterVersionTooLow``, or ``OutcomeUnknown`` if nobody knows whether it was applied.
             Not called if the member stops before. What it raises is logged
-        :raises Overloaded, ProposalTooLarge, Stopped, TypeError: see ``propose``
+        :raises Overloaded, TooLarge, Stopped, TypeError: see ``propose``
         :raises StorageFailed: the ``queue`` refused the command; it is not applied
         """
         driver = self._started()
@@ -468,7 +468,7 @@ class Node(Generic[Command, Result]):
 
         :param data: at most 16 KiB
         :param to: the id of another member; None: all others
-        :raises MessageTooLarge: nothing was sent
+        :raises TooLarge: nothing was sent
         :raises InvalidConfig: ``data`` is not bytes, or ``to`` is not the id of another member
         :raises Stopped: this member does not run
         """
@@ -478,7 +478,9 @@ class Node(Generic[Command, Result]):
         if to == self.node_id:
             raise InvalidConfig(f"to is {to!r}, but must be another member")
         if len(data) > MAX_DATAGRAM_BYTES:
-            raise MessageTooLarge(len(data), MAX_DATAGRAM_BYTES)
+            raise TooLarge(
+                f"the message has {len(data)} bytes, but the limit is {MAX_DATAGRAM_BYTES}"
+            )
         driver = self._started()
         if driver.problem is not None:
             raise Stopped(f"this member sends no messages: {driver.problem}")

@@ -64,7 +64,7 @@ class OfflineStorage:
 def recover(storage: OfflineStorage, node_id: NodeId) -> Recovery:
     """Force a new cluster from this member's journal; all other members are lost.
 
-    :raises RecoveryRefused: see ``recover_from_survivor``
+    :raises OperationRefused: see ``recover_from_survivor``
     """
     return _run(recover_from_survivor(storage, node_id, others_are_gone_for_ever=True))
 

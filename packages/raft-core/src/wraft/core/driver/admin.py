@@ -5,7 +5,7 @@ from wraft.core.consensus.membership.bootstrap import missing_members
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.operations import Done
-from wraft.core.errors import ConfigurationRefused, NoLeader, RaftError
+from wraft.core.errors import NoLeader, OperationRefused, RaftError
 from wraft.core.types import Index, NodeId, Role
 from wraft.core.wire.messages import LogSurvey, MembersChange
 
@@ -35,15 +35,15 @@ def change_members(
 def replace_cluster(driver: Driver, cluster: str, timeout: float, done: Done) -> str:
     """Let this member's cluster go on in place of another one, as ``change_members``.
 
-    :raises ConfigurationRefused: no member of the other cluster is connected
+    :raises OperationRefused: no member of the other cluster is connected
     """
     driver.require_running()
     others = [header for header in driver.raft.headers.values() if header.cluster_id == cluster]
     own = own_header(driver.raft).cluster_id
     if cluster == own:
-        raise ConfigurationRefused(f"this member is in the cluster {cluster} itself")
+        raise OperationRefused(f"this member is in the cluster {cluster} itself")
     if not others and cluster not in driver.raft.configuration.replaced_clusters:
-        raise ConfigurationRefused(
+        raise OperationRefused(
             f"no member of a cluster {cluster} is connected to this one: the status shows "
             "the other clusters"
         )

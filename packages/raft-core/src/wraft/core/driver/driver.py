@@ -12,14 +12,14 @@ from wraft.core.driver.pump import Pump
 from wraft.core.driver.reads import PendingRead, ReadDone
 from wraft.core.driver.remote_clients import RemoteClient
 from wraft.core.errors import (
-    ClusterReplaced,
+    MalformedMessage,
     Overloaded,
-    PeerError,
-    ProposalTooLarge,
+    RaftError,
     Removed,
     StateFailed,
     Stopped,
     Superseded,
+    TooLarge,
     UnsupportedVersion,
 )
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD
@@ -47,14 +47,14 @@ class Driver(Pump):
 
         :param state_version: the version of the state that the command needs
         :raises Overloaded: too much is pending; nothing was proposed, ``done`` is not called
-        :raises ProposalTooLarge: likewise
+        :raises TooLarge: likewise
         :raises Stopped: likewise
         """
         if self.problem is not None:
             self.require_running()
-        size = len(command) + SESSION_OVERHEAD
-        if size > self._config.max_proposal_bytes:
-            raise ProposalTooLarge(size, self._config.max_proposal_bytes)
+        size, limit = len(command) + SESSION_OVERHEAD, self._config.max_proposal_bytes
+        if size > limit:
+            raise TooLarge(f"the command has {size} bytes, but max_proposal_bytes is {limit}")
         if len(self._inbox) >= self._config.max_inbox:
             raise Overloaded("inputs", self._config.max_inbox)
         proposals = self._proposals
@@ -132,11 +132,9 @@ class Driver(Pump):
         self.tick()
 
     def require_running(self) -> None:
-        """:raises Stopped: the member has stopped; ``Removed`` if that is why, or its subclass"""
+        """:raises Stopped: the member has stopped; ``Removed`` if that is why"""
         if self.problem is not None:
             kind = Removed if self.raft.removed else Stopped
-            if self.raft.replaced_by:
-                kind = ClusterReplaced
             raise kind(f"this member takes no proposals: {self.problem}")
 
     def _schedule_step(self, now: float, *, at_once: bool) -> None:
@@ -162,7 +160,7 @@ class Driver(Pump):
                 self._pump()
                 return
             message = decode_any_message(payload, start)
-        except PeerError as error:
+        except (MalformedMessage, UnsupportedVersion) as error:
             self._drop(peer, error)
             return
         if type(message) is Datagrams:
@@ -193,7 +191,7 @@ class Driver(Pump):
             self._inbox.append(Applied(tuple((peer, answer) for answer in answers)))
         return new
 
-    def _drop(self, peer: NodeId, error: PeerError) -> None:
+    def _drop(self, peer: NodeId, error: RaftError) -> None:
         if self.dropped.drop(peer, error) and not self._pumping:
             self._pumped()
 

@@ -4,7 +4,7 @@ import logging
 from collections.abc import Set as AbstractSet
 from typing import Final
 
-from wraft.core.errors import PeerError, UnsupportedVersion
+from wraft.core.errors import RaftError, UnsupportedVersion
 from wraft.core.types import NodeId
 
 _log = logging.getLogger("wraft.core")
@@ -21,7 +21,7 @@ class DroppedMessages:
         """Connected peers that send what this version does not know, each with the reason."""
         self._unreadable: set[NodeId] = set()
 
-    def drop(self, peer: NodeId, error: PeerError) -> bool:
+    def drop(self, peer: NodeId, error: RaftError) -> bool:
         """Count a message that this member cannot use. Return whether ``incompatible`` changed."""
         self.count += 1
         if isinstance(error, UnsupportedVersion):

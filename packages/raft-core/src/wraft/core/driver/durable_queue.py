@@ -10,7 +10,7 @@ A command is stored when it is added, and removed when this member has applied i
   used again for another command.
 - **A restart or a snapshot** can hide the result of a batch. Before it is proposed again, its
   results are looked up in this member's own sessions. If the session has expired, nobody knows
-  whether it was applied: the caller must decide (``SessionExpired``).
+  whether it was applied: the caller must decide (``OutcomeUnknown``).
 - **Without a majority** nothing is proposed: a member must first have applied an entry of its
   leader's term. So a command that waited for a year has a new ``proposed_at`` and cannot expire.
 
@@ -33,11 +33,11 @@ from wraft.core.consensus.raft import Raft
 from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
+    OutcomeUnknown,
     Overloaded,
-    ProposalTooLarge,
     RaftError,
-    SessionExpired,
     StorageFailed,
+    TooLarge,
     UnsupportedVersion,
 )
 from wraft.core.interfaces import QueueStorage
@@ -151,14 +151,14 @@ class DurableQueue:
         """Store a command. ``take`` proposes it.
 
         :raises Overloaded: too many commands wait; this one was not added
-        :raises ProposalTooLarge, StorageFailed, TypeError: it was not added
+        :raises TooLarge, StorageFailed, TypeError: it was not added
         """
         data = self._machine.encode_command(command)
         version = self._machine.version_needed_by(command)
         record = _Record(self._client, self._next_sequence, data, version)
         size, limit = len(data) + SESSION_OVERHEAD, self._config.max_proposal_bytes
         if size > limit:
-            raise ProposalTooLarge(size, limit)
+            raise TooLarge(f"the command has {size} bytes, but max_proposal_bytes is {limit}")
         if len(self.commands) >= self._config.max_inbox:
             raise Overloaded("queued commands", self._config.max_inbox)
         item = QueuedCommand(self._next_key, record, command)
@@ -357,5 +357,5 @@ def _error(record: _Record, refusal: Outcome) -> RaftError:
         versions = decode_versions(refusal.data)
         return ClusterVersionTooLow(record.state_version, versions.cluster, versions.members)
     if refusal.status == EXPIRED:
-        return SessionExpired("the session has expired: the command may have been applied")
+        return OutcomeUnknown("the session has expired: the command may have been applied")
     return CommandFailed(refusal.data.decode(errors="backslashreplace"))

@@ -12,11 +12,10 @@ from typing import Final, TypeAlias
 
 from wraft.core.consensus.effects import OperationRequested
 from wraft.core.errors import (
-    ConfigurationRefused,
     NoLeader,
+    OperationRefused,
     OutcomeUnknown,
     RaftError,
-    TransferRefused,
 )
 from wraft.core.types import Index, NodeId
 from wraft.core.wire.messages import (
@@ -139,8 +138,7 @@ class Operations:
             if reply.status == DONE:
                 self._end(reply.name, reply.index)
             elif reply.status == REFUSED:
-                refusal = TransferRefused if item.change is None else ConfigurationRefused
-                self._end(reply.name, refusal(reply.sentence))
+                self._end(reply.name, OperationRefused(reply.sentence))
             elif reply.status == STALE and reply.attempt == item.attempt:
                 if item.expected_index or item.unanswered:
                     self._end(reply.name, _stale_error(item, reply.sentence))
@@ -218,18 +216,18 @@ class Operations:
 def _stale_error(item: _Pending, reason: str) -> RaftError:
     if item.unanswered:
         return OutcomeUnknown(f"{reason}; an earlier attempt may have succeeded before")
-    return ConfigurationRefused(reason)
+    return OperationRefused(reason)
 
 
 def _timeout_error(item: _Pending) -> RaftError:
     if item.change is None:
         if item.leader_before is None:
             return NoLeader("no leader was found in time: there was no leadership to transfer")
-        return TransferRefused(item.reason or f"{item.leader_before} is still the leader")
+        return OperationRefused(item.reason or f"{item.leader_before} is still the leader")
     if item.unanswered:
         return OutcomeUnknown(
             "no answer in time: the members may be changed already, later or never"
         )
     if item.reason:
-        return ConfigurationRefused(f"{item.reason}; nothing was changed in time")
+        return OperationRefused(f"{item.reason}; nothing was changed in time")
     return NoLeader("no leader was found in time: nothing was changed")

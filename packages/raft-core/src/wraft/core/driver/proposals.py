@@ -20,7 +20,6 @@ from wraft.core.errors import (
     OutcomeUnknown,
     Overloaded,
     RaftError,
-    SessionExpired,
 )
 from wraft.core.state_machine.sessions import (
     SESSION_OVERHEAD,
@@ -269,7 +268,7 @@ class Proposals:
             return None  # An earlier attempt. The latest one can still be applied.
         if batch.uncertain:
             reason = "the session has expired: the command may have been applied"
-            self._fail(batch, SessionExpired, reason)
+            self._fail(batch, OutcomeUnknown, reason)
             return None
         commands = decode_session_commands(batch.data).commands
         batch.data = self._encode(first, commands, proposed_at)

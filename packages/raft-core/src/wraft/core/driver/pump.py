@@ -31,7 +31,6 @@ from wraft.core.driver.reads import PendingReads
 from wraft.core.driver.remote_clients import RemoteClients
 from wraft.core.driver.state_timers import StateTimers
 from wraft.core.errors import (
-    ClusterReplaced,
     InvariantBroken,
     RaftError,
     Removed,
@@ -169,7 +168,7 @@ class Pump:
         if raft.replaced_by:
             _log.warning("member %s stops: its cluster was replaced", raft.node_id)
             self.halt(
-                ClusterReplaced(
+                Removed(
                     f"the cluster {raft.replaced_by} goes on in place of this member's cluster: "
                     "to join it, start this member with an empty storage and a new id"
                 )

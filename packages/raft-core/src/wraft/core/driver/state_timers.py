@@ -16,7 +16,7 @@ from typing import Any, Final
 from wraft.core.config import Config
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.proposals import Proposals
-from wraft.core.errors import Overloaded, ProposalTooLarge, RaftError
+from wraft.core.errors import Overloaded, RaftError, TooLarge
 from wraft.core.interfaces import TimedState
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome
 from wraft.core.state_machine.state_machine import StateMachine
@@ -100,7 +100,7 @@ class StateTimers:
             data = self._machine.encode_command(command)
             size, limit = len(data) + SESSION_OVERHEAD, self._config.max_proposal_bytes
             if size > limit:
-                raise ProposalTooLarge(size, limit)
+                raise TooLarge(f"the command has {size} bytes, but max_proposal_bytes is {limit}")
             version = self._machine.version_needed_by(command)
             if version <= self._machine.version:
                 version = 0

@@ -11,7 +11,7 @@ from wraft.core.consensus.configuration import (
     encode_configuration,
 )
 from wraft.core.consensus.log import Restored
-from wraft.core.errors import RecoveryRefused
+from wraft.core.errors import OperationRefused
 from wraft.core.interfaces import Storage, TearingStorage
 from wraft.core.journal.records import restore
 from wraft.core.journal.startup import append_and_wait
@@ -55,7 +55,7 @@ async def survey(storage: Storage, node_id: NodeId) -> Survivor:
     """Return what a member could recover. This changes nothing.
 
     :param storage: not loaded yet, of a member that does not run. It is closed on return
-    :raises RecoveryRefused: there is nothing to recover
+    :raises OperationRefused: there is nothing to recover
     :raises StorageError, UnsupportedVersion: as ``recover_from_survivor``
     """
     try:
@@ -98,12 +98,12 @@ async def recover_from_survivor(
 
     :param storage: the survivor's, not loaded yet. It is closed on return
     :param others_are_gone_for_ever: pass True to confirm that you have read this
-    :raises RecoveryRefused: not confirmed, or there is nothing to recover; nothing was changed
+    :raises OperationRefused: not confirmed, or there is nothing to recover; nothing was changed
     :raises StorageError: the journal is damaged, belongs to another member, or cannot be written
     :raises UnsupportedVersion: a later version wrote the journal
     """
     if others_are_gone_for_ever is not True:
-        raise RecoveryRefused(
+        raise OperationRefused(
             "data that only other members have is lost, and they must never run again: read the "
             "documentation of recover_from_survivor, then pass others_are_gone_for_ever=True"
         )
@@ -166,18 +166,18 @@ def _record(restored: Restored, term: Term, entry: Entry) -> bytes:
 
 
 def _recoverable_configuration(restored: Restored) -> Configuration:
-    """:raises RecoveryRefused: this member does not need to be recovered, or must not be"""
+    """:raises OperationRefused: this member does not need to be recovered, or must not be"""
     node_id = restored.node_id
     configuration = _latest_configuration(restored)
     if not configuration.voters:
-        raise RecoveryRefused(f"member {node_id} was never in a cluster: start it as a new one")
+        raise OperationRefused(f"member {node_id} was never in a cluster: start it as a new one")
     if node_id in configuration.tombstones:
-        raise RecoveryRefused(f"member {node_id} was removed from the cluster: choose another one")
+        raise OperationRefused(f"member {node_id} was removed from the cluster: choose another one")
     incarnation = restored.incarnation
     if configuration.all_voters == {node_id} and not (
         incarnation.recovering or incarnation.superseded
     ):
-        raise RecoveryRefused(f"member {node_id} is the only voter already: just start it")
+        raise OperationRefused(f"member {node_id} is the only voter already: just start it")
     return configuration
 
 

@@ -10,7 +10,7 @@ from itertools import pairwise
 from math import inf
 from typing import Final, get_args
 
-from wraft.core.errors import InvalidConfig, PeerError, RaftError
+from wraft.core.errors import InvalidConfig, RaftError
 from wraft.core.interfaces import BoundedStorage, Storage
 from wraft.core.observability.events import Event, MessagesDropped, RoleChanged
 from wraft.core.state_machine.sessions import Outcome
@@ -75,7 +75,7 @@ class Traffic:
     def count(self, payload: bytes) -> None:
         try:
             tag = payload[header_size(payload) + 1]  # After the start of the array.
-        except (IndexError, PeerError):
+        except (IndexError, RaftError):
             tag = -1
         kind = _KINDS.get(tag, "unknown")
         self.messages[kind] = self.messages.get(kind, 0) + 1

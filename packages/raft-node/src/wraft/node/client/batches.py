@@ -8,7 +8,7 @@ from collections.abc import Callable
 from math import inf
 from typing import Final
 
-from wraft.core import Config, ProposalTooLarge, RaftError
+from wraft.core import Config, RaftError, TooLarge
 from wraft.core.consensus.effects import Proposed
 from wraft.core.driver.proposals import Proposals
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome
@@ -55,9 +55,9 @@ class Batches:
         timeout: float,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> Outcome:
         """Propose an encoded command, and return its outcome. Raises what `Node.propose` raises."""
-        size = len(command) + SESSION_OVERHEAD
-        if size > _CONFIG.max_proposal_bytes:
-            raise ProposalTooLarge(size, _CONFIG.max_proposal_bytes)
+        size, limit = len(command) + SESSION_OVERHEAD, _CONFIG.max_proposal_bytes
+        if size > limit:
+            raise TooLarge(f"the command has {size} bytes, but max_proposal_bytes is {limit}")
         answered: asyncio.Future[Outcome | RaftError] = self._loop.create_future()
 
         def done(answer: Outcome | RaftError) -> None:

@@ -372,7 +372,7 @@ class PendingQueries:
         if isinstance(answer, Answered):
             answered.set_result(answer.answer)
         else:
-            error = _ERRORS.get(answer.error, errors.CallerError)
+            error = _ERRORS.get(answer.error, errors.RaftError)
             answered.set_exception(error(answer.message))
 
 

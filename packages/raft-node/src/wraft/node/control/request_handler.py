@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Protocol, runtime_checkable
 
 import msgspec
 
-from wraft.core import ConfigurationRefused, OutcomeUnknown, RaftError, Removed, Stopped
+from wraft.core import OperationRefused, OutcomeUnknown, RaftError, Removed, Stopped
 from wraft.core.observability.events import Event, Halted, SnapshotStored
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.control.report import Report
@@ -159,7 +159,7 @@ class RequestHandler:
     async def _change_members(self, request: ChangeMembers) -> int:
         status = self._member.node.status()
         if unknown := set(request.remove) - {*status.voters, *status.learners, *status.tombstones}:
-            raise ConfigurationRefused(
+            raise OperationRefused(
                 f"there is no member {', '.join(sorted(unknown))}: `wraft members list` shows all"
             )
         return await self._member.node.admin.change_members(**msgspec.structs.asdict(request))

@@ -190,7 +190,7 @@ class ScriptedJournal:
     def recover(self) -> Recovery:
         """Make the stopped member the only voter of a new generation.
 
-        :raises RecoveryRefused: the journal has nothing to recover
+        :raises OperationRefused: the journal has nothing to recover
         """
         storage = OfflineStorage(
             self._load, lambda record: self.append(record, sync=True), self.records.pop

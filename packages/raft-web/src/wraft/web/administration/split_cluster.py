@@ -80,7 +80,7 @@ async def choose_part(admin: Admin, clusters: Collection[str]) -> Message:
         )
     except errors.NoLeader:
         return Message("Nothing was changed: too few devices with this version are here.")
-    except errors.ConfigurationRefused:
+    except errors.OperationRefused:
         return Message(
             "Nothing was changed: open a device with the other version, then choose again."
         )

@@ -63,7 +63,7 @@ _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
     ),
     (errors.StorageError, "{error}.", _RETRY),
     (
-        errors.RecoveryRefused,
+        errors.OperationRefused,
         "It is not possible to go on with this device's copy.",
         "Nothing was changed.",
     ),
@@ -119,13 +119,13 @@ _SENTENCES: Final[tuple[tuple[type[errors.RaftError], str], ...]] = (
         "This change was not saved: too many changes are waiting. Try again in a moment.",
     ),
     (
-        errors.SessionExpired,
+        errors.OutcomeUnknown,
         (
             "This change has waited for so long that nobody knows whether it was saved. "
             "Look before you repeat it."
         ),
     ),
-    (errors.ProposalTooLarge, "This change was not saved, because it is too large: {error}."),
+    (errors.TooLarge, "This change was not saved, because it is too large: {error}."),
     (
         errors.ClusterVersionTooLow,
         (

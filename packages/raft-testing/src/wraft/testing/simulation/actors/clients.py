@@ -7,7 +7,7 @@ from itertools import pairwise
 from random import Random
 from typing import Any
 
-from wraft.core.errors import ClusterVersionTooLow, NoLeader, Overloaded, RaftError, SessionExpired
+from wraft.core.errors import ClusterVersionTooLow, NoLeader, OutcomeUnknown, Overloaded, RaftError
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import FAILED
@@ -258,7 +258,7 @@ class QueueWriters(Actor):
         if isinstance(result, int):
             cluster.record("queued command applied", name)
             cluster.check(cluster.history_of(member_name).acknowledged, name, result)
-        elif isinstance(result, SessionExpired):
+        elif isinstance(result, OutcomeUnknown):
             cluster.record("queued command expired", name)
             self._unknown.add(name)
 

@@ -4,7 +4,7 @@ from random import Random
 
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
-from wraft.core.errors import RecoveryRefused
+from wraft.core.errors import OperationRefused
 from wraft.core.journal.records import restore
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId, Role, generation_of
@@ -273,7 +273,7 @@ class LostMajorities(Actor):
         agreed = cluster.invariants.state_machine_safety.last_applied(storage.durable)
         try:
             recover(OfflineStorage(storage.load, storage.store, storage.drop_last), name)
-        except RecoveryRefused:
+        except OperationRefused:
             cluster.record("recovery refused", name)
             return False
         cluster.record("recovery", name)
