@@ -19,7 +19,6 @@ from wraft.core.consensus.configuration import Configuration, encode_configurati
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.raft import Raft
-from wraft.core.driver import admin
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
@@ -210,7 +209,7 @@ class World:
             return
         others = sorted({item.cluster for item in driver.peer_headers.other_clusters.values()})
         try:
-            admin.replace_cluster(driver, self.rng.choice(others), 5.0, self.count_answer)
+            driver.replace_cluster(self.rng.choice(others), 5.0, self.count_answer)
         except RaftError:
             return
         self.counts["chosen"] += 1

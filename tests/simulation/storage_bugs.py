@@ -132,7 +132,7 @@ STORAGE_BUGS = (
     ),
     Bug(
         "the driver sends messages without waiting for their write",
-        "send",
+        "send_when_durable",
         "if send.after <= self.durable_write:",
         "if True:",
         ("durable before send",),
@@ -140,8 +140,8 @@ STORAGE_BUGS = (
     Bug(
         "the driver sends messages that wait for a later write",
         "send_waiting",
-        "while self.waiting and self.waiting[0].after <= self.durable_write:",
-        "while self.waiting:",
+        "while self.waiting_for_disk and self.waiting_for_disk[0].after <= self.durable_write:",
+        "while self.waiting_for_disk:",
         ("durable before send",),
         "slow-storage",
     ),

@@ -9,7 +9,6 @@ from tests.unit.core.rig import Rig
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import HeaderReceived, PeersChanged
 from wraft.core.consensus.state import ExpectedBootstrap
-from wraft.core.driver import admin
 from wraft.core.errors import NoLeader, OperationRefused, Stopped
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
@@ -28,7 +27,7 @@ CHANGE = MembersChange(learn=("d",))
 
 def test_the_leader_changes_the_members() -> None:
     rig, answers = Rig("abc").lead(), list[Any]()
-    admin.change_members(rig.driver, CHANGE, 0, 10.0, answers.append)
+    rig.driver.change_members(CHANGE, 0, 10.0, answers.append)
     assert (rig.raft.configuration.learners, answers) == (("d",), [])
     rig.accept()
     assert answers == [rig.raft.configuration_index]
@@ -36,7 +35,7 @@ def test_the_leader_changes_the_members() -> None:
 
 def test_a_follower_asks_the_leader_to_change_the_members() -> None:
     rig, answers = Rig("abc").follow(), list[Any]()
-    name = admin.change_members(rig.driver, CHANGE, 7, 10.0, answers.append)
+    name = rig.driver.change_members(CHANGE, 7, 10.0, answers.append)
     assert rig.to("b") == [ForwardedChange(name, 1, CHANGE, "", 7)]
     rig.deliver("b", OperationReply(name, 1, DONE, "", 8))
     assert answers == [8]
@@ -52,13 +51,13 @@ def with_other_cluster(precedence: int) -> Rig:
 
 def test_another_cluster_is_replaced_with_a_higher_precedence_than_it_has() -> None:
     rig, answers = with_other_cluster(4), list[Any]()
-    admin.replace_cluster(rig.driver, "c2", 10.0, answers.append)
+    rig.driver.replace_cluster("c2", 10.0, answers.append)
     rig.accept()
     assert answers == [rig.raft.configuration_index]
     configuration = rig.raft.configuration
     assert (configuration.replaced_clusters, configuration.precedence) == (("c2",), 5)
     rig.driver.put(PeersChanged(frozenset("bc")))
-    admin.replace_cluster(rig.driver, "c2", 10.0, answers.append)
+    rig.driver.replace_cluster("c2", 10.0, answers.append)
     assert answers == [rig.raft.configuration_index] * 2, "it may be repeated when all are gone"
 
 
@@ -66,13 +65,13 @@ def test_another_cluster_is_replaced_with_a_higher_precedence_than_it_has() -> N
 def test_only_a_cluster_that_is_seen_can_be_replaced(cluster: str, reason: str) -> None:
     rig = with_other_cluster(0)
     with pytest.raises(OperationRefused, match=reason):
-        admin.replace_cluster(rig.driver, cluster, 10.0, lambda _: None)
+        rig.driver.replace_cluster(cluster, 10.0, lambda _: None)
 
 
 def test_the_leader_transfers_its_leadership() -> None:
     rig, answers = Rig("abc").lead(), list[Any]()
     rig.driver.put(PeersChanged(frozenset("bc")))
-    admin.transfer_leadership(rig.driver, None, 10.0, answers.append)
+    rig.driver.transfer_leadership(None, 10.0, answers.append)
     assert TimeoutNow(rig.raft.term) in rig.to("b")
     rig.follow_in_next_term("b")
     assert answers == ["b"]
@@ -80,31 +79,31 @@ def test_the_leader_transfers_its_leadership() -> None:
 
 def test_a_follower_asks_the_leader_to_transfer_its_leadership() -> None:
     rig = Rig("abc").follow()
-    name = admin.transfer_leadership(rig.driver, "c", 10.0, lambda _: None)
+    name = rig.driver.transfer_leadership("c", 10.0, lambda _: None)
     assert rig.to("b") == [TransferRequest(name, 1, "c")]
 
 
 def test_a_transfer_to_the_leader_is_done_at_once() -> None:
     rig, answers = Rig("abc").follow(), list[Any]()
-    admin.transfer_leadership(rig.driver, "b", 10.0, answers.append)
+    rig.driver.transfer_leadership("b", 10.0, answers.append)
     assert (answers, rig.to("b"), len(rig.driver.operations)) == (["b"], [], 0)
 
 
 def test_a_leader_steps_down_if_another_voter_is_connected() -> None:
     rig = Rig("abc").lead()
-    assert not admin.step_down(rig.driver)
+    assert not rig.driver.step_down()
     rig.driver.put(PeersChanged(frozenset("b")))
-    assert admin.step_down(rig.driver)
+    assert rig.driver.step_down()
     assert TimeoutNow(rig.raft.term) in rig.to("b")
     assert rig.raft.role is Role.FOLLOWER
-    assert not admin.step_down(rig.driver)
+    assert not rig.driver.step_down()
 
 
 def test_connected_peers_get_the_log_survey() -> None:
     rig = Rig("abc")
     rig.driver.put(PeersChanged(frozenset("c")))
     rig.sent.clear()
-    admin.survey_logs(rig.driver)
+    rig.driver.survey_logs()
     assert rig.sent == [("c", LogSurvey())]
 
 
@@ -112,19 +111,19 @@ def test_a_stopped_member_refuses_operations() -> None:
     rig = Rig("abc").follow()
     rig.driver.halt(Stopped("over"))
     with pytest.raises(Stopped, match="over"):
-        admin.change_members(rig.driver, CHANGE, 0, 10.0, lambda _: None)
+        rig.driver.change_members(CHANGE, 0, 10.0, lambda _: None)
     with pytest.raises(Stopped, match="over"):
-        admin.transfer_leadership(rig.driver, None, 10.0, lambda _: None)
-    assert not admin.step_down(rig.driver)
+        rig.driver.transfer_leadership(None, 10.0, lambda _: None)
+    assert not rig.driver.step_down()
 
 
 def test_without_a_cluster_an_error_says_how_to_start_one() -> None:
     error = NoLeader("no leader was found in time")
-    assert "start one member with `bootstrap`" in str(admin.add_advice(Rig("").driver, error))
+    assert "start one member with `bootstrap`" in str(Rig("").driver.add_advice(error))
     rig = Rig("")
     rig.raft.truncate_from(1)
     rig.raft.expected_bootstrap = ExpectedBootstrap(3, "c1")
-    assert "waits for 2 more to start a cluster of 3" in str(admin.add_advice(rig.driver, error))
-    assert admin.add_advice(Rig("abc").driver, error) is error
+    assert "waits for 2 more to start a cluster of 3" in str(rig.driver.add_advice(error))
+    assert Rig("abc").driver.add_advice(error) is error
     other = OperationRefused("too slow")
-    assert admin.add_advice(Rig("").driver, other) is other
+    assert Rig("").driver.add_advice(other) is other

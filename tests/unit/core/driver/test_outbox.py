@@ -30,7 +30,9 @@ class Transport:
 def test_messages_wait_for_their_writes() -> None:
     transport = Transport()
     outbox = transport.outbox
-    outbox.send([Send(("b",), REPLY), Send(("c",), REPLY, after=1), Send(("d",), REPLY, after=2)])
+    outbox.send_when_durable(
+        [Send(("b",), REPLY), Send(("c",), REPLY, after=1), Send(("d",), REPLY, after=2)]
+    )
     assert transport.sent == [("b", REPLY)]
     outbox.durable_write = 1
     outbox.send_waiting()
@@ -39,19 +41,19 @@ def test_messages_wait_for_their_writes() -> None:
 
 def test_if_too_many_wait_the_next_are_dropped() -> None:
     transport = Transport()
-    transport.outbox.send([Send(("b",), REPLY, after=1)] * 5)
-    assert (len(transport.outbox.waiting), transport.dropped.count) == (2, 3)
+    transport.outbox.send_when_durable([Send(("b",), REPLY, after=1)] * 5)
+    assert (len(transport.outbox.waiting_for_disk), transport.dropped.count) == (2, 3)
 
 
 def test_entries_that_were_not_sent_are_reported_and_later_ones_of_the_step_not_sent() -> None:
     transport = Transport()
     transport.unreachable = {"b"}
     sends = [Send(("b", "c"), append(1, index, 1, [1])) for index in (4, 5)]
-    transport.outbox.send(sends)
+    transport.outbox.send_when_durable(sends)
     assert transport.reported == [Unreachable("b", 5)]
     assert [peer for peer, _ in transport.sent] == ["c", "c"]
     transport.unreachable.clear()
-    transport.outbox.send(sends[:1])
+    transport.outbox.send_when_durable(sends[:1])
     assert [peer for peer, _ in transport.sent] == ["c", "c", "b", "c"]
 
 
@@ -60,8 +62,8 @@ def test_a_chunk_of_a_snapshot_that_was_not_sent_is_reported() -> None:
     transport.unreachable = {"b"}
     for data in (b"chunk", b""):
         chunk = InstallSnapshot(1, 9, 1, 100, b"digest", 7, data)
-        transport.outbox.send([Send(("b",), chunk)])
-    transport.outbox.send([Send(("b",), REPLY)])
+        transport.outbox.send_when_durable([Send(("b",), chunk)])
+    transport.outbox.send_when_durable([Send(("b",), REPLY)])
     assert transport.reported == [Unreachable("b", offset=7)]
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from wraft.core.consensus.effects import Proposed
-from wraft.core.driver.proposal_batch import SMALL_BATCH, ProposalBatch, take_fitting
+from wraft.core.driver.proposals import SMALL_BATCH, ProposalBatch, take_fitting
 
 
 @pytest.mark.parametrize(

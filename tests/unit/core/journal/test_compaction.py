@@ -7,7 +7,7 @@ import pytest
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Restored, Snapshot
-from wraft.core.journal.compaction import Compaction, threshold_factor
+from wraft.core.journal.writer import Compaction, threshold_factor
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.state_machine import StateMachine
 

@@ -5,7 +5,7 @@ import logging
 import pytest
 
 from wraft.core.errors import InvalidConfig
-from wraft.core.observability.callbacks import Observers
+from wraft.core.observability.notifications import Observers
 
 
 def test_callbacks_are_called_in_order() -> None:

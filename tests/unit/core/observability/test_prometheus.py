@@ -5,8 +5,7 @@ import re
 from tests.unit.core.cluster import QUICK
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
-from wraft.core.observability.metrics import Metrics
-from wraft.core.observability.prometheus import prometheus_text
+from wraft.core.observability.metrics import Metrics, prometheus_text
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 
 LINE = re.compile(r'raft_[a-z_]+\{node="([^"\\]|\\.)*"(,[a-z]+="[^"]*")?\} -?[0-9.e+-]+')

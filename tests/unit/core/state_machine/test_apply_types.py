@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from wraft.core.errors import InvalidState
-from wraft.core.state_machine.apply_types import supported_version, takes_version, types_of_apply
+from wraft.core.state_machine.introspection import supported_version, takes_version, types_of_apply
 
 
 class Right:

@@ -7,7 +7,7 @@ import pytest
 from msgspec import DecodeError, Struct, ValidationError
 
 from wraft.core.errors import InvalidState
-from wraft.core.state_machine.serialization import serializer_of
+from wraft.core.state_machine.introspection import serializer_of
 from wraft.core.wire.decoding import MAX_NESTING
 
 

@@ -13,8 +13,7 @@ import msgspec
 from msgspec import Raw, Struct
 
 from wraft.core import State, TimedState
-from wraft.core.state_machine.apply_types import takes_version, types_of_apply
-from wraft.core.state_machine.serialization import serializer_of
+from wraft.core.state_machine.introspection import serializer_of, takes_version, types_of_apply
 
 if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
     from wraft.core import Node

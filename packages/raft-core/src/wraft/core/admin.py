@@ -5,9 +5,8 @@ from collections.abc import Callable, Collection, Mapping
 
 from wraft.core.checks import check_names, check_node_id, check_number, check_type
 from wraft.core.config import Config
-from wraft.core.driver import admin
 from wraft.core.driver.driver import Driver
-from wraft.core.driver.operations import Done
+from wraft.core.driver.operations import OperationDone
 from wraft.core.errors import RaftError, StateFailed, Stopped
 from wraft.core.types import Index, NodeId
 from wraft.core.wire.messages import MembersChange
@@ -96,7 +95,7 @@ class Admin:
         seconds = self._config.change_timeout if timeout is None else timeout
         driver = self._started()
         index = await self._operate(
-            lambda done: admin.change_members(driver, change, expected_index or 0, seconds, done)
+            lambda done: driver.change_members(change, expected_index or 0, seconds, done)
         )
         return int(index)
 
@@ -127,9 +126,7 @@ class Admin:
         check_type("cluster", cluster, str, "the id of a cluster")
         seconds = self._config.change_timeout if timeout is None else timeout
         driver = self._started()
-        index = await self._operate(
-            lambda done: admin.replace_cluster(driver, cluster, seconds, done)
-        )
+        index = await self._operate(lambda done: driver.replace_cluster(cluster, seconds, done))
         return int(index)
 
     async def upgrade_state(
@@ -150,7 +147,7 @@ class Admin:
         driver = self._started()
         change = MembersChange(upgrade_state=True)
         return int(
-            await self._operate(lambda done: admin.change_members(driver, change, 0, seconds, done))
+            await self._operate(lambda done: driver.change_members(change, 0, seconds, done))
         )
 
     async def transfer_leadership(
@@ -175,9 +172,7 @@ class Admin:
             check_node_id(to, "to")
         seconds = self._config.propose_timeout if timeout is None else timeout
         driver = self._started()
-        return str(
-            await self._operate(lambda done: admin.transfer_leadership(driver, to, seconds, done))
-        )
+        return str(await self._operate(lambda done: driver.transfer_leadership(to, seconds, done)))
 
     def step_down(self) -> bool:
         """If this member is the leader, ask another voter to start an election at once.
@@ -191,7 +186,7 @@ class Admin:
             driver = self._started()
         except Stopped:
             return False
-        return admin.step_down(driver)
+        return driver.step_down()
 
     def take_snapshot(self) -> None:
         """Store a snapshot of the state now, in place of the journal.
@@ -216,9 +211,9 @@ class Admin:
 
         :raises Stopped: this node was never started
         """
-        admin.survey_logs(self._started())
+        self._started().survey_logs()
 
-    async def _operate(self, start: Callable[[Done], str]) -> Index | NodeId:
+    async def _operate(self, start: Callable[[OperationDone], str]) -> Index | NodeId:
         """Start an operation and wait for its result."""
         answered: asyncio.Future[Index | NodeId | RaftError] = self._running_loop().create_future()
 

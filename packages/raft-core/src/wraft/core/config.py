@@ -122,7 +122,7 @@ class Config(Struct, frozen=True, kw_only=True):
     """The size of the entries in these messages."""
     snapshot_entries: int = 50_000
     """A member takes a snapshot after it has applied so many entries. Each member does so up to a
-    quarter earlier, so that not all are busy at the same time (``journal.compaction``)."""
+    quarter earlier, so that not all are busy at the same time (``journal.writer``)."""
     snapshot_bytes: int = 1024 * 1024
     """A member also takes a snapshot when its journal has grown by so many bytes, or by the size of
     its last checkpoint if that is larger. Each member does so up to a quarter earlier."""

@@ -23,7 +23,6 @@ from wraft.core.consensus.effects import PeersChanged
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.consensus.state import ExpectedBootstrap
-from wraft.core.driver import admin
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue, QueuedCommand
 from wraft.core.driver.proposals import Proposals
@@ -261,7 +260,7 @@ class Node(Generic[Command, Result]):
             driver.forget(request)
             raise
         if isinstance(answer, RaftError):
-            raise admin.add_advice(driver, answer)
+            raise driver.add_advice(answer)
         return self._machine.decode_result(answer)
 
     def submit(
@@ -282,7 +281,7 @@ class Node(Generic[Command, Result]):
         def answer(outcome: Outcome | RaftError) -> None:
             result: Result | RaftError
             if isinstance(outcome, RaftError):
-                result = admin.add_advice(self._started(), outcome)
+                result = self._started().add_advice(outcome)
             else:
                 try:
                     result = self._machine.decode_result(outcome)
@@ -371,7 +370,7 @@ class Node(Generic[Command, Result]):
             if answered.done():
                 return  # It was cancelled.
             if error is not None:
-                errors.append(admin.add_advice(self._started(), error))
+                errors.append(self._started().add_advice(error))
             else:
                 try:
                     results.append(query(self._machine.state))
@@ -400,7 +399,7 @@ class Node(Generic[Command, Result]):
 
         def answer(error: RaftError | None) -> None:
             state = self._machine.state
-            result = state if error is None else admin.add_advice(self._started(), error)
+            result = state if error is None else self._started().add_advice(error)
             _call_logged("submit_read", done, result)
 
         self._read(timeout, answer)

@@ -68,7 +68,7 @@ def _last_to_compact(raft: RaftState, index: Index) -> Index:
     for progress in raft.progress.values():
         if progress.state is SNAPSHOT:
             lowest = min(lowest, progress.next_index - 1)
-            # As many bytes as the log gets between two snapshots (``journal.compaction``).
+            # As many bytes as the log gets between two snapshots (``journal.writer``).
             limit = max(limit, config.snapshot_bytes, size_of_state)
     lowest = max(lowest, raft.log.base_index, state_versions.last_skip_until(raft, index))
     size = 0

@@ -1,37 +1,158 @@
-"""One running member: takes its peers' messages, and its clients' proposals and reads."""
+"""One running member: takes messages, proposals and reads, and runs the algorithm with them.
+
+Each new input runs the pump, unless it runs already. The pump takes all inputs, makes one step of
+the algorithm and carries out its output. Inputs that arrive meanwhile belong to the next step. With
+a synchronous storage one call receives a message, stores it and replies.
+
+The driver has no event loop. ``Node`` gives it real time, the simulator virtual time.
+"""
 
 import logging
+from collections.abc import Callable
+from functools import partial
+from math import inf
+from typing import Any, Final
 
 from msgspec.structs import replace
 
-from wraft.core.consensus.effects import Applied, CloneDetected, Proposed, Received
-from wraft.core.consensus.faults.state_versions import refuse_too_new
-from wraft.core.driver.apply import split_forwarded
-from wraft.core.driver.proposals import Done
-from wraft.core.driver.pump import Pump
-from wraft.core.driver.reads import PendingRead, ReadDone
-from wraft.core.driver.remote_clients import RemoteClient
+from wraft.core.config import Config
+from wraft.core.consensus.effects import (
+    Applied,
+    CloneDetected,
+    Input,
+    OperationRequested,
+    Output,
+    PeersChanged,
+    Persisted,
+    Proposed,
+    Received,
+    SnapshotTaken,
+    StepDown,
+)
+from wraft.core.consensus.faults.state_versions import outdated_members, refuse_too_new
+from wraft.core.consensus.log import Restored
+from wraft.core.consensus.membership.bootstrap import missing_members
+from wraft.core.consensus.membership.needed_peers import NeededPeers, needed_peers
+from wraft.core.consensus.membership.other_clusters import own_header
+from wraft.core.consensus.raft import Raft
+from wraft.core.driver.apply import apply_committed, split_forwarded
+from wraft.core.driver.datagrams import DatagramRouter
+from wraft.core.driver.dropped_messages import DroppedMessages
+from wraft.core.driver.durable_queue import DurableQueue
+from wraft.core.driver.operations import OperationDone, Operations
+from wraft.core.driver.outbox import Outbox
+from wraft.core.driver.peer_headers import PeerHeaders
+from wraft.core.driver.proposals import Done, Proposals
+from wraft.core.driver.reads import PendingRead, PendingReads, ReadDone
+from wraft.core.driver.remote_clients import RemoteClient, RemoteClients
+from wraft.core.driver.state_timers import StateTimers
 from wraft.core.errors import (
+    InvariantBroken,
     MalformedMessage,
+    NoLeader,
+    OperationRefused,
     Overloaded,
     RaftError,
     Removed,
     StateFailed,
     Stopped,
+    StoppedMeanwhile,
+    StorageFailed,
     Superseded,
     TooLarge,
     UnsupportedVersion,
 )
+from wraft.core.journal.writer import JournalWriter, LoadedStorage
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD
-from wraft.core.types import NodeId, RequestId, Role
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import Index, NodeId, RequestId, Role, WriteId, name_of
 from wraft.core.wire.codec import decode_any_message
-from wraft.core.wire.messages import OVERLOADED, Answer, Datagrams, Forward
+from wraft.core.wire.messages import (
+    OVERLOADED,
+    Answer,
+    Datagrams,
+    Forward,
+    LogSurvey,
+    MembersChange,
+)
 
 _log = logging.getLogger("wraft.core")
 
+_MAX_STEPS: Final = 128
+"""How many steps the pump makes before it waits for the next tick, which is due at once.
 
-class Driver(Pump):
-    """One member. Its methods may run the pump, and so call back before they return."""
+In a cluster of one, clients that propose again as soon as they get a result would otherwise keep
+the pump running for ever, and nothing else in the event loop could run.
+"""
+
+
+class Driver:
+    """Runs the algorithm of one member. ``raft`` is for reading only.
+
+    Its methods may run the pump, and so call back before they return.
+
+    :param restored: the contents of the journal, from which ``raft`` was made
+    :param storage: the member's, after ``load``
+    :param send: ``Transport.send``
+    :param clock: returns seconds and never goes back
+    :param pumped: called after each run of the pump. ``deadline``, ``problem`` and everything in
+        ``raft`` may have changed
+    """
+
+    storage_failed = False  # True: this is why the member has stopped
+    _pumping = False
+    _last_skip: Index = 0
+    """The last SKIP for which a snapshot was requested."""
+
+    def __init__(
+        self,
+        config: Config,
+        raft: Raft,
+        machine: StateMachine[Any, Any],
+        proposals: Proposals,
+        queue: DurableQueue,
+        *,
+        restored: Restored,
+        storage: LoadedStorage,
+        send: Callable[[NodeId, bytes], bool],
+        clock: Callable[[], float],
+        pumped: Callable[[], None],
+    ) -> None:
+        self.raft = raft
+        self.deadline = inf
+        """Call ``tick`` no later than this."""
+        self.problem: str | None = None
+        """Why this member has stopped; None while it runs."""
+        self.dropped = DroppedMessages()
+        self.operations = Operations(proposals.client, retry_interval=config.retry_interval)
+        self.clock = clock
+        self._config = config
+        self._machine = machine
+        self._proposals = proposals
+        self._queue = queue
+        self.clients = RemoteClients()
+        self._timers = StateTimers(config, raft, machine, proposals)
+        self._journal = JournalWriter(config, restored, storage)
+        self._compaction = self._journal.compaction
+        self._reads = PendingReads(
+            first=raft.rng.getrandbits(47),
+            retry_interval=config.retry_interval,
+            limit=config.max_inbox,
+        )
+        self._inbox: list[Input] = []
+        self._outbox = Outbox(send, self._enqueue, self.dropped, config.max_inbox)
+        self.peer_headers = PeerHeaders(raft, self.dropped, self._enqueue, self._outbox.transmit)
+        self._outbox.header = self.peer_headers.encoded
+        self.datagrams = DatagramRouter(raft, self.dropped, self._outbox.transmit_datagrams)
+        self._pumped = pumped
+        self._now = 0.0
+        """The time of the current step. Asking the clock costs as much as adding a proposal."""
+        self._unreported_write: WriteId = 0
+        """A durable write that has no effect: the next step reports it."""
+        self._snapshot_requested = False
+        self._last_leader: tuple[object, object] = (None, 0)
+        self._needed_peers: NeededPeers | None = None
+        self._on_needed_peers: Callable[[NeededPeers], None] | None = None
 
     @property
     def state_problem(self) -> str | None:
@@ -137,6 +258,21 @@ class Driver(Pump):
             kind = Removed if self.raft.removed else Stopped
             raise kind(f"this member takes no proposals: {self.problem}")
 
+    def add_advice(self, error: RaftError) -> RaftError:
+        """Return this error. If the member is in no cluster, the message says what it waits for."""
+        if not isinstance(error, NoLeader) or self.raft.configuration.members:
+            return error
+        missing, expected = missing_members(self.raft), self.raft.pending_bootstrap()
+        if missing is not None and expected is not None:
+            return NoLeader(
+                f"{error}; this member waits for {missing} more to start a cluster "
+                f"of {expected.count}"
+            )
+        return NoLeader(
+            f"{error}; this member is in no cluster yet: it waits until a leader adds it. If there "
+            "is no cluster, start one member with `bootstrap`, or several with `bootstrap_expect`"
+        )
+
     def _schedule_step(self, now: float, *, at_once: bool) -> None:
         """Make a step now, or one for all requests of this turn of the event loop."""
         if at_once:
@@ -144,6 +280,79 @@ class Driver(Pump):
         elif self.deadline > now and not self._pumping:
             self.deadline = now
             self._pumped()
+
+    # --- operators -----------------------------------------------------------------------------
+
+    def change_members(
+        self, change: MembersChange, expected_index: Index, timeout: float, done: OperationDone
+    ) -> str:
+        """Ask the leader to change the members. Return the name for ``Operations.forget``.
+
+        ``done`` is called once, perhaps before this returns.
+
+        :raises Stopped: the member has stopped; ``done`` is not called
+        """
+        self.require_running()
+        name, asked = self.operations.change(
+            change,
+            known=self.raft.configuration.change,
+            expected_index=expected_index,
+            now=self.clock(),
+            timeout=timeout,
+            done=done,
+        )
+        self.put(asked)
+        return name
+
+    def replace_cluster(self, cluster: str, timeout: float, done: OperationDone) -> str:
+        """Let this member's cluster go on in place of another one, as ``change_members``.
+
+        :raises OperationRefused: no member of the other cluster is connected
+        """
+        self.require_running()
+        others = [header for header in self.raft.headers.values() if header.cluster_id == cluster]
+        own = own_header(self.raft).cluster_id
+        if cluster == own:
+            raise OperationRefused(f"this member is in the cluster {cluster} itself")
+        if not others and cluster not in self.raft.configuration.replaced_clusters:
+            raise OperationRefused(
+                f"no member of a cluster {cluster} is connected to this one: the status shows "
+                "the other clusters"
+            )
+        precedence = max((header.precedence for header in others), default=-1) + 1
+        change = MembersChange(replace_clusters=(cluster,), precedence=precedence)
+        return self.change_members(change, 0, timeout, done)
+
+    def transfer_leadership(self, to: NodeId | None, timeout: float, done: OperationDone) -> str:
+        """Ask the leader to transfer leadership to ``to``, or to any voter if that is None.
+
+        ``done``, the result and the errors are as for ``change_members``.
+        """
+        self.require_running()
+        leader = self.raft.leader
+        name, asked = self.operations.transfer(
+            to, leader=leader, now=self.clock(), timeout=timeout, done=done
+        )
+        if to is not None and to == leader:
+            self.operations.forget(name)
+            done(to)
+        else:
+            self.put(asked)
+        return name
+
+    def step_down(self) -> bool:
+        """If this member leads, ask another voter to start an election.
+
+        Returns whether one was asked. For a member that stops at once, so it also writes its commit
+        index. Otherwise use ``transfer_leadership``.
+        """
+        was_leader = self.raft.role is Role.LEADER
+        self.put(StepDown())
+        return was_leader and self.raft.role is not Role.LEADER
+
+    def survey_logs(self) -> None:
+        """Ask all connected peers for a summary of their logs."""
+        self.put(OperationRequested(LogSurvey()))
 
     # --- peers ---------------------------------------------------------------------------------
 
@@ -210,3 +419,280 @@ class Driver(Pump):
     def on_clone_detected(self) -> None:
         """This member's journal is an older clone, or may be one."""
         self.put(CloneDetected())
+
+    # --- inputs --------------------------------------------------------------------------------
+
+    def put(self, item: Input) -> None:
+        """Add an input and run the pump."""
+        if self.problem is None:
+            if isinstance(item, PeersChanged):
+                self.dropped.peers_changed(item.connected)
+                self.peer_headers.peers_changed(item.connected)
+                self.datagrams.peers_changed(item.connected)
+            self._inbox.append(item)
+            self._pump()
+
+    def observe_needed_peers(self, callback: Callable[[NeededPeers], None]) -> None:
+        """Call ``callback`` now, and whenever this member needs connections to other peers."""
+        self._on_needed_peers = callback
+        self._update_needed_peers()
+
+    def tick(self) -> None:
+        """Run the pump. Call this at ``deadline``; earlier calls do no harm."""
+        self._pump(tick=True)
+
+    def _enqueue(self, item: Input) -> None:
+        self._inbox.append(item)
+
+    def halt(self, error: RaftError) -> None:
+        """Stop this member. It remains readable, and ``error`` becomes its ``problem``.
+
+        All pending requests fail with this error; ``StoppedMeanwhile`` in place of ``Stopped``.
+        """
+        if self.problem is not None:
+            return
+        self.problem = str(error)
+        self.storage_failed = isinstance(error, StorageFailed)
+        self.deadline = inf
+        self._inbox.clear()
+        self._outbox.waiting_for_disk.clear()
+        pending = StoppedMeanwhile if type(error) is Stopped else type(error)
+        self._proposals.fail_all(lambda: pending(*error.args))
+        self.operations.fail_all(lambda: pending(*error.args))
+        self._reads.fail_all(lambda: type(error)(*error.args))
+        if not self._pumping:
+            self._pumped()
+
+    def _halt_removed(self) -> None:
+        raft = self.raft
+        if raft.replaced_by:
+            _log.warning("member %s stops: its cluster was replaced", raft.node_id)
+            self.halt(
+                Removed(
+                    f"the cluster {raft.replaced_by} goes on in place of this member's cluster: "
+                    "to join it, start this member with an empty storage and a new id"
+                )
+            )
+            return
+        _log.warning("member %s was removed from the cluster and stops", raft.node_id)
+        name = name_of(raft.node_id)
+        successors = [peer for peer in sorted(raft.connected) if name and name_of(peer) == name]
+        replaced = f", and {successors[0]} has taken its place" if successors else ""
+        self.halt(
+            Removed(
+                f"this member was removed from the cluster{replaced}; "
+                "to rejoin, start it with an empty storage and a new id"
+            )
+        )
+
+    # --- steps ---------------------------------------------------------------------------------
+
+    def _pump(self, *, tick: bool = False) -> None:
+        if self._pumping or self.problem is not None:
+            return
+        self._pumping = True
+        try:
+            self._make_steps(tick=tick)
+        except RaftError as error:
+            _log.exception("member %s stops", self.raft.node_id)
+            self.halt(error)
+        except Exception as error:  # noqa: BLE001 - a bug in this program
+            # In an unknown state this member could harm the others.
+            _log.exception("member %s stops", self.raft.node_id)
+            self.halt(InvariantBroken(f"a bug in this program: {type(error).__name__}: {error}"))
+        finally:
+            self._pumping = False
+        self.deadline = self._next_deadline()
+        self._pumped()
+
+    def _next_deadline(self) -> float:
+        if self.problem is not None:  # Nobody handles the deadlines of what still waits.
+            return inf
+        return min(
+            self.deadline,
+            self._proposals.deadline,
+            self.operations.deadline,
+            self._reads.deadline,
+            self.datagrams.deadline,
+            self._queue.deadline,
+            self._timers.deadline,
+        )
+
+    def _make_steps(self, *, tick: bool) -> None:
+        raft = self.raft
+        now = self._now = self.clock()
+        if now >= self.deadline:
+            self._inbox.extend(self._proposals.due(now))
+            self._inbox.extend(self.operations.due(now))
+            self._reads.due(now)
+            self.datagrams.due(now)
+            self._timers.due(now)
+            if now >= self._queue.deadline:
+                self._inbox.extend(self._queue.retry(now, raft))
+            # A client that was just answered may read at once: see ``state.read_lease``.
+            now = self._now = self.clock()
+        steps = 0
+        while self._is_step_due(tick=tick):
+            if steps:
+                now = self._now = self.clock()
+            if steps == _MAX_STEPS:
+                self.deadline = now
+                break
+            steps += 1
+            tick = False
+            out = raft.step(now, self._take_inputs(now))
+            leader = (raft.leader, raft.term)
+            is_new = leader != self._last_leader
+            if is_new or raft.configuration is not self.peer_headers.configuration:
+                self._update_header()
+                self._update_needed_peers()
+            if self.peer_headers.other_clusters:
+                self.peer_headers.greet_other_clusters(now)
+            self._last_leader = leader
+            self._carry_out(out)
+            if self._queue.commands:
+                self._inbox.extend(self._queue.take(now, raft))
+            if is_new:
+                self._ask_new_leader()
+            if self._machine.problem is not None:
+                self._end_hopeless_proposals(self._machine.problem)
+            if raft.removed:
+                self._halt_removed()
+
+    def _update_header(self) -> None:
+        if self.peer_headers.update():
+            self._outbox.header = self.peer_headers.encoded
+            self.peer_headers.greet_all()
+
+    def _update_needed_peers(self) -> None:
+        if self._on_needed_peers is not None:
+            needed = needed_peers(self.raft)
+            if needed != self._needed_peers:
+                self._needed_peers = needed
+                self._on_needed_peers(needed)
+
+    def _is_step_due(self, *, tick: bool) -> bool:
+        """Whether there is something to do. A callback may have halted the member meanwhile."""
+        if tick or self._inbox or self._reads.is_ready:
+            return self.problem is None
+        return bool(self._proposals.waiting) and self._proposals.is_ready() and self.problem is None
+
+    def _take_inputs(self, now: float) -> list[Input]:
+        inputs, self._inbox = self._inbox, []
+        if self._reads.is_ready:
+            inputs.append(self._reads.take(now))
+        if self._proposals.waiting and self._proposals.is_ready():
+            inputs.append(self._proposals.take(now, self._machine.sessions.command_count))
+        if self._unreported_write:
+            inputs.insert(0, Persisted(self._unreported_write))
+            self._unreported_write = 0
+        return inputs
+
+    def _ask_new_leader(self) -> None:
+        """Repeat all pending requests: the last leader may not have answered them."""
+        leader = self.raft.leader
+        if self.problem is not None or leader is None:
+            return
+        self._proposals.leader = self._reads.leader = leader
+        if len(self._proposals):
+            self._inbox.extend(self._proposals.retry_all(self.clock()))
+        if len(self.operations):
+            self._inbox.extend(self.operations.on_leader(leader, self.clock()))
+        self._reads.retry_all()
+        self._inbox.extend(self._queue.retry(self.clock(), self.raft))
+
+    def _carry_out(self, out: Output) -> None:
+        self.deadline = out.deadline
+        self._outbox.send_when_durable(out.sends)
+        write = out.write
+        if write is not None:
+            self._journal.write(write, partial(self._on_written, write.id))
+            if self.problem is not None:
+                return
+        if out.apply or out.install is not None:
+            self._apply(out)
+        due = out.apply and self._compaction.is_due(self.raft.applied_index)
+        if (due or self._snapshot_requested) and self.problem is None:
+            self._take_snapshot()
+        if out.answers:
+            self._proposals.on_answers(out.answers)
+            self._queue.on_answers(out.answers)
+            self.clients.on_answers(out.answers)
+        if out.replies:
+            self._inbox.extend(self.operations.on_replies(out.replies, self.clock()))
+        if out.reads:
+            self._reads.on_ready(out.reads)
+        for peer, sentence in out.incompatible:
+            self.dropped.add_incompatible(peer, sentence)
+
+    def _apply(self, out: Output) -> None:
+        raft, had_failed = self.raft, self._machine.problem is not None
+        follows = apply_committed(out, self._machine, self._proposals, self._queue, self.clients)
+        self._timers.on_applied(self._now)
+        if self.problem is None:  # A callback may have halted the member.
+            self._inbox.extend(follows)
+        if self._machine.problem is not None:
+            self._on_state_failed(self._machine.problem)
+            return
+        if had_failed:
+            _log.warning("member %s applies entries again, without a skipped one", raft.node_id)
+            self._last_leader = (None, 0)  # Tell the peers.
+        if self._last_skip < raft.last_skip <= raft.applied_index:
+            self._last_skip = raft.last_skip
+            self._snapshot_requested = True  # New members must not receive the skipped entry.
+
+    def _on_state_failed(self, problem: str) -> None:
+        """The state stays as it is until the next start. This member still stores and votes."""
+        _log.error(
+            "member %s applies no more entries, but still stores them and votes: %s",
+            self.raft.node_id,
+            problem,
+        )
+        self._reads.fail_all(lambda: StateFailed(problem))
+        # In the next step: tell the peers, and ask the leader for the results of pending proposals.
+        self._last_leader = (None, 0)
+
+    def _end_hopeless_proposals(self, problem: str) -> None:
+        """If no voter can apply the log, there is no leader until one gets a newer program.
+
+        Unless all members are about to skip an entry.
+        """
+        raft = self.raft
+        if (
+            len(self._proposals)
+            and outdated_members(raft) >= raft.configuration.all_voters
+            and not raft.exhausted_voters()
+        ):
+            reason = f"no member can apply the log, so this command may be applied later: {problem}"
+            self._proposals.fail_all(lambda: StateFailed(reason))
+
+    def _on_written(self, write_id: WriteId, error: Exception | None) -> None:
+        """The storage has stored this write, or refused it."""
+        if self.problem is not None:
+            return
+        if error is not None:
+            _log.error("member %s stops: a write was refused: %s", self.raft.node_id, error)
+            self.halt(StorageFailed(f"the storage refused a write: {error}"))
+            return
+        self._outbox.durable_write = write_id
+        if self._outbox.waiting_for_disk:
+            self._outbox.send_waiting()
+        self._unreported_write = 0 if self.raft.awaits_write() else write_id
+        if not self._unreported_write:
+            self.put(Persisted(write_id))
+
+    def _take_snapshot(self) -> None:
+        """Give the algorithm a snapshot of the state, which has applied all of its entries."""
+        if self.raft.applied_index < self.raft.last_skip:
+            return  # A restart would not know that the snapshot already lacks the skipped entry.
+        self._snapshot_requested = False
+        if self._machine.problem is not None:
+            return  # The state may have changed in part.
+        index = self.raft.applied_index
+        if index <= self._compaction.snapshot_index:
+            return  # The journal has this snapshot, or the storage is writing it.
+        data = self._compaction.take_snapshot(self._machine)
+        if isinstance(data, str):
+            _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
+        else:
+            self._inbox.append(SnapshotTaken(index, data))

@@ -30,7 +30,7 @@ from wraft.core.wire.messages import (
     TransferRequest,
 )
 
-Done: TypeAlias = Callable[[Index | NodeId | RaftError], None]
+OperationDone: TypeAlias = Callable[[Index | NodeId | RaftError], None]
 """Called once: with the index of the new configuration, with the new leader, or with an error."""
 
 _MADE: Final = 0
@@ -54,7 +54,7 @@ class _Pending:
         "unanswered",
     )
 
-    def __init__(self, expires: float, done: Done) -> None:
+    def __init__(self, expires: float, done: OperationDone) -> None:
         self.expires = expires
         self.retry_at = inf
         self.done = done
@@ -97,7 +97,7 @@ class Operations:
         expected_index: Index,
         now: float,
         timeout: float,
-        done: Done,
+        done: OperationDone,
     ) -> tuple[str, OperationRequested]:
         """Start a change of members. Return its name, and the input for the next step.
 
@@ -111,7 +111,13 @@ class Operations:
         return self._add(item, now)
 
     def transfer(
-        self, to: NodeId | None, *, leader: NodeId | None, now: float, timeout: float, done: Done
+        self,
+        to: NodeId | None,
+        *,
+        leader: NodeId | None,
+        now: float,
+        timeout: float,
+        done: OperationDone,
     ) -> tuple[str, OperationRequested]:
         """Start a transfer from the current ``leader`` to another member, as ``change`` does."""
         item = _Pending(now + timeout, done)

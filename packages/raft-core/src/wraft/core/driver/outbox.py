@@ -1,4 +1,4 @@
-"""Sends the algorithm's messages, each as soon as the write that it depends on is durable."""
+"""Sends the algorithm's messages. A reply waits here until its write is on the disk."""
 
 from collections import deque
 from collections.abc import Callable, Sequence
@@ -26,7 +26,7 @@ class Outbox:
         max_waiting: int,
     ) -> None:
         self.durable_write: WriteId = 0
-        self.waiting: deque[Send] = deque()
+        self.waiting_for_disk: deque[Send] = deque()
         """Messages that depend on a write which is not durable, in the order of the writes."""
         self.header = WITHOUT_HEADER
         """The header of all messages (``driver.peer_headers``)."""
@@ -37,22 +37,22 @@ class Outbox:
         self._unreachable: set[NodeId] = set()
         """Peers for which the transport refused entries of the latest step."""
 
-    def send(self, sends: Sequence[Send]) -> None:
+    def send_when_durable(self, sends: Sequence[Send]) -> None:
         """Send the messages of one step, or keep them until their write is durable."""
         self._unreachable.clear()
         for send in sends:
             if send.after <= self.durable_write:
                 self.transmit(send)
-            elif len(self.waiting) < self._max_waiting:
-                self.waiting.append(send)
+            elif len(self.waiting_for_disk) < self._max_waiting:
+                self.waiting_for_disk.append(send)
             else:
                 # The storage is stalled. Raft tolerates lost messages; memory is limited.
                 self._dropped.count += 1
 
     def send_waiting(self) -> None:
         """Send what waited for ``durable_write``."""
-        while self.waiting and self.waiting[0].after <= self.durable_write:
-            self.transmit(self.waiting.popleft())
+        while self.waiting_for_disk and self.waiting_for_disk[0].after <= self.durable_write:
+            self.transmit(self.waiting_for_disk.popleft())
 
     def transmit(self, send: Send) -> None:
         """Send a message now."""

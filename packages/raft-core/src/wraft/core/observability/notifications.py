@@ -1,12 +1,13 @@
 """Calls a program's observers after a step, if something has changed that they want to know."""
 
+import logging
 from collections.abc import Callable
-from typing import Generic, TypeVar
+from typing import Generic, ParamSpec, TypeVar
 
+from wraft.core.checks import check_type
 from wraft.core.consensus.faults.state_versions import outdated_members
 from wraft.core.consensus.membership.bootstrap import missing_members
 from wraft.core.driver.driver import Driver
-from wraft.core.observability.callbacks import Observers
 from wraft.core.observability.events import Changes, Event
 from wraft.core.observability.status import Status, status_of_member
 from wraft.core.state_machine.state_machine import StateMachine
@@ -14,6 +15,9 @@ from wraft.core.types import Index, NodeId
 
 Command = TypeVar("Command")
 Result = TypeVar("Result")
+Arguments = ParamSpec("Arguments")
+
+_log = logging.getLogger("wraft.core")
 
 
 class Notifications(Generic[Command, Result]):
@@ -134,3 +138,35 @@ class Notifications(Generic[Command, Result]):
         if status != self._last_status:
             self._last_status = status
             self._status.call(status_of_member(driver))
+
+
+class Observers(Generic[Arguments]):
+    """A list of callbacks. It is false while it is empty. What a callback raises is logged."""
+
+    def __init__(self) -> None:
+        self._callbacks: list[Callable[Arguments, None]] = []
+
+    def __bool__(self) -> bool:
+        return bool(self._callbacks)
+
+    def add(self, callback: Callable[Arguments, None]) -> Callable[[], None]:
+        """Add a callback. Returns a function that removes it.
+
+        :raises InvalidConfig: it is not a function
+        """
+        check_type("callback", callback, Callable, "a function")
+        self._callbacks.append(callback)
+
+        def remove() -> None:
+            if callback in self._callbacks:
+                self._callbacks.remove(callback)
+
+        return remove
+
+    def call(self, *args: Arguments.args, **kwargs: Arguments.kwargs) -> None:
+        """Call all callbacks, except those that one of them adds."""
+        for callback in tuple(self._callbacks):
+            try:
+                callback(*args, **kwargs)
+            except Exception:  # noqa: BLE001 - the user's code
+                _log.exception("an observer failed")

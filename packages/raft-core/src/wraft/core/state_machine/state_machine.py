@@ -8,8 +8,12 @@ import msgspec
 
 from wraft.core.errors import CommandFailed, InvalidState, StateFailed, UnsupportedVersion
 from wraft.core.interfaces import State
-from wraft.core.state_machine.apply_types import supported_version, takes_version, types_of_apply
-from wraft.core.state_machine.serialization import serializer_of
+from wraft.core.state_machine.introspection import (
+    serializer_of,
+    supported_version,
+    takes_version,
+    types_of_apply,
+)
 from wraft.core.state_machine.sessions import (
     MAX_CLIENTS,
     MAX_RESULT_BYTES,

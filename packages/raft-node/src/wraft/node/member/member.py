@@ -17,7 +17,7 @@ from wraft.core import Config, InvalidConfig, Node, NodeId, State, Storage, Tran
 from wraft.core.checks import check_bootstrap, check_methods, check_node_id, check_type
 from wraft.core.memory import MemoryStorage
 from wraft.core.observability.metrics import Metrics
-from wraft.core.state_machine.apply_types import types_of_apply
+from wraft.core.state_machine.introspection import types_of_apply
 from wraft.node.data_directory import ADDRESSES, DataDirectory, Identity, default_name
 from wraft.node.member.network import IntroducerTransport, Network, TransportWithStats, parts_of
 from wraft.node.member.state_loader import reference_of

@@ -8,8 +8,7 @@ from types import TracebackType
 from typing import Any, Final, Self
 
 from wraft.core import Node
-from wraft.core.observability.metrics import Metrics
-from wraft.core.observability.prometheus import prometheus_text
+from wraft.core.observability.metrics import Metrics, prometheus_text
 from wraft.node.errors import NodeError
 
 _REQUEST_TIMEOUT: Final = 10.0

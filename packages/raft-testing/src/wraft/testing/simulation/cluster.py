@@ -24,7 +24,7 @@ from wraft.core.consensus.effects import (
 from wraft.core.consensus.raft import Raft
 from wraft.core.errors import JournalDamaged
 from wraft.core.journal.records import BOOTSTRAP_TERM, bootstrap_record, first_record
-from wraft.core.state_machine.apply_types import supported_version
+from wraft.core.state_machine.introspection import supported_version
 from wraft.core.types import NodeId, Role, generation_of, name_of
 from wraft.core.wire.codec import decode_message
 from wraft.core.wire.entries import CONFIGURATION, Entry

@@ -4,7 +4,6 @@ from collections.abc import Collection
 from functools import partial
 from random import Random
 
-from wraft.core.driver import admin
 from wraft.core.types import NodeId
 from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.actors.clients import Writers
@@ -74,14 +73,14 @@ class MemberFaults(Actor):
             return
         down = random_delay(rng, cluster.profile.down_time)
         if rng.random() < 0.5:
-            has_successor = admin.step_down(member.driver)
+            has_successor = member.driver.step_down()
             cluster.record("leader stops at once" if has_successor else "shutdown")
             self._stop(name, member.incarnation, down)
             return
         cluster.record("shutdown")
         limit = cluster.config.election_timeout
         incarnation = member.incarnation
-        admin.transfer_leadership(member.driver, None, limit, lambda _: None)
+        member.driver.transfer_leadership(None, limit, lambda _: None)
         cluster.schedule.after(rng.random() * limit, self._stop, name, incarnation, down)
 
     def _stop(self, name: NodeId, incarnation: int, down: float) -> None:
@@ -91,7 +90,7 @@ class MemberFaults(Actor):
             and member.incarnation == incarnation
             and member.driver is not None
         ):
-            admin.step_down(member.driver)
+            member.driver.step_down()
             cluster.crash(name, clean=True)
             cluster.restart_later(name, down)
 

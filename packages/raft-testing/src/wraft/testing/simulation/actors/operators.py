@@ -6,7 +6,6 @@ from random import Random
 from msgspec.structs import replace
 
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.driver import admin
 from wraft.core.driver.driver import Driver
 from wraft.core.errors import RaftError
 from wraft.core.types import NodeId
@@ -42,7 +41,7 @@ class Operators(Actor):
         expected = raft.configuration_index if rng.random() < 0.3 else 0
         cluster.record("change", raft.node_id, change)
         timeout = cluster.config.change_timeout
-        admin.change_members(driver, change, expected, timeout, partial(self._record_end, "change"))
+        driver.change_members(change, expected, timeout, partial(self._record_end, "change"))
 
     def _random_change(self, configuration: Configuration, rng: Random) -> MembersChange:
         """Choose new voters; the old ones become learners, and sometimes one is removed."""
@@ -69,7 +68,7 @@ class Operators(Actor):
         to = rng.choice([None, *self._cluster.members])
         self._cluster.record("transfer", driver.raft.node_id, to)
         timeout = self._cluster.config.propose_timeout
-        admin.transfer_leadership(driver, to, timeout, partial(self._record_end, "transfer"))
+        driver.transfer_leadership(to, timeout, partial(self._record_end, "transfer"))
 
     def _record_end(self, request: str, reply: object) -> None:
         outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"

@@ -13,7 +13,6 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Input, Output, PeersChanged, Persisted, Proposed, Received
 from wraft.core.consensus.membership.needed_peers import NeededPeers
-from wraft.core.driver import admin
 from wraft.core.driver.proposals import MAX_SMALL_BATCHES
 from wraft.core.errors import InvariantBroken, Removed, Stopped, StorageFailed
 from wraft.core.state_machine.keyvalue import Put
@@ -216,7 +215,7 @@ def test_a_new_leader_gets_all_pending_requests() -> None:
     rig = Rig("abc").follow()
     answers = rig.submit()
     rig.driver.read(9.0, answers.append)
-    admin.change_members(rig.driver, MembersChange(learn=("d",)), 0, 9.0, answers.append)
+    rig.driver.change_members(MembersChange(learn=("d",)), 0, 9.0, answers.append)
     rig.sent.clear()
     rig.deliver("c", append(2, 1, 1))
     assert {type(message) for message in rig.to("c")} == {
@@ -241,7 +240,7 @@ def test_requests_wait_for_the_first_leader() -> None:
 def test_an_operation_can_be_repeated_after_its_reply() -> None:
     rig = Rig("abc").follow()
     change = MembersChange(learn=("d",))
-    name = admin.change_members(rig.driver, change, 0, 3.0, lambda _: None)
+    name = rig.driver.change_members(change, 0, 3.0, lambda _: None)
     rig.to("b")
     rig.deliver("b", OperationReply(name, 1, STALE, "", 9, "other.1"))
     assert rig.to("b") == [ForwardedChange(name, 2, change, "other.1")]
