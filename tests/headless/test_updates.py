@@ -7,15 +7,15 @@ import re
 import threading
 from pathlib import Path
 
-import msgspec
 import pytest
 
 from tests.headless.processes import Cluster, MemberProcess, wait_until
-from wraft.node.control.client import ControlClient
-from wraft.node.control.requests import Propose
+from wraft.node.client.command_connection import call_member
+from wraft.node.service.control_socket import LocalConnector
+from wraft.node.service.requests import Propose
 
 TUTORIAL = Path(__file__).parents[2] / "docs/how_to/updates.md"
-SELL = msgspec.Raw(b'{"type": "sell", "item": "Tea"}')
+SELL = b'{"type": "sell", "item": "Tea"}'
 
 
 class Client(threading.Thread):
@@ -32,8 +32,8 @@ class Client(threading.Thread):
         while not self._stopped.is_set():
             member = self.members[len(self.sold) % len(self.members)]
             try:
-                with ControlClient(member.directory) as client:
-                    self.sold.append(client.call(Propose(SELL, 30.0), int))
+                result = call_member(LocalConnector(member.directory), Propose(SELL, 30.0), bytes)
+                self.sold.append(int(result))
             except Exception as error:  # noqa: BLE001 - the test fails for any of them
                 self.errors.append(error)
                 return

@@ -12,8 +12,10 @@ import msgspec
 
 from tests.headless.processes import MemberProcess, wait_until
 from wraft.coordination import Put
-from wraft.node.control.client import ControlClient, RequestFailed
-from wraft.node.control.requests import Propose
+from wraft.node.client.command_connection import call_member
+from wraft.node.errors import RequestFailed
+from wraft.node.service.control_socket import LocalConnector
+from wraft.node.service.requests import Propose
 
 _THREADS = 4
 _ENOUGH = 20
@@ -50,9 +52,8 @@ class Writers:
             number += 1
             member = self._members[number % len(self._members)]
             try:
-                command = msgspec.Raw(msgspec.json.encode(Put(f"{name}{number}", "x" * 100)))
-                with ControlClient(member.directory) as client:
-                    client.call_json(Propose(command, 2.0))
+                command = msgspec.json.encode(Put(f"{name}{number}", "x" * 100))
+                call_member(LocalConnector(member.directory), Propose(command, 2.0), bytes)
                 self.acknowledged.append(f"{name}{number}")
             except RequestFailed:
                 time.sleep(0.01)  # The member is down, or has no leader: the next one may have.

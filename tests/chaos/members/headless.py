@@ -11,7 +11,7 @@ import subprocess
 import sys
 from contextlib import suppress
 from pathlib import Path
-from typing import TypeVar
+from typing import Any, TypeVar
 
 import msgspec
 
@@ -25,11 +25,12 @@ from tools.harness.processes import kill_tree, send_signal
 from tools.harness.repository import ROOT
 from wraft.core import Status
 from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
-from wraft.node.control import requests
-from wraft.node.control.address import socket_address
-from wraft.node.control.report import Report
-from wraft.node.errors import ExitCode
+from wraft.node.client.command_connection import CommandConnection
+from wraft.node.errors import ExitCode, RequestFailed
 from wraft.node.member.state_loader import reference_of
+from wraft.node.service import requests
+from wraft.node.service.control_socket import LocalConnector
+from wraft.node.service.requests import Report
 from wraft.transport.common.cluster_key import new_key
 
 T = TypeVar("T")
@@ -147,7 +148,7 @@ class Headless(Member):
 
     async def operate(self, operation: Operation) -> Answer:
         if isinstance(operation, Put | CompareAndSet):
-            command = msgspec.Raw(msgspec.json.encode(operation))
+            command = msgspec.json.encode(operation)
             return await self._call(requests.Propose(command, OPERATION_SECONDS))
         return await self._call(requests.GetState(OPERATION_SECONDS), operation.key)
 
@@ -160,14 +161,11 @@ class Headless(Member):
     async def _call(self, request: requests.Request, key: str | None = None) -> Answer:
         """Send a request. With a key, the answer is its value in the returned state."""
         try:
-            reply = await self._request(request)
-        except OSError as error:
-            return Answer("unknown", why=str(error))
-        if isinstance(reply, requests.Failed):
-            unknown = reply.code == ExitCode.OUTCOME_UNKNOWN
-            why = f"{reply.error}: {reply.message}"
-            return Answer("unknown" if unknown else "refused", why=why)
-        value = msgspec.json.decode(reply.result)
+            result = await self._request(request, object)
+        except RequestFailed as error:
+            unknown = error.code == ExitCode.OUTCOME_UNKNOWN or error.error == "NoAnswer"
+            return Answer("unknown" if unknown else "refused", why=f"{error.error}: {error}")
+        value: Any = msgspec.json.decode(result) if isinstance(result, bytes) else None
         if key is not None:
             value = value["items"].get(key)
         if isinstance(value, dict):  # the whole state
@@ -179,35 +177,26 @@ class Headless(Member):
 
     async def items(self) -> dict[str, str]:
         request = requests.GetState(READ_SECONDS, local=True)
-        return (await self._read(request, dict[str, dict[str, str]]))["items"]
+        state = await self._read(request, bytes)
+        return msgspec.json.decode(state, type=dict[str, dict[str, str]])["items"]
 
     async def _read(self, request: requests.Request, kind: type[T]) -> T:
         try:
             async with asyncio.timeout(READ_SECONDS):
-                reply = await self._request(request)
-        except OSError as error:  # also a TimeoutError
+                return await self._request(request, kind)
+        except (TimeoutError, RequestFailed) as error:
             raise Unavailable(f"{self.name} does not answer: {error}") from error
-        if isinstance(reply, requests.Failed):
-            raise Unavailable(f"{self.name}: {reply.message}")
-        return msgspec.json.decode(reply.result, type=kind)
 
-    async def _request(self, request: requests.Request) -> requests.Response:
+    async def _request(self, request: requests.Request, kind: type[T]) -> T:
         """Send a request to the control socket.
 
         :raises Unavailable: the process does not listen, so the request was not started
-        :raises OSError: the process ended before it answered
+        :raises RequestFailed: it failed, or the process ended before it answered
         """
         try:
-            with socket_address(self._folder) as address:
-                reader, writer = await asyncio.open_unix_connection(address, limit=2**26)
-        except OSError as error:
-            raise Unavailable(f"{self.name} does not run: {error}") from error
-        try:
-            writer.write(msgspec.json.encode(request) + b"\n")
-            line = await reader.readline()
-        finally:
-            writer.close()
-        if not line.endswith(b"\n"):
-            raise ConnectionResetError(f"{self.name} ended before it answered")
-        reply: requests.Response = msgspec.json.decode(line, type=requests.Response)
-        return reply
+            async with CommandConnection(LocalConnector(self._folder)) as member:
+                return await member.call(request, kind)
+        except RequestFailed as error:
+            if error.error == "NotRunning":
+                raise Unavailable(f"{self.name} does not run: {error}") from error
+            raise

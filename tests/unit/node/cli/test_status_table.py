@@ -9,7 +9,7 @@ from wraft.core import PeerStatus, Role
 from wraft.core.driver.peer_headers import OtherCluster
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.cli.status_table import report_table
-from wraft.node.control.report import Report
+from wraft.node.service.requests import Report
 from wraft.transport.common import PeerState, PeerStats
 from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 

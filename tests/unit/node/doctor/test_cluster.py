@@ -6,8 +6,8 @@ import pytest
 
 from tests.unit.statuses import make_status
 from wraft.core.driver.peer_headers import OtherCluster
-from wraft.node.control.report import Report
 from wraft.node.doctor.diagnosis import check_cluster, check_versions
+from wraft.node.service.requests import Report
 
 
 def report(**changes: Any) -> Report:

@@ -4,6 +4,7 @@ NodeError
 |-- UnknownState             the name of a State cannot be resolved
 |-- DataDirectoryInUse       another process runs the member of this data directory
 |-- DataDirectoryRefused     the data directory belongs to something else, or cannot be used
+|-- RequestFailed            a member has refused the request of a command, or has not responded
 `-- NotConnected             a client has found no member
     `-- ClientRefused        the members have another cluster key, or another State
 
@@ -39,6 +40,17 @@ class NotConnected(NodeError):
 
 class ClientRefused(NotConnected):
     """The members have another cluster key than the client, or another State than it needs."""
+
+
+class RequestFailed(NodeError):
+    """The request failed, or its outcome is unknown."""
+
+    def __init__(self, code: int, error: str, message: str) -> None:
+        super().__init__(message)
+        self.code = code
+        """An `ExitCode`."""
+        self.error = error
+        """The name of the exception's class in the member."""
 
 
 # --- exit codes -----------------------------------------------------------------------------------
@@ -77,9 +89,16 @@ _OF_ERRORS = (
 )
 
 
-def exit_code_of(error: Exception) -> ExitCode:
+def exit_code_of(error: Exception) -> int:
     """Return the exit code for an error that a node raised."""
+    if isinstance(error, RequestFailed):
+        return error.code
     for kind, code in _OF_ERRORS:
         if isinstance(error, kind):
             return code
     return ExitCode.FAILED
+
+
+def name_of_error(error: Exception) -> str:
+    """Return the name that `--json` prints for an error."""
+    return error.error if isinstance(error, RequestFailed) else type(error).__name__

@@ -9,9 +9,10 @@ from typing import Final
 
 from wraft.node.cli.options import InvalidArgument, add_data_option, data_directory, write_line
 from wraft.node.cli.subcommand import subcommand
-from wraft.node.control.client import ControlClient, RequestFailed
-from wraft.node.control.requests import MakeCode, TakeCode, TakenCode
-from wraft.node.errors import ExitCode
+from wraft.node.client.command_connection import call_member
+from wraft.node.errors import ExitCode, RequestFailed
+from wraft.node.service.control_socket import LocalConnector
+from wraft.node.service.requests import GetStatus, MakeCode, Report, TakeCode, TakenCode
 from wraft.transport.common import PeerState
 
 _ANSWER_TIME: Final = 900.0
@@ -39,23 +40,23 @@ def run(options: argparse.Namespace) -> ExitCode:
     :raises RequestFailed: they do not find each other
     :raises InvalidArgument: standard input has no code
     """
-    with ControlClient(data_directory(options)) as client:
-        write_line(_OFFER.format(client.call(MakeCode(), str)))
-        taken = _take_code(client)
-        if taken.answer is not None:
-            write_line(_ANSWER.format(taken.answer))
-        _wait_until_connected(client, taken)
+    member = LocalConnector(data_directory(options))
+    write_line(_OFFER.format(call_member(member, MakeCode(), str)))
+    taken = _take_code(member)
+    if taken.answer is not None:
+        write_line(_ANSWER.format(taken.answer))
+    _wait_until_connected(member, taken)
     write_line(f"Connected to {taken.peer}.")
     return ExitCode.DONE
 
 
-def _take_code(client: ControlClient) -> TakenCode:
+def _take_code(member: LocalConnector) -> TakenCode:
     """Read codes until one can be used."""
     for line in sys.stdin:
         if not line.strip():
             continue
         try:
-            return client.call(TakeCode(line), TakenCode)
+            return call_member(member, TakeCode(line), TakenCode)
         except RequestFailed as error:
             if error.code != ExitCode.FAILED:
                 raise
@@ -63,11 +64,11 @@ def _take_code(client: ControlClient) -> TakenCode:
     raise InvalidArgument("standard input had no code that can be used")
 
 
-def _wait_until_connected(client: ControlClient, taken: TakenCode) -> None:
+def _wait_until_connected(member: LocalConnector, taken: TakenCode) -> None:
     """Wait while there is an attempt: the member gives up by itself."""
     end = time.monotonic() + _ANSWER_TIME
     while time.monotonic() < end:
-        link = client.report().links.get(taken.peer)
+        link = call_member(member, GetStatus(), Report).links.get(taken.peer)
         if link is None or link.state is PeerState.WAITING:
             break
         if link.state is PeerState.CONNECTED:

@@ -10,19 +10,22 @@ from wraft.core import NodeId, Status
 from wraft.node.cli.options import (
     InvalidArgument,
     add_request_options,
-    connect,
+    find_member,
     write_json,
     write_line,
 )
 from wraft.node.cli.subcommand import subcommand
-from wraft.node.control.requests import (
+from wraft.node.client.command_connection import call_member
+from wraft.node.errors import ExitCode
+from wraft.node.service.requests import (
     ChangeMembers,
+    GetStatus,
     ReplaceCluster,
+    Report,
     TakeSnapshot,
     Transfer,
     UpgradeState,
 )
-from wraft.node.errors import ExitCode
 
 CHANGE_TIMEOUT: Final = 60.0
 
@@ -53,10 +56,10 @@ def add_members_arguments(parser: argparse.ArgumentParser) -> None:
 @subcommand("members", add_members_arguments)
 def members(options: argparse.Namespace) -> ExitCode:
     """List the members, or change them."""
-    with connect(options) as client:
-        if options.change == "list":
-            return _list(client.report().status, as_json=options.json)
-        index = client.call(_request(options), int)
+    member = find_member(options)
+    if options.change == "list":
+        return _list(call_member(member, GetStatus(), Report).status, as_json=options.json)
+    index = call_member(member, _request(options), int)
     if options.json:
         write_json({"configuration_index": index})
     else:
@@ -114,8 +117,7 @@ def add_transfer_arguments(parser: argparse.ArgumentParser) -> None:
 @subcommand("transfer", add_transfer_arguments)
 def transfer(options: argparse.Namespace) -> ExitCode:
     """Make another voter the leader."""
-    with connect(options) as client:
-        leader = client.call(Transfer(options.timeout, options.to), str)
+    leader = call_member(find_member(options), Transfer(options.timeout, options.to), str)
     if options.json:
         write_json({"leader": leader})
     else:
@@ -132,8 +134,7 @@ def add_replace_cluster_arguments(parser: argparse.ArgumentParser) -> None:
 @subcommand("replace-cluster", add_replace_cluster_arguments)
 def replace_cluster(options: argparse.Namespace) -> ExitCode:
     """Let this member's cluster go on in place of another one with the same key."""
-    with connect(options) as client:
-        index = client.call(ReplaceCluster(options.timeout, options.cluster), int)
+    index = call_member(find_member(options), ReplaceCluster(options.timeout, options.cluster), int)
     if options.json:
         write_json({"configuration_index": index})
     else:
@@ -147,8 +148,7 @@ def replace_cluster(options: argparse.Namespace) -> ExitCode:
 @subcommand("upgrade", partial(add_request_options, timeout=CHANGE_TIMEOUT))
 def upgrade(options: argparse.Namespace) -> ExitCode:
     """Let the cluster use the latest version of the state."""
-    with connect(options) as client:
-        index = client.call(UpgradeState(options.timeout), int)
+    index = call_member(find_member(options), UpgradeState(options.timeout), int)
     if options.json:
         write_json({"configuration_index": index})
     else:
@@ -159,8 +159,7 @@ def upgrade(options: argparse.Namespace) -> ExitCode:
 @subcommand("snapshot", partial(add_request_options, timeout=CHANGE_TIMEOUT))
 def snapshot(options: argparse.Namespace) -> ExitCode:
     """Replace the member's journal by a snapshot."""
-    with connect(options) as client:
-        index = client.call(TakeSnapshot(options.timeout), int)
+    index = call_member(find_member(options), TakeSnapshot(options.timeout), int)
     if options.json:
         write_json({"snapshot_index": index})
     else:

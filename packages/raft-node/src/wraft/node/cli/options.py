@@ -5,16 +5,17 @@ from __future__ import annotations
 import argparse
 import os
 import sys
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final, TextIO
 
 import msgspec
 
-from wraft.node.client.client import Client
-from wraft.node.client.remote_control import RemoteControl
-from wraft.node.control.client import ControlCalls, ControlClient
+from wraft.node.client.client import Client, connector
+from wraft.node.client.reconnection import Connector
 from wraft.node.errors import NodeError
+from wraft.node.service.control_socket import LocalConnector
 from wraft.transport.common.cluster_key import InvalidInvitationError, parse_invitation
 
 KEY_VARIABLE: Final = "WRAFT_KEY"
@@ -187,35 +188,32 @@ def data_directory(options: argparse.Namespace) -> Path:
     raise InvalidArgument(f"no data directory: give --data DIR, or set {DATA_VARIABLE}{other}")
 
 
-def connect(options: argparse.Namespace) -> ControlCalls:
-    """Connect to the running member, to control it.
-
-    :raises InvalidArgument: the options are incomplete or exclude each other
-    :raises RequestFailed: the member is not running
-    """
-    server = _server(options)
-    if server is None:
-        return ControlClient(data_directory(options))
-    key, files = cluster_key(None, options.key_file), certificate_files(options)
-    try:
-        return RemoteControl(server, key, files)
-    except ValueError as error:
-        raise InvalidArgument(f"--server: {error}") from error
-    except OSError as error:
-        raise InvalidArgument(f"the certificates cannot be used: {error}") from error
-
-
-def make_client(options: argparse.Namespace) -> Client:
-    """Return the client of `coordination` that the options describe. It is not connected.
+def find_member(options: argparse.Namespace) -> Connector:
+    """Return what connects to the member that the options name.
 
     :raises InvalidArgument: they are incomplete or exclude each other
     """
     server = _server(options)
     if server is None:
+        return LocalConnector(data_directory(options))
+    with _errors_of_server():
+        return connector(server, cluster_key(None, options.key_file), certificate_files(options))
+
+
+def make_client(options: argparse.Namespace) -> Client:
+    """Return the client that the options describe, not connected. Raises as `find_member`."""
+    server = _server(options)
+    if server is None:
         return Client(data_directory=data_directory(options), timeout=options.timeout)
     key, files = cluster_key(None, options.key_file), certificate_files(options)
-    try:
+    with _errors_of_server():
         return Client(server, key, certificates=files, timeout=options.timeout)
+
+
+@contextmanager
+def _errors_of_server() -> Iterator[None]:
+    try:
+        yield
     except ValueError as error:
         raise InvalidArgument(f"--server: {error}") from error
     except OSError as error:

@@ -11,12 +11,13 @@ from wraft.node.cli.options import (
     InvalidArgument,
     add_local_option,
     add_request_options,
-    connect,
+    find_member,
     write_json,
 )
 from wraft.node.cli.subcommand import subcommand
-from wraft.node.control.requests import GetState, Propose
+from wraft.node.client.command_connection import call_member
 from wraft.node.errors import ExitCode
+from wraft.node.service.requests import GetState, Propose
 
 
 def add_propose_arguments(parser: argparse.ArgumentParser) -> None:
@@ -41,11 +42,10 @@ def propose(options: argparse.Namespace) -> ExitCode:
     """Replicate a command, and print what the state's `apply` returned."""
     text = sys.stdin.read() if options.command_json == "-" else options.command_json
     try:
-        command = msgspec.json.decode(text.encode(), type=msgspec.Raw)
+        command = bytes(msgspec.json.decode(text.encode(), type=msgspec.Raw))
     except (msgspec.MsgspecError, UnicodeError) as error:
         raise InvalidArgument(f"the command is not valid JSON: {error}") from error
-    with connect(options) as client:
-        result = client.call_json(Propose(command, options.timeout))
+    result = call_member(find_member(options), Propose(command, options.timeout), bytes)
     write_json(result)
     return ExitCode.DONE
 
@@ -53,7 +53,6 @@ def propose(options: argparse.Namespace) -> ExitCode:
 @subcommand("state", add_state_arguments)
 def state(options: argparse.Namespace) -> ExitCode:
     """Print the replicated state."""
-    with connect(options) as client:
-        replicated = client.call_json(GetState(options.timeout, options.local))
+    replicated = call_member(find_member(options), GetState(options.timeout, options.local), bytes)
     write_json(replicated, indent=0 if options.json else 2)
     return ExitCode.DONE

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import argparse
+import asyncio
 import sys
 import time
+from contextlib import suppress
 from functools import partial
 from typing import Final
 
@@ -12,14 +14,15 @@ from wraft.core import Status
 from wraft.node.cli.options import (
     add_member_options,
     add_request_options,
-    connect,
+    find_member,
     write_json,
     write_line,
 )
 from wraft.node.cli.subcommand import subcommand
-from wraft.node.control.client import ControlCalls, RequestFailed
-from wraft.node.control.report import Report
-from wraft.node.errors import ExitCode
+from wraft.node.client.command_connection import CommandConnection, call_member
+from wraft.node.client.reconnection import Connector
+from wraft.node.errors import ExitCode, RequestFailed
+from wraft.node.service.requests import GetStatus, Report
 
 REFRESH_INTERVAL: Final = 0.5
 """Seconds between two updates of a live status."""
@@ -37,35 +40,34 @@ def add_status_arguments(parser: argparse.ArgumentParser) -> None:
 @subcommand("status", add_status_arguments)
 def status(options: argparse.Namespace) -> ExitCode:
     """Show the member."""
-    with connect(options) as client:
-        if options.json:
-            write_json(client.report())
-        else:
-            _show(client, once=options.once or not sys.stdout.isatty())
+    member = find_member(options)
+    if options.json:
+        write_json(call_member(member, GetStatus(), Report))
+    else:
+        with suppress(KeyboardInterrupt):
+            asyncio.run(_show(member, once=options.once or not sys.stdout.isatty()))
     return ExitCode.DONE
 
 
-def _show(client: ControlCalls, *, once: bool) -> None:
+async def _show(member: Connector, *, once: bool) -> None:
     from rich.console import Console, Group  # noqa: PLC0415  rich loads slowly
     from rich.live import Live  # noqa: PLC0415  likewise
 
     from wraft.node.cli.status_table import report_table  # noqa: PLC0415  it imports rich
 
     console = Console()
-    if once:
-        console.print(report_table(client.report()), soft_wrap=True)
-        return
-
-    def screen() -> Group:
-        return Group(report_table(client.report()), "[dim]Updates until you press Ctrl-C.[/dim]")
-
-    with Live(screen(), console=console, auto_refresh=False) as live:
-        try:
-            while True:
-                time.sleep(REFRESH_INTERVAL)
-                live.update(screen(), refresh=True)
-        except KeyboardInterrupt:
+    async with CommandConnection(member) as connection:
+        table = report_table(await connection.call(GetStatus(), Report))
+        if once:
+            console.print(table, soft_wrap=True)
             return
+        with Live(console=console, auto_refresh=False) as live:
+            while True:
+                live.update(
+                    Group(table, "[dim]Updates until you press Ctrl-C.[/dim]"), refresh=True
+                )
+                await asyncio.sleep(REFRESH_INTERVAL)
+                table = report_table(await connection.call(GetStatus(), Report))
 
 
 @subcommand("wait", partial(add_request_options, timeout=60.0))
@@ -91,8 +93,7 @@ def _check(options: argparse.Namespace) -> RequestFailed | None:
     :raises RequestFailed: it cannot become complete, because the member has stopped
     """
     try:
-        with connect(options) as client:
-            report = client.report()
+        report = call_member(find_member(options), GetStatus(), Report)
     except RequestFailed as error:
         return error
     if report.status.problem is not None and not report.status.replaced_by:

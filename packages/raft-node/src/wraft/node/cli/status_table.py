@@ -12,8 +12,8 @@ from rich.text import Text
 from wraft.core import NodeId, Role, Status
 from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
 from wraft.node.cli.members import roles
-from wraft.node.control.report import Report
 from wraft.node.doctor.diagnosis import advice_without_majority
+from wraft.node.service.requests import Report
 from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 _COLOURS: Final = {Level.SAFE: "green", Level.FRAGILE: "yellow", Level.HALTED: "red"}

@@ -14,8 +14,7 @@ from wraft.cli import SUMMARIES
 from wraft.coordination import CoordinationError
 from wraft.core import InvalidConfig, RaftError
 from wraft.node.cli.options import InvalidArgument
-from wraft.node.control.client import RequestFailed
-from wraft.node.errors import ExitCode, NodeError, exit_code_of
+from wraft.node.errors import ExitCode, NodeError, exit_code_of, name_of_error
 
 AddArguments = Callable[[argparse.ArgumentParser], None]
 Run = Callable[[argparse.Namespace], int]
@@ -58,22 +57,19 @@ class Subcommand:
         as_json = getattr(options, "json", False) or getattr(options, "log_format", "") == "json"
         try:
             return self._run(options)
-        except RequestFailed as error:
-            return _fail(error.code, error.error, str(error), as_json=as_json)
         except (InvalidArgument, InvalidConfig) as error:
-            return _fail(ExitCode.USAGE, type(error).__name__, str(error), as_json=as_json)
+            return _fail(ExitCode.USAGE, error, str(error), as_json=as_json)
         except (NodeError, RaftError, CoordinationError) as error:
-            return _fail(exit_code_of(error), type(error).__name__, str(error), as_json=as_json)
+            return _fail(exit_code_of(error), error, str(error), as_json=as_json)
         except OSError as error:  # of the network: files have errors of their own
-            message = error.strerror or str(error)
-            return _fail(ExitCode.FAILED, type(error).__name__, message, as_json=as_json)
+            return _fail(ExitCode.FAILED, error, error.strerror or str(error), as_json=as_json)
         except KeyboardInterrupt:
             return 130
 
 
-def _fail(code: int, kind: str, message: str, *, as_json: bool) -> int:
+def _fail(code: int, error: Exception, message: str, *, as_json: bool) -> int:
     if as_json:
-        value = {"error": kind, "message": message, "exit": int(code)}
+        value = {"error": name_of_error(error), "message": message, "exit": int(code)}
         sys.stderr.write(msgspec.json.encode(value).decode() + "\n")
     else:
         sys.stderr.write(f"wraft: {message}\n")

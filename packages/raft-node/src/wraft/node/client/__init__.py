@@ -1,4 +1,1 @@
-"""`Client`, for programs that are not members.
-
-Imports `service`, `control`, `errors`, coordination, wraft.core and the transports.
-"""
+"""`Client`, for programs that are not members, and the connection of a command to a member."""

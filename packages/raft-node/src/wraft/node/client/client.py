@@ -24,8 +24,8 @@ from wraft.core.blocking import NodeThread
 from wraft.core.wire.messages import FAILED
 from wraft.node.client.batches import Batches
 from wraft.node.client.reconnection import Connector, Reconnection
-from wraft.node.control.local_link import LocalConnector, NotRunning
 from wraft.node.errors import ClientRefused, NotConnected
+from wraft.node.service.control_socket import LocalConnector, NotRunning
 from wraft.node.service.messages import (
     Answered,
     Answers,
@@ -383,7 +383,7 @@ def _decoder_for(query: Any) -> msgspec.msgpack.Decoder[Any]:
 
 
 class LoopThread:
-    """Enters `context` in an event loop in a new thread. Raises what entering it raises."""
+    """Enters `context` in a new thread, for programs without an event loop. Raises as that does."""
 
     def __init__(self, context: AbstractAsyncContextManager[object]) -> None:
         self._context = context

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import asyncio
+import socket
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from wraft.core import Status
 from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
-from wraft.node.control.client import ControlClient, RequestFailed
-from wraft.node.control.report import Report
-from wraft.node.control.requests import WAITS_FOR_DISK, ProbeAddresses
+from wraft.node.client.command_connection import call_member
 from wraft.node.data_directory import ADDRESSES, read_identity
 from wraft.node.doctor.addresses import (
     check_addresses,
@@ -21,8 +20,10 @@ from wraft.node.doctor.addresses import (
 from wraft.node.doctor.finding import Finding
 from wraft.node.doctor.introducer import check_introducers, examine_introducers
 from wraft.node.doctor.machine import check_disk_speed, check_free_space, check_open_files
-from wraft.node.errors import ExitCode
+from wraft.node.errors import RequestFailed
 from wraft.node.member.network import DEFAULT_LISTEN, Network, probe_addresses
+from wraft.node.service.control_socket import LocalConnector, socket_address
+from wraft.node.service.requests import WAITS_FOR_DISK, GetStatus, ProbeAddresses, Report
 from wraft.transport.common import AddressReport
 
 
@@ -31,19 +32,19 @@ def examine_running(directory: Path) -> Iterator[Finding]:
 
     :raises RequestFailed: it is not running (`ExitCode.NOT_RUNNING`)
     """
-    with ControlClient(directory) as client:
-        try:
-            report = client.report()
-        except RequestFailed as error:
-            if error.error != WAITS_FOR_DISK:
-                raise
-            yield Finding("member", f"{error}.".capitalize(), "Make sure that the disk has space.")
-            yield from examine_machine(directory, None)
-            return
-        yield Finding("member", f"{report.status.node_id} runs as process {report.pid}.")
-        yield from _examine_cluster(report)
-        yield from examine_machine(directory, report.pid)
-        reports = client.call(ProbeAddresses(), list[AddressReport])
+    member = LocalConnector(directory)
+    try:
+        report = call_member(member, GetStatus(), Report)
+    except RequestFailed as error:
+        if error.error != WAITS_FOR_DISK:
+            raise
+        yield Finding("member", f"{error}.".capitalize(), "Make sure that the disk has space.")
+        yield from examine_machine(directory, None)
+        return
+    yield Finding("member", f"{report.status.node_id} runs as process {report.pid}.")
+    yield from _examine_cluster(report)
+    yield from examine_machine(directory, report.pid)
+    reports = call_member(member, ProbeAddresses(), list[AddressReport])
     yield from _examine_addresses(reports, own=report.status.node_id)
 
 
@@ -94,17 +95,13 @@ def examine_machine(directory: Path, pid: int | None) -> Iterator[Finding]:
 
 
 def is_running(directory: Path) -> bool:
-    """Whether a member runs in this directory.
-
-    :raises RequestFailed: it does not answer
-    """
+    """Whether a member runs in this directory."""
     try:
-        with ControlClient(directory):
-            return True
-    except RequestFailed as error:
-        if error.code != ExitCode.NOT_RUNNING:
-            raise
+        with socket.socket(socket.AF_UNIX) as probe, socket_address(directory) as address:
+            probe.connect(address)
+    except OSError:
         return False
+    return True
 
 
 def _examine_cluster(report: Report) -> Iterator[Finding]:

@@ -1,4 +1,1 @@
-"""A member as a process: signals, log and metrics, for `wraft run`.
-
-Imports `control`, `member`, `exit_codes` and `errors`.
-"""
+"""A member as a process, for `wraft run`: signals, log, metrics and the requests of commands."""

@@ -17,8 +17,6 @@ from wraft.core import Config, State, Status
 from wraft.core.observability.events import Event, Halted
 from wraft.core.observability.metrics import Metrics
 from wraft.core.types import name_of
-from wraft.node.control.request_handler import RequestHandler
-from wraft.node.control.server import ControlServer
 from wraft.node.data_directory import ADDRESSES, JOURNAL, DataDirectory, default_name, read_identity
 from wraft.node.errors import DataDirectoryRefused, ExitCode
 from wraft.node.member.member import Member
@@ -27,7 +25,9 @@ from wraft.node.member.state_loader import load_state
 from wraft.node.process.existing_cluster import find_cluster
 from wraft.node.process.log import TransportEvent, log_event
 from wraft.node.process.metrics_server import MetricsServer
+from wraft.node.process.request_handler import RequestHandler
 from wraft.node.process.writable import wait_until_writable
+from wraft.node.service.control_socket import ControlServer
 from wraft.transport.common import SupersededBy
 
 REQUEST_GRACE: Final = 2.0
@@ -129,9 +129,8 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
         config=settings.config,
         metrics=metrics,
     )
-    handler = RequestHandler(member, settings.data_directory)
-    control = ControlServer(settings.data_directory, handler.handle, member.client_server.serve)
-    member.client_server.control = control.respond
+    member.client_server.handle = RequestHandler(member, settings.data_directory).handle
+    control = ControlServer(settings.data_directory, member.client_server)
     try:
         async with member, AsyncExitStack() as stack:
             stack.callback(control.stop_listening)

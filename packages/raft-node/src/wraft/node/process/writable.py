@@ -9,10 +9,10 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from wraft.node.control.local_link import LocalLink
-from wraft.node.control.requests import WAITS_FOR_DISK, Failed, Request
-from wraft.node.control.server import ControlServer
-from wraft.node.errors import DataDirectoryRefused, ExitCode
+from wraft.node.errors import DataDirectoryRefused, ExitCode, RequestFailed
+from wraft.node.service.client_server import ClientServer
+from wraft.node.service.control_socket import ControlServer
+from wraft.node.service.requests import WAITS_FOR_DISK, Request
 
 INTERVAL: Final = 5.0
 """Seconds between two attempts."""
@@ -25,7 +25,9 @@ async def wait_until_writable(directory: Path) -> None:
 
     Meanwhile, requests to the member get the reason why it does not run.
     """
-    control = ControlServer(directory, _refuse, _Refused)
+    clients = ClientServer()  # Without a node it sends clients away, to another member.
+    clients.handle = _refuse
+    control = ControlServer(directory, clients)
     with suppress(DataDirectoryRefused):  # The disk may not even take a socket.
         await control.start()
     try:
@@ -37,25 +39,12 @@ async def wait_until_writable(directory: Path) -> None:
         await control.close(grace=0)
 
 
-async def _refuse(_: Request) -> Failed:
-    return Failed(
+async def _refuse(_: Request) -> object:
+    raise RequestFailed(
         ExitCode.NOT_RUNNING,
         WAITS_FOR_DISK,
         "the member waits until its disk takes writes, and then starts again",
     )
-
-
-class _Refused:
-    """A client, which tries another member."""
-
-    def __init__(self, link: LocalLink) -> None:
-        link.close("")
-
-    def on_message(self, message: bytes) -> None:
-        """Ignore it."""
-
-    def on_closed(self) -> None:
-        """Nothing is left to do."""
 
 
 def _takes_writes(directory: Path) -> bool:

@@ -1,4 +1,1 @@
-"""Serves clients: programs that are not members. Also the messages between the two.
-
-Imports coordination and wraft.core.
-"""
+"""Serves programs that are not members: clients, and the subcommands of `wraft`."""

@@ -15,14 +15,14 @@ from wraft.core.clients import ClientPort
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import RequestId
 from wraft.core.wire.messages import EXPIRED, Answer
+from wraft.node.errors import ExitCode, NodeError, RequestFailed, exit_code_of, name_of_error
 from wraft.node.service.messages import (
     MAX_MESSAGE,
     Answered,
     Answers,
     Applied,
     Ask,
-    Control,
-    ControlResponse,
+    Call,
     Forget,
     FromMember,
     Hello,
@@ -36,10 +36,12 @@ from wraft.node.service.messages import (
     decode_from_client,
     encode,
 )
+from wraft.node.service.requests import Request
 
 _MAX_QUERIES: Final = 4096
 """How many queries of one client can wait."""
 _SECONDS_UNTIL_SENT_AGAIN: Final = 0.05
+_decode_request = msgspec.msgpack.Decoder(Request).decode
 _decode_query = msgspec.msgpack.Decoder(AnyQuery).decode
 
 
@@ -54,11 +56,10 @@ class ServingTransport(Protocol):
 class ClientServer:
     """Serves all clients of a member, in the event loop of its node."""
 
-    _node: Node[Any, Any]
-
     def __init__(self) -> None:
-        self.control: Callable[[bytes], Awaitable[bytes]] = _refuse_control
-        """Carries out a request of the command line. A program does not take any."""
+        self.handle: Callable[[Request], Awaitable[object]] = _refuse_request
+        """Carries out the request of a command, and returns its result. A program takes none."""
+        self._node: Node[Any, Any] | None = None
         self._served: set[ServedClient] = set()
         self._leader: str | None = None
 
@@ -71,20 +72,26 @@ class ClientServer:
             if isinstance(transport, ServingTransport):
                 transport.serve_clients(self.serve)
 
-    def serve(self, link: Link) -> ServedClient:
-        """Serve a client that has connected."""
-        served = ServedClient(self._node, link, self.control, self._served.discard)
+    def serve(self, link: Link, *, is_local: bool = False) -> ServedClient:
+        """Serve a client that has connected. Before `start`, only commands are served.
+
+        :param is_local: the link is the Unix socket, which takes results of any size
+        """
+        served = ServedClient(
+            self._node, link, self.handle, self._served.discard, is_local=is_local
+        )
         self._served.add(served)
         return served
 
     def _on_status(self, status: Status) -> None:
+        clients = (served for served in tuple(self._served) if served.is_client)
         if status.problem is not None or status.state_problem is not None:
-            # Other members can serve the clients.
-            for served in tuple(self._served):
+            # Other members can serve the clients. Commands get the response of this one.
+            for served in clients:
                 served.close(f"this member has stopped: {status.problem or status.state_problem}")
         elif status.leader != self._leader:
             self._leader = status.leader
-            for served in tuple(self._served):
+            for served in clients:
                 served.send(LeaderChanged(status.leader))
 
 
@@ -97,18 +104,33 @@ class ServedClient:
 
     def __init__(
         self,
-        node: Node[Any, Any],
+        node: Node[Any, Any] | None,
         link: Link,
-        control: Callable[[bytes], Awaitable[bytes]],
+        handle: Callable[[Request], Awaitable[object]],
         forget: Callable[[ServedClient], None],
+        *,
+        is_local: bool,
     ) -> None:
         self._node = node
         self._link = link
-        self._control = control
+        self._handle_request = handle
+        self._is_local = is_local
+        self._is_closing = False
         self._forget = forget
         self._port: ClientPort | None = None
         self._connection: NodeConnection | None = None
         self._queries: dict[int, asyncio.Task[None]] = {}
+
+    @property
+    def is_client(self) -> bool:
+        """Whether it has said `Hello`, which a command does not."""
+        return self._port is not None
+
+    def close_after_response(self) -> None:
+        """End the link now, or when the request of a command has its response."""
+        self._is_closing = True
+        if self.is_client or not self._queries:
+            self.close("this member stops")
 
     def send(self, message: FromMember) -> None:
         """Send a message, or end the link."""
@@ -141,7 +163,7 @@ class ServedClient:
 
     def _handle(self, data: bytes) -> None:
         match decode_from_client(data):
-            case Hello(client, name) if self._port is None:
+            case Hello(client, name) if self._port is None and self._node is not None:
                 try:
                     self._connection = NodeConnection(self._node, name)
                 except (TypeError, LookupError) as error:  # It has another state.
@@ -154,7 +176,7 @@ class ServedClient:
                 self._port.propose(request, batch, state_version)
             case Ask() as ask if self._connection is not None:
                 self._start(ask.number, self._answer(self._connection, ask))
-            case Control(number, request):
+            case Call(number, request):
                 self._start(number, self._respond(number, request))
             case Forget(number):
                 task = self._queries.get(number)
@@ -171,15 +193,22 @@ class ServedClient:
         self._queries[number] = task = asyncio.create_task(work)
         task.add_done_callback(lambda _: self._queries.pop(number, None))
 
-    async def _respond(self, number: int, request: bytes) -> None:
-        response = await self._control(request)
-        if len(response) > MAX_MESSAGE:
-            response = _refusal(
-                "TooLarge",
-                f"the response has {len(response)} bytes, and a connection over the network takes "
-                f"{MAX_MESSAGE}: use the member's data directory on its machine",
-            )
-        await self._send_answer(encode(ControlResponse(number, response)))
+    async def _respond(self, number: int, request: msgspec.Raw) -> None:
+        try:
+            result = await self._handle_request(_read_request(request))
+            message = encode(Answered(number, msgspec.Raw(encode(result))))
+            if len(message) > MAX_MESSAGE and not self._is_local:
+                raise RequestFailed(
+                    ExitCode.FAILED,
+                    "TooLarge",
+                    f"the response has {len(message)} bytes, and a connection over the network "
+                    f"takes {MAX_MESSAGE}: use the member's data directory on its machine",
+                )
+        except (RaftError, NodeError, TypeError, ValueError) as error:
+            message = encode(_refuse(number, error))
+        await self._send_answer(message)
+        if self._is_closing:
+            self.close("this member stops")
 
     async def _answer(self, connection: NodeConnection, ask: Ask) -> None:
         try:
@@ -217,16 +246,19 @@ class ServedClient:
         self.send(SnapshotInstalled())
 
 
-async def _refuse_control(_request: bytes) -> bytes:
-    return _refusal(
-        "Refused", "this member runs in a program, which takes no requests of the command line"
-    )
-
-
-def _refusal(error: str, message: str) -> bytes:
-    """Encode the response `Failed` to a request of the command line."""
-    return msgspec.json.encode({"type": "refused", "code": 1, "error": error, "message": message})
-
-
 def _refuse(number: int, error: Exception) -> Refused:
-    return Refused(number, type(error).__name__, str(error))
+    return Refused(number, name_of_error(error), str(error), exit_code_of(error))
+
+
+def _read_request(data: msgspec.Raw) -> Request:
+    try:
+        request: Request = _decode_request(data)
+    except (msgspec.MsgspecError, UnicodeError, RecursionError) as error:
+        text = f"the member does not know this request, perhaps it has another version: {error}"
+        raise RequestFailed(ExitCode.FAILED, "UnknownRequest", text) from error
+    return request
+
+
+async def _refuse_request(_request: Request) -> object:
+    text = "this member runs in a program, which takes no requests of the command line"
+    raise RequestFailed(ExitCode.FAILED, "Refused", text)

@@ -1,4 +1,6 @@
-"""The messages between a client and the member that serves it, in MessagePack.
+"""The messages between a member and a client or a command, in MessagePack.
+
+The Unix socket and TCP carry the same ones.
 
 Commands and queries are data. So a member needs to know only those of `Coordination`.
 """
@@ -48,14 +50,14 @@ class Forget(msgspec.Struct, frozen=True, array_like=True, tag=4):
     number: int
 
 
-class Control(msgspec.Struct, frozen=True, array_like=True, tag=5):
-    """A request of the command line, as on the control socket. It needs no `Hello`."""
+class Call(msgspec.Struct, frozen=True, array_like=True, tag=5):
+    """One of `requests`, from a command. It needs no `Hello`, and is answered like an `Ask`."""
 
     number: int
-    request: bytes
+    request: msgspec.Raw
 
 
-FromClient: TypeAlias = Hello | Propose | Ask | Forget | Control
+FromClient: TypeAlias = Hello | Propose | Ask | Forget | Call
 
 # --- from the member ------------------------------------------------------------------------------
 
@@ -96,19 +98,20 @@ class SnapshotInstalled(msgspec.Struct, frozen=True, array_like=True, tag=5):
 
 
 class Answered(msgspec.Struct, frozen=True, array_like=True, tag=6):
-    """The answer to a query."""
+    """The answer to a query, or the result of a request."""
 
     number: int
     answer: msgspec.Raw
 
 
 class Refused(msgspec.Struct, frozen=True, array_like=True, tag=7):
-    """A query has no answer."""
+    """A query has no answer, or a request has failed."""
 
     number: int
     error: str
     """The name of the exception's class."""
     message: str
+    exit_code: int
 
 
 class Rejected(msgspec.Struct, frozen=True, array_like=True, tag=8):
@@ -117,23 +120,8 @@ class Rejected(msgspec.Struct, frozen=True, array_like=True, tag=8):
     reason: str
 
 
-class ControlResponse(msgspec.Struct, frozen=True, array_like=True, tag=9):
-    """The response to a `Control`."""
-
-    number: int
-    response: bytes
-
-
 FromMember: TypeAlias = (
-    Welcome
-    | LeaderChanged
-    | Applied
-    | Answers
-    | SnapshotInstalled
-    | Answered
-    | Refused
-    | Rejected
-    | ControlResponse
+    Welcome | LeaderChanged | Applied | Answers | SnapshotInstalled | Answered | Refused | Rejected
 )
 
 encode: Final = msgspec.msgpack.Encoder().encode

@@ -12,33 +12,30 @@ from typing import TYPE_CHECKING, Any, Protocol, runtime_checkable
 
 import msgspec
 
-from wraft.core import OperationRefused, OutcomeUnknown, RaftError, Removed, Stopped
+from wraft.core import OperationRefused, OutcomeUnknown, Removed, Stopped
 from wraft.core.observability.events import Event, Halted, SnapshotStored
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
-from wraft.node.control.report import Report
-from wraft.node.control.requests import (
+from wraft.node.data_directory import JOURNAL
+from wraft.node.errors import NodeError
+from wraft.node.member.introducer_problems import for_operator
+from wraft.node.member.member import Member
+from wraft.node.member.network import parts_of, probe_addresses
+from wraft.node.service.requests import (
     ChangeMembers,
-    Failed,
     GetState,
     GetStatus,
     MakeCode,
     ProbeAddresses,
     Propose,
     ReplaceCluster,
+    Report,
     Request,
-    Response,
-    Succeeded,
     TakeCode,
     TakenCode,
     TakeSnapshot,
     Transfer,
     UpgradeState,
 )
-from wraft.node.data_directory import JOURNAL
-from wraft.node.errors import ExitCode, NodeError, exit_code_of
-from wraft.node.member.introducer_problems import for_operator
-from wraft.node.member.member import Member
-from wraft.node.member.network import parts_of, probe_addresses
 from wraft.transport.webrtc import CodeFault, CodeRefused, CodeText, find_code
 
 if TYPE_CHECKING:
@@ -60,19 +57,11 @@ class RequestHandler:
         self._directory = directory
         self._started = time.monotonic()
 
-    async def handle(self, request: Request) -> Response:
-        """Carry out a request. An error becomes a `Failed` response."""
+    async def handle(self, request: Request) -> Any:  # noqa: C901, PLR0911  one case a request
+        """Carry out a request. Returns its result, or raises why it failed."""
         name = type(request).__name__
         fields = {"event": "RequestReceived", "request": name}
         _log.debug("request: %s", name, extra={"fields": fields})
-        try:
-            return Succeeded(msgspec.Raw(_encode(await self._call(request))))
-        except (RaftError, NodeError) as error:
-            return Failed(exit_code_of(error), type(error).__name__, str(error))
-        except (TypeError, ValueError) as error:
-            return Failed(ExitCode.FAILED, type(error).__name__, str(error))
-
-    async def _call(self, request: Request) -> Any:  # noqa: C901, PLR0911  one case a request
         match request:
             case GetStatus():
                 return self._report()
@@ -138,13 +127,13 @@ class RequestHandler:
                 ) from error
             raise
         try:
-            return msgspec.Raw(_encode(result))
+            return _encode(result)
         except (TypeError, ValueError) as error:
             raise OutcomeUnknown(
                 f"the command was applied, but its result cannot be converted to JSON: {error}"
             ) from error
 
-    def _decode_command(self, data: msgspec.Raw) -> Any:
+    def _decode_command(self, data: bytes) -> Any:
         try:
             return msgspec.json.decode(data, type=self._member.command_type)
         except msgspec.MsgspecError as error:
@@ -191,10 +180,10 @@ class RequestHandler:
         return status.snapshot_index
 
 
-def _state_json(state: Any) -> msgspec.Raw:
+def _state_json(state: Any) -> bytes:
     """Convert the state to JSON during the read, before the next command changes it."""
     try:
-        return msgspec.Raw(_encode(state))
+        return _encode(state)
     except (TypeError, ValueError) as error:
         raise NodeError(
             f"a state of {type(state).__name__} cannot be converted to JSON: {error}"

@@ -1,4 +1,4 @@
-"""The requests that a running member takes, and its responses."""
+"""What the subcommands of `wraft` ask of a running member, each in a `Call`, and the results."""
 
 from __future__ import annotations
 
@@ -6,7 +6,9 @@ from typing import Final
 
 import msgspec
 
-from wraft.core import NodeId
+from wraft.core import NodeId, Status
+from wraft.transport.common import PeerStats
+from wraft.transport.webrtc import IntroducerStatus
 
 # Every `timeout` is in seconds.
 
@@ -21,14 +23,10 @@ class ProbeAddresses(msgspec.Struct, frozen=True, tag="probe"):
     timeout: float = 10.0
 
 
-class Serve(msgspec.Struct, frozen=True, tag="serve"):
-    """Makes the connection that of a client: see `local_link`. There is no response."""
-
-
 class Propose(msgspec.Struct, frozen=True, tag="propose"):
-    """Replicates a command. Returns what the state's `apply` returned."""
+    """Replicates a command. Returns what the state's `apply` returned, as JSON."""
 
-    command: msgspec.Raw
+    command: bytes
     """JSON that msgspec can convert to the command type of the state."""
     timeout: float
 
@@ -116,24 +114,29 @@ Request = (
 )
 
 
-class Succeeded(msgspec.Struct, frozen=True, tag="done"):
-    """The request was carried out."""
-
-    result: msgspec.Raw
-
-
 WAITS_FOR_DISK: Final = "WaitsForDisk"
-"""The `Failed.error` of a process whose member stopped because the disk refused a write."""
+"""The `Refused.error` of a process whose member stopped because the disk refused a write."""
 
 
-class Failed(msgspec.Struct, frozen=True, tag="refused"):
-    """The request failed, or its outcome is unknown: `code` says which."""
+class Report(msgspec.Struct, frozen=True, kw_only=True):
+    """The status of a member and its process, for `wraft status`."""
 
-    code: int
-    """An `ExitCode`."""
-    error: str
-    """The name of the exception's class."""
-    message: str
-
-
-Response = Succeeded | Failed
+    status: Status
+    safety: str
+    """The fault tolerance of the cluster, as a sentence."""
+    cluster_name: str
+    """Derived from the cluster key. It does not let anyone join."""
+    state: str
+    """The class of the state, "module:Class"."""
+    bootstrap: bool
+    """Whether this member bootstrapped the cluster."""
+    pid: int
+    uptime: float
+    """Seconds since the process started the member."""
+    introducer: str | None
+    """An `IntroducerState`. None: the transport uses no introducer."""
+    introducer_problem: str | None
+    links: dict[NodeId, PeerStats]
+    storage_bytes: int
+    introducers: tuple[IntroducerStatus, ...] = ()
+    """The state of each introducer."""

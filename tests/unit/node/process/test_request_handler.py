@@ -11,24 +11,21 @@ from typing import Any
 import msgspec
 import pytest
 
-from wraft.core import Config, State
+from wraft.core import Config, RaftError, State
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue
-from wraft.node.control.report import Report
-from wraft.node.control.request_handler import RequestHandler
-from wraft.node.control.requests import (
+from wraft.node.errors import ExitCode, NodeError, RequestFailed, exit_code_of, name_of_error
+from wraft.node.member.member import Member
+from wraft.node.process.request_handler import RequestHandler
+from wraft.node.service.requests import (
     ChangeMembers,
-    Failed,
     GetState,
     GetStatus,
     Propose,
     Request,
-    Succeeded,
     TakeSnapshot,
     Transfer,
 )
-from wraft.node.errors import ExitCode
-from wraft.node.member.member import Member
 from wraft.testing.conformance.waiting import until
 
 KEY = "0123456789abcdef0123456789abcdef"
@@ -57,18 +54,18 @@ async def handler(tmp_path: Path) -> AsyncIterator[RequestHandler]:
 
 async def result(handler: RequestHandler, request: Request) -> Any:
     response = await handler.handle(request)
-    assert isinstance(response, Succeeded), response
-    return json.loads(bytes(response.result))
+    return json.loads(response) if isinstance(response, bytes) else response
 
 
-async def failure(handler: RequestHandler, request: Request) -> Failed:
-    response = await handler.handle(request)
-    assert isinstance(response, Failed), response
-    return response
+async def failure(handler: RequestHandler, request: Request) -> RequestFailed:
+    with pytest.raises((RaftError, NodeError)) as caught:
+        await handler.handle(request)
+    error = caught.value
+    return RequestFailed(exit_code_of(error), name_of_error(error), str(error))
 
 
 def propose(command: Any, seconds: float = 10) -> Propose:
-    return Propose(msgspec.Raw(msgspec.json.encode(command)), seconds)
+    return Propose(msgspec.json.encode(command), seconds)
 
 
 PUT = {"type": "put", "key": "k", "value": "v"}
@@ -81,7 +78,7 @@ async def test_a_json_command_returns_the_result_of_apply(handler: RequestHandle
     assert await result(handler, GetState(10, local=True)) == {"items": {"k": "v"}}
     failed = await failure(handler, propose({"type": "unknown"}))
     assert failed.code == ExitCode.FAILED
-    assert "not a command of wraft.core.state_machine.keyvalue:KeyValue: " in failed.message
+    assert "not a command of wraft.core.state_machine.keyvalue:KeyValue: " in str(failed)
 
 
 async def test_the_report_describes_the_member_and_its_process(tmp_path: Path) -> None:
@@ -89,8 +86,7 @@ async def test_the_report_describes_the_member_and_its_process(tmp_path: Path) -
     (tmp_path / "journal.sqlite-wal").write_bytes(b"x" * 20)
     (tmp_path / "member.json").write_bytes(b"x" * 3)
     async with make_member(KeyValue()) as member:
-        data = await result(RequestHandler(member, tmp_path), GetStatus())
-    report = msgspec.convert(data, Report)
+        report = await result(RequestHandler(member, tmp_path), GetStatus())
     assert report.status.node_id == member.node_id
     assert report.cluster_name == member.cluster_name
     assert report.bootstrap
@@ -116,7 +112,7 @@ async def test_an_error_in_apply_is_the_answer(tmp_path: Path) -> None:
         assert await result(handler, GetState(10)) == {"total": 5}
         failed = await failure(handler, propose(-1))
         assert (failed.code, failed.error) == (ExitCode.FAILED, "CommandFailed")
-        assert failed.message == "ValueError: must not be negative"
+        assert str(failed) == "ValueError: must not be negative"
 
 
 class NotJson:
@@ -145,9 +141,9 @@ async def test_a_result_that_json_cannot_represent_does_not_look_like_a_failed_c
         failed = await failure(handler, propose(5))
         assert state.applied == 5
         assert failed.code == ExitCode.OUTCOME_UNKNOWN
-        assert "the command was applied, but its result cannot be converted" in failed.message
+        assert "the command was applied, but its result cannot be converted" in str(failed)
         failed = await failure(handler, GetState(10))
-        assert "a state of NotJson cannot be converted to JSON" in failed.message
+        assert "a state of NotJson cannot be converted to JSON" in str(failed)
 
 
 async def test_without_a_leader_only_local_reads_work(tmp_path: Path) -> None:
@@ -162,10 +158,9 @@ async def test_the_outcome_is_unknown_if_the_member_stops_during_a_command(tmp_p
     put = propose(PUT, 60)
     async with make_member(KeyValue(), bootstrap=False) as member:
         handler = RequestHandler(member, tmp_path)
-        response = asyncio.create_task(handler.handle(put))
+        response = asyncio.create_task(failure(handler, put))
         await asyncio.sleep(0)
     failed = await response
-    assert isinstance(failed, Failed)
     assert failed.code == ExitCode.OUTCOME_UNKNOWN
     late = await failure(handler, put)
     assert (late.code, late.error) == (ExitCode.FAILED, "Stopped")
@@ -190,7 +185,7 @@ async def test_members_and_the_leader_can_be_changed(tmp_path: Path) -> None:
             assert c.node.status().tombstones == (a.node_id,)
         failed = await failure(handler, ChangeMembers(30, remove=("0" * 16,)))
         assert failed.error == "OperationRefused"
-        assert "there is no member 0000000000000000" in failed.message
+        assert "there is no member 0000000000000000" in str(failed)
 
 
 async def test_a_snapshot_is_stored_before_the_response(tmp_path: Path) -> None:
@@ -208,5 +203,5 @@ async def test_a_snapshot_that_fails_is_reported(tmp_path: Path) -> None:
     async with make_member(NotJson()) as member:
         handler = RequestHandler(member, tmp_path)
         await failure(handler, propose(1))
-        assert "see the member's log" in (await failure(handler, TakeSnapshot(0.01))).message
+        assert "see the member's log" in str(await failure(handler, TakeSnapshot(0.01)))
     assert (await failure(handler, TakeSnapshot(10))).error == "Stopped"

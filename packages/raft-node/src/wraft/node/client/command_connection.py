@@ -1,0 +1,91 @@
+"""The connection over which a subcommand of `wraft` sends its requests to one member."""
+
+from __future__ import annotations
+
+import asyncio
+from contextlib import suppress
+from typing import Final, Self, TypeVar
+
+import msgspec
+
+from wraft.node.client.reconnection import Connector
+from wraft.node.errors import DataDirectoryRefused, ExitCode, RequestFailed
+from wraft.node.service.control_socket import MAX_REQUEST_BYTES, NotRunning
+from wraft.node.service.messages import Answered, Call, Refused, decode_from_member, encode
+from wraft.node.service.requests import GetState, GetStatus, Request
+
+T = TypeVar("T")
+
+_EXTRA_TIMEOUT: Final = 10.0
+"""Seconds to wait for a response beyond the timeout of the request."""
+
+
+def call_member(connector: Connector, request: Request, kind: type[T]) -> T:
+    """Connect, send one request, and return its result. Raises what `CommandConnection` raises."""
+
+    async def call() -> T:
+        async with CommandConnection(connector) as member:
+            return await member.call(request, kind)
+
+    return asyncio.run(call())
+
+
+class CommandConnection:
+    """Unlike a `Client`, it stays with the first member that answers, and repeats nothing."""
+
+    def __init__(self, connector: Connector) -> None:
+        self._connector = connector
+        self._received: asyncio.Queue[bytes | ConnectionError] = asyncio.Queue()
+
+    async def __aenter__(self) -> Self:
+        """Connect.
+
+        :raises RequestFailed: no member was reached
+        :raises DataDirectoryRefused: the data directory is damaged
+        """
+        try:
+            self._link = await self._connector.connect(self._received.put_nowait, self._on_ended)
+        except NotRunning as error:
+            if isinstance(error.__cause__, DataDirectoryRefused):
+                raise error.__cause__ from None
+            raise RequestFailed(ExitCode.NOT_RUNNING, "NotRunning", str(error)) from error
+        except OSError as error:
+            code = ExitCode.FAILED if getattr(error, "is_final", False) else ExitCode.NOT_RUNNING
+            raise RequestFailed(code, "NotConnected", str(error)) from error
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        self._link.close("the command has ended")
+        await asyncio.sleep(0)  # The event loop closes the socket.
+
+    async def call(self, request: Request, kind: type[T]) -> T:
+        """Send a request and return its result, converted to `kind`. One at a time.
+
+        :raises RequestFailed: the request failed, or the connection broke before the response
+        """
+        message = encode(Call(0, msgspec.Raw(encode(request))))
+        if len(message) > MAX_REQUEST_BYTES:
+            raise RequestFailed(ExitCode.FAILED, "TooLarge", "the request is too large")
+        if not self._link.send(message):
+            raise _no_response(request, "the connection has ended")
+        with suppress(TimeoutError):
+            async with asyncio.timeout(getattr(request, "timeout", 0.0) + _EXTRA_TIMEOUT):
+                while isinstance(data := await self._received.get(), bytes):
+                    match decode_from_member(data):
+                        case Answered(_, answer):
+                            result: T = msgspec.msgpack.decode(answer, type=kind)
+                            return result
+                        case Refused(_, error, text, exit_code):
+                            raise RequestFailed(exit_code, error, text)
+                raise _no_response(request, str(data))
+        raise _no_response(request, "no response in time")
+
+    def _on_ended(self, reason: str) -> None:
+        self._received.put_nowait(ConnectionError(reason))
+
+
+def _no_response(request: Request, reason: str) -> RequestFailed:
+    if isinstance(request, GetStatus | GetState):
+        return RequestFailed(ExitCode.NOT_RUNNING, "NoAnswer", reason)
+    message = f"{reason}: the command may have been applied, or not"
+    return RequestFailed(ExitCode.OUTCOME_UNKNOWN, "NoAnswer", message)

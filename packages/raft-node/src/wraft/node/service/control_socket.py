@@ -1,0 +1,191 @@
+"""The Unix socket in a data directory, through which programs of this machine reach its member.
+
+It carries `messages`, each with its length before it. The system lets only the member's user
+connect, so nothing is encrypted.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import socket
+import struct
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, suppress
+from math import inf
+from pathlib import Path
+from typing import TYPE_CHECKING, Final
+
+from wraft.node.data_directory import SOCKET, read_identity
+from wraft.node.errors import DataDirectoryRefused
+
+if TYPE_CHECKING:
+    from wraft.node.service.client_server import ClientServer, ServedClient
+
+_LENGTH: Final = struct.Struct(">I")
+MAX_REQUEST_BYTES: Final = 16 * 2**20
+"""The largest message that a member takes."""
+_MAX_WAITING: Final = 16 * 2**20
+"""Bytes that may wait for the other end."""
+
+
+class NotRunning(ConnectionError):
+    """No member runs in the data directory."""
+
+    is_final: Final = True
+    """Do not wait for it. See `Reconnection`."""
+
+
+class LocalLink:
+    """One end. See `wraft.node.service.messages.Link`."""
+
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self._reader = reader
+        self._writer = writer
+
+    def send(self, message: bytes) -> bool:
+        """Send a message. False: too much waits, or the link has ended."""
+        writer = self._writer
+        if writer.is_closing() or writer.transport.get_write_buffer_size() > _MAX_WAITING:
+            return False
+        writer.write(_LENGTH.pack(len(message)) + message)
+        return True
+
+    def close(self, _reason: str) -> None:
+        """End the link. Idempotent."""
+        self._writer.close()
+
+    async def receive(self, on_message: Callable[[bytes], None], limit: float = inf) -> None:
+        """Take messages until an end closes the link, or one has more than `limit` bytes."""
+        try:
+            while not self._writer.is_closing():
+                (size,) = _LENGTH.unpack(await self._reader.readexactly(_LENGTH.size))
+                if size > limit:
+                    break
+                on_message(await self._reader.readexactly(size))
+        except (OSError, asyncio.IncompleteReadError):
+            pass
+        finally:
+            self._writer.close()
+
+
+class LocalConnector:
+    """Connects to the member of a data directory: a `Connector`."""
+
+    def __init__(self, directory: str | os.PathLike[str]) -> None:
+        self._directory = Path(directory)
+        self._tasks: set[asyncio.Task[None]] = set()
+
+    async def connect(
+        self, on_message: Callable[[bytes], None], on_ended: Callable[[str], None]
+    ) -> LocalLink:
+        """See `Connector`."""
+        try:
+            with socket_address(self._directory) as address:
+                reader, writer = await asyncio.open_unix_connection(address)
+        except OSError as error:
+            try:
+                reason = _describe_missing_member(self._directory, error)
+            except DataDirectoryRefused as refused:
+                raise NotRunning(str(refused)) from refused
+            raise NotRunning(reason) from error
+        link = LocalLink(reader, writer)
+        task = asyncio.create_task(link.receive(on_message))
+        self._tasks.add(task)
+        task.add_done_callback(self._tasks.discard)
+        task.add_done_callback(lambda _: on_ended("the member has closed the connection"))
+        return link
+
+
+def _describe_missing_member(directory: Path, error: OSError) -> str:
+    """Say why the control socket of a data directory cannot be reached."""
+    if isinstance(error, PermissionError):
+        return f"the member in {directory} belongs to another user: {error.strerror}"
+    if read_identity(directory) is None:
+        return f"{directory} has no member yet: `wraft run --data {directory}` creates one"
+    return f"the member in {directory} is not running: `wraft run --data {directory}` starts it"
+
+
+class ControlServer:
+    """Accepts clients and commands of this machine.
+
+    :param directory: the data directory, which this process has locked
+    """
+
+    def __init__(self, directory: Path, clients: ClientServer) -> None:
+        self._directory = directory
+        self._clients = clients
+        self._server: asyncio.Server | None = None
+        self._served: dict[asyncio.Task[None], ServedClient] = {}
+
+    async def start(self) -> None:
+        """Create the socket and accept connections.
+
+        :raises DataDirectoryRefused: the socket cannot be created in the data directory
+        """
+        listener = socket.socket(socket.AF_UNIX)
+        try:
+            with socket_address(self._directory) as address:
+                # The data directory is locked, so an existing socket belongs to a dead process.
+                (self._directory / SOCKET).unlink(missing_ok=True)
+                mask = os.umask(0o177)
+                try:
+                    listener.bind(address)
+                finally:
+                    os.umask(mask)
+            self._server = await asyncio.start_unix_server(self._accept, sock=listener)
+        except OSError as error:
+            listener.close()
+            raise DataDirectoryRefused(
+                f"the control socket cannot be created in {self._directory}: "
+                f"{error.strerror or error}"
+            ) from error
+
+    def stop_listening(self) -> None:
+        """Accept no more requests. Those being handled continue. Can be called again."""
+        if self._server is not None:
+            self._server.close()
+            self._server = None
+            with suppress(OSError):
+                (self._directory / SOCKET).unlink(missing_ok=True)
+            for served in tuple(self._served.values()):
+                served.close_after_response()
+
+    async def close(self, grace: float) -> None:
+        """Wait up to `grace` seconds for requests that are being handled, and cancel the rest."""
+        self.stop_listening()
+        if self._served:
+            await asyncio.wait(self._served, timeout=grace)
+        for task in self._served:
+            task.cancel()
+        await asyncio.gather(*self._served, return_exceptions=True)
+
+    def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        link = LocalLink(reader, writer)
+        served = self._clients.serve(link, is_local=True)
+        task = asyncio.create_task(link.receive(served.on_message, MAX_REQUEST_BYTES))
+        self._served[task] = served
+        task.add_done_callback(lambda _: self._served.pop(task).close("the connection has ended"))
+
+
+_MAX_BYTES: Final = 100
+"""Linux allows 108 bytes and other systems 104, with a zero byte at the end."""
+
+
+@contextmanager
+def socket_address(directory: Path) -> Iterator[str]:
+    """Return the address to bind or connect to. It is valid inside the block.
+
+    A path that is too long is replaced by one through a file descriptor of the directory.
+
+    :raises OSError: the directory cannot be opened
+    """
+    path = str(directory / SOCKET)
+    if len(os.fsencode(path)) <= _MAX_BYTES:
+        yield path
+        return
+    descriptor = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        yield f"/proc/self/fd/{descriptor}/{SOCKET}"
+    finally:
+        os.close(descriptor)

@@ -1,0 +1,52 @@
+"""Requests of the command line to a member on another machine."""
+
+from __future__ import annotations
+
+import asyncio
+
+import pytest
+
+from tests.unit.node.client.members import KEY, cluster
+from wraft.node.client.client import connector
+from wraft.node.client.command_connection import CommandConnection
+from wraft.node.errors import ExitCode, RequestFailed
+from wraft.node.service.requests import GetStatus, Request
+
+
+async def ask(address: str) -> None:
+    async with CommandConnection(connector(address, KEY, None)) as member:
+        await member.call(GetStatus(), object)
+
+
+async def test_a_member_in_a_program_takes_no_requests() -> None:
+    async with cluster() as members:
+        with pytest.raises(RequestFailed, match="runs in a program"):
+            await ask(members.addresses[0])
+
+
+async def test_without_a_response_the_member_is_not_running() -> None:
+    async with cluster() as members:
+        received = asyncio.Event()
+
+        async def never_respond(_: Request) -> None:
+            received.set()
+            await asyncio.Event().wait()
+
+        members.members[0].client_server.handle = never_respond
+        asking = asyncio.create_task(ask(members.addresses[0]))
+        await received.wait()
+        await members.stop(0)
+        with pytest.raises(RequestFailed) as failed:
+            await asking
+        assert failed.value.code == ExitCode.NOT_RUNNING
+
+
+async def test_a_response_that_is_too_large_for_the_link_is_an_error() -> None:
+    async with cluster() as members:
+
+        async def respond(_: Request) -> bytes:
+            return bytes(5 * 2**20)
+
+        members.members[0].client_server.handle = respond
+        with pytest.raises(RequestFailed, match="the response has 52"):
+            await ask(members.addresses[0])
