@@ -62,6 +62,5 @@ pygments_dark_style = "github-dark"
 
 
 def setup(app: Sphinx) -> None:
-    """Let Sphinx show these languages as plain text."""
-    for language in ("layers", "script"):
-        app.add_lexer(language, TextLexer)
+    """Let Sphinx show scenario scripts as plain text."""
+    app.add_lexer("script", TextLexer)

@@ -24,7 +24,8 @@ IMPURE = (
     "admin",
     "blocking",
     "journal.startup",
-    "journal.recovery",
+    "journal.forcing",
+    "clients",
     "memory",
     "__init__",
 )

@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.core.cluster import A, B, C, Member, eventually, items, member, three
 from wraft.core.errors import InvalidConfig, OperationRefused, Removed
-from wraft.core.journal.recovery import recover_from_survivor
+from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
 
@@ -51,7 +51,7 @@ async def test_two_survivors_of_one_cluster() -> None:
     async with three(storages) as members:
         await members[0].propose(Put("y", "before"))
     for name, storage in zip((A, B), storages, strict=False):
-        await recover_from_survivor(storage, name, others_are_gone_for_ever=True)
+        await force_new_cluster(storage, name, others_are_gone_for_ever=True)
     network = separated()
     async with (
         member(A, storage=storages[0], network=network) as one,

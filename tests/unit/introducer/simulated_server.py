@@ -4,7 +4,7 @@ import json
 from collections.abc import Callable
 from typing import Any
 
-from wraft.introducer.connection import Connection
+from wraft.introducer.connection import ClientSocket
 from wraft.introducer.ice_servers import IceServer
 from wraft.introducer.limits import Limits
 from wraft.introducer.room_rules import Introducer
@@ -59,21 +59,21 @@ class SimulatedServer:
     ) -> None:
         self.now = 1000.0
         self.introducer = Introducer(limits or Limits(), ice_servers)
-        self.ready: tuple[Connection, ...] = ()
+        self.ready: tuple[ClientSocket, ...] = ()
         """The result of the latest call."""
 
-    def connect(self, address: str | None = None) -> Connection:
+    def connect(self, address: str | None = None) -> ClientSocket:
         connection, self.ready = self.introducer.on_opened(self.now, address)
         return connection
 
-    def send(self, connection: Connection, frame: dict[str, Any] | str | bytes) -> None:
+    def send(self, connection: ClientSocket, frame: dict[str, Any] | str | bytes) -> None:
         """Let a client send a frame."""
         data = json.dumps(frame) if isinstance(frame, dict) else frame
         self.ready = self.introducer.on_frame(connection, data, self.now)
 
     def join(
         self, member: str, room: str = ROOM, start: object = None, address: str | None = None
-    ) -> Connection:
+    ) -> ClientSocket:
         """Return the connection of a member that has joined and received its welcome."""
         connection = self.connect(address)
         self.send(connection, join(member, room, start=start))
@@ -81,7 +81,7 @@ class SimulatedServer:
         return connection
 
 
-def receive(connection: Connection) -> list[dict[str, Any]]:
+def receive(connection: ClientSocket) -> list[dict[str, Any]]:
     """Return all frames that wait for a client."""
     frames = []
     while (frame := connection.take()) is not None:
@@ -89,7 +89,7 @@ def receive(connection: Connection) -> list[dict[str, Any]]:
     return frames
 
 
-def refusal(connection: Connection) -> tuple[str, int | None]:
+def refusal(connection: ClientSocket) -> tuple[str, int | None]:
     """Return the code and the close code of the refusal that is the last frame of a client."""
     last = receive(connection)[-1]
     assert last["type"] == "refused"

@@ -1,17 +1,17 @@
 import pytest
 
 from wraft.introducer import connection as module
-from wraft.introducer.connection import Connection, Waiting
+from wraft.introducer.connection import ClientSocket, Waiting
 from wraft.introducer.limits import Limits
 from wraft.introducer.refusals import GOING_AWAY
 
 
 @pytest.fixture
-def connection() -> Connection:
-    return Connection(Limits(queue_frames=16, queue_bytes=32_768, message_bytes=1024), 0.0)
+def connection() -> ClientSocket:
+    return ClientSocket(Limits(queue_frames=16, queue_bytes=32_768, message_bytes=1024), 0.0)
 
 
-def test_frames_leave_in_order(connection: Connection) -> None:
+def test_frames_leave_in_order(connection: ClientSocket) -> None:
     assert connection.put(b"one")
     assert connection.put(b"two")
     connection.close(GOING_AWAY, b"last")
@@ -22,7 +22,7 @@ def test_frames_leave_in_order(connection: Connection) -> None:
 
 @pytest.mark.parametrize("frame, count", [(b"x", 16), (b"x" * 32_768, 1)], ids=["frames", "bytes"])
 def test_a_full_queue_takes_only_the_last_frame(
-    connection: Connection, frame: bytes, count: int
+    connection: ClientSocket, frame: bytes, count: int
 ) -> None:
     assert all(connection.put(frame) for _ in range(count))
     assert not connection.put(b"x")
@@ -37,7 +37,7 @@ def test_if_much_waits_for_all_together_only_those_with_little_get_more(
     monkeypatch.setattr(module, "_MOST_WAITING", 5000)
     limits = Limits(queue_bytes=32_768, message_bytes=1024)
     waiting = Waiting()
-    hostile, other = (Connection(limits, 0.0, number, waiting) for number in range(2))
+    hostile, other = (ClientSocket(limits, 0.0, number, waiting) for number in range(2))
     for _ in range(6):
         assert hostile.put(b"x" * 1000)
     assert not hostile.put(b"x" * 1000)

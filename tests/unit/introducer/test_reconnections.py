@@ -17,7 +17,7 @@ from tests.unit.introducer.simulated_server import (
     receive,
     signal,
 )
-from wraft.introducer.connection import Connection
+from wraft.introducer.connection import ClientSocket
 from wraft.introducer.limits import Limits
 
 RECONNECT = {"type": "reconnect"}
@@ -35,7 +35,7 @@ class Room(SimulatedServer):
         for connection in self.connections.values():
             receive(connection)
 
-    def enter(self, member: str, **other: Any) -> Connection:
+    def enter(self, member: str, **other: Any) -> ClientSocket:
         return self.join(member, start=other.get("start", STARTS[member]))
 
     def wait(self, seconds: float) -> None:

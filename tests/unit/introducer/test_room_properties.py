@@ -15,7 +15,7 @@ from tests.unit.introducer.simulated_server import (
     receive,
     signal,
 )
-from wraft.introducer.connection import Connection
+from wraft.introducer.connection import ClientSocket
 from wraft.introducer.limits import Limits
 
 LIMITS = Limits(
@@ -44,7 +44,7 @@ invalid_frames = st.one_of(
 class Client:
     """What a client knows from the frames that it has sent and received."""
 
-    def __init__(self, connection: Connection) -> None:
+    def __init__(self, connection: ClientSocket) -> None:
         self.connection = connection
         self.has_sent = False
         self.requested: tuple[str, str] | None = None

@@ -11,7 +11,7 @@ import pytest
 from tests.unit.introducer.clients import TIMEOUT, Client, can_signal, event_of, join_both
 from tests.unit.introducer.simulated_server import ANN, BOB, CLEO, LEAVE, join, left, signal
 from wraft import introducer
-from wraft.introducer.connection import Connection
+from wraft.introducer.connection import ClientSocket
 from wraft.introducer.limits import Limits
 from wraft.introducer.network.websocket import WebSocket
 from wraft.introducer.room_rules import Introducer
@@ -100,7 +100,7 @@ async def test_an_internal_error_ends_only_one_connection(
 ) -> None:
     original = Introducer.on_frame
 
-    def on_frame(self: Introducer, connection: Connection, data: str | bytes, now: float) -> Any:
+    def on_frame(self: Introducer, connection: ClientSocket, data: str | bytes, now: float) -> Any:
         if "bug" in str(data):
             raise RuntimeError("a bug")
         return original(self, connection, data, now)

@@ -20,7 +20,7 @@ class Waiting:
         self.bytes = 0
 
 
-class Connection:
+class ClientSocket:
     """A connection as `Introducer` sees it. `Introducer.on_opened` makes it.
 
     The server sends the frames that `take` returns. When there are none and `closing` is set, it
@@ -107,7 +107,7 @@ class Connection:
         self.closing = closing
 
 
-class Room(dict[str, Connection]):
+class Room(dict[str, ClientSocket]):
     """The connections of a room by their member ids."""
 
     __slots__ = ("bucket", "opened_at")
@@ -128,8 +128,8 @@ class Connections:
 
     def __init__(self) -> None:
         self.waiting = Waiting()
-        self._all: set[Connection] = set()
-        self._by_address: dict[AddressUse, dict[Connection, None]] = {}
+        self._all: set[ClientSocket] = set()
+        self._by_address: dict[AddressUse, dict[ClientSocket, None]] = {}
         """The connections of each address, oldest first."""
         self._by_number: list[dict[AddressUse, None]] = [{}]
         """At place n, the addresses with n connections. The last place is not empty, unless it is
@@ -138,10 +138,10 @@ class Connections:
     def __len__(self) -> int:
         return len(self._all)
 
-    def __iter__(self) -> Iterator[Connection]:
+    def __iter__(self) -> Iterator[ClientSocket]:
         return iter(self._all)
 
-    def add(self, connection: Connection, use: AddressUse | None) -> None:
+    def add(self, connection: ClientSocket, use: AddressUse | None) -> None:
         """Add a connection.
 
         :param use: what its address uses; None if that has no limits
@@ -152,7 +152,7 @@ class Connections:
             self._by_address.setdefault(use, {})[connection] = None
             self._count(use, 1)
 
-    def remove(self, connection: Connection) -> None:
+    def remove(self, connection: ClientSocket) -> None:
         """Remove a connection. Idempotent."""
         if connection not in self._all:
             return
@@ -164,7 +164,7 @@ class Connections:
             if not use.connections:
                 del self._by_address[use]
 
-    def find_excess(self, use: AddressUse | None) -> Connection | None:
+    def find_excess(self, use: AddressUse | None) -> ClientSocket | None:
         """Return the newest connection of the address that has most.
 
         None if another connection of the address with this `use` would have no better right.

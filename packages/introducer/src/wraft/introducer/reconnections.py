@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 
 from msgspec import Struct
 
-from wraft.introducer.connection import Connection, Room
+from wraft.introducer.connection import ClientSocket, Room
 from wraft.introducer.frames import Reconnect, encode
 from wraft.introducer.limits import Limits
 from wraft.introducer.refusals import Incarnation
@@ -27,7 +27,7 @@ hashes, checks are spread evenly."""
 class _Place(Struct, frozen=True):
     """The place of a member that is asked to connect again."""
 
-    former: Connection
+    former: ClientSocket
     """It takes what the client sends until that closes it."""
     until: float
     is_check: bool
@@ -47,14 +47,14 @@ class Reconnections:
         limits: Limits,
         rooms: Mapping[str, Room],
         *,
-        send: Callable[[Connection, bytes], None],
-        give_up: Callable[[Connection], None],
+        send: Callable[[ClientSocket, bytes], None],
+        give_up: Callable[[ClientSocket], None],
     ) -> None:
         self._limits = limits
         self._rooms = rooms
         self._send = send
         self._give_up = give_up
-        self._places: dict[Connection, _Place] = {}
+        self._places: dict[ClientSocket, _Place] = {}
         """The first one ends first: all have the same time."""
         self._checked: int | None = None
         """The number of the last group that was checked, counted from the clock's beginning."""
@@ -79,14 +79,14 @@ class Reconnections:
         while self._asked < members and (name := next(self._leaving, None)) is not None:
             self._asked += self._ask_room(name, now)
 
-    def may_resume(self, present: Connection, incarnation: Incarnation | None) -> bool:
+    def may_resume(self, present: ClientSocket, incarnation: Incarnation | None) -> bool:
         """Whether `present` is the place of this client. It has the frames that wait for it."""
         # Without an incarnation it could be another start of the member, which knows nothing.
         if present not in self._places or incarnation is None:
             return False
         return present.incarnation == incarnation
 
-    def resume(self, place: Connection, connection: Connection) -> list[bytes]:
+    def resume(self, place: ClientSocket, connection: ClientSocket) -> list[bytes]:
         """Give a place to the member's new connection. Return the frames that have waited there."""
         room, member = self._rooms[str(place.room)], str(place.member)
         del room[member]
@@ -103,7 +103,7 @@ class Reconnections:
             self._ask(connection, now, is_check=False)
         return len(present)
 
-    def _connected(self, name: str) -> list[Connection]:
+    def _connected(self, name: str) -> list[ClientSocket]:
         room = self._rooms.get(name)
         if room is None:
             return []
@@ -125,17 +125,17 @@ class Reconnections:
             if name[:2] in due and room.opened_at <= latest_start
         ]
 
-    def _ask(self, connection: Connection, now: float, *, is_check: bool) -> None:
+    def _ask(self, connection: ClientSocket, now: float, *, is_check: bool) -> None:
         name, member = connection.room, connection.member
         self._send(connection, _RECONNECT)
         if name is None or member is None or connection.closing is not None:
             return  # the client reads too slowly
-        place = Connection(self._limits, now, connection.number, connection.waiting)
+        place = ClientSocket(self._limits, now, connection.number, connection.waiting)
         place.room, place.member, place.incarnation = name, member, connection.incarnation
         self._rooms[name][member] = place
         self._places[place] = _Place(connection, now + self._limits.resume_seconds, is_check)
 
-    def _end(self, place: Connection, now: float) -> None:
+    def _end(self, place: ClientSocket, now: float) -> None:
         kept = self._places.pop(place)
         has_followed = kept.former.room is None
         if place.room is not None and place.closing is None:

@@ -16,7 +16,7 @@ from collections.abc import Callable
 
 from msgspec import Struct
 
-from wraft.introducer.connection import Connection, Connections, Room
+from wraft.introducer.connection import ClientSocket, Connections, Room
 from wraft.introducer.frames import (
     PROTOCOL,
     Join,
@@ -90,7 +90,7 @@ class Introducer:
         self._last_number = 0
         self._stopped = False
         # A dict serves as an ordered set, so that the same inputs have the same results.
-        self._ready: dict[Connection, None] = {}
+        self._ready: dict[ClientSocket, None] = {}
         # Reporting a departure can overflow the queue of another member, which then departs, too.
         # A queue avoids a recursion that is as deep as the room has members.
         self._departures: deque[_Departure] = deque()
@@ -121,14 +121,14 @@ class Introducer:
 
     def on_opened(
         self, now: float, address: str | None = None, refusal: RefusalError | None = None
-    ) -> tuple[Connection, tuple[Connection, ...]]:
+    ) -> tuple[ClientSocket, tuple[ClientSocket, ...]]:
         """Make the connection of a WebSocket that opened. Call `on_closed` when it has closed.
 
         :param refusal: why the client may not use the introducer
         """
         self._last_number += 1
         self.metrics.opened += 1
-        connection = Connection(self._limits, now, self._last_number, self._connections.waiting)
+        connection = ClientSocket(self._limits, now, self._last_number, self._connections.waiting)
         if self._stopped:
             self._end(connection, GOING_AWAY, "lost")
             return connection, self._take_ready()
@@ -146,8 +146,8 @@ class Introducer:
         return connection, self._take_ready()
 
     def on_frame(
-        self, connection: Connection, data: str | bytes, now: float
-    ) -> tuple[Connection, ...]:
+        self, connection: ClientSocket, data: str | bytes, now: float
+    ) -> tuple[ClientSocket, ...]:
         """Handle a text frame (str) or a binary frame (bytes)."""
         if connection.closing is None:
             try:
@@ -156,7 +156,7 @@ class Introducer:
                 self._refuse(connection, refusal)
         return self._take_ready()
 
-    def on_other_frame(self, connection: Connection, now: float) -> tuple[Connection, ...]:
+    def on_other_frame(self, connection: ClientSocket, now: float) -> tuple[ClientSocket, ...]:
         """Count a ping, or a fragment of a frame: the server handles each one, too."""
         if connection.closing is None:
             try:
@@ -165,7 +165,7 @@ class Introducer:
                 self._refuse(connection, refusal)
         return self._take_ready()
 
-    def on_join_timeout(self, connection: Connection) -> tuple[Connection, ...]:
+    def on_join_timeout(self, connection: ClientSocket) -> tuple[ClientSocket, ...]:
         """Refuse a client that has not joined a room within `Limits.join_seconds`."""
         if connection.closing is None and connection.room is None:
             self._refuse(
@@ -177,23 +177,23 @@ class Introducer:
             )
         return self._take_ready()
 
-    def on_pong_timeout(self, connection: Connection) -> tuple[Connection, ...]:
+    def on_pong_timeout(self, connection: ClientSocket) -> tuple[ClientSocket, ...]:
         """Close a connection that has not answered a ping within `Limits.pong_seconds`."""
         if connection.closing is None:
             self._end(connection, UNANSWERED, "lost")
         return self._take_ready()
 
-    def on_time(self, now: float) -> tuple[Connection, ...]:
+    def on_time(self, now: float) -> tuple[ClientSocket, ...]:
         """Check rooms that are due; see `reconnections.py`. Call it about once a second."""
         self._reconnections.on_time(now)
         return self._take_ready()
 
-    def on_drain(self, members: int, now: float) -> tuple[Connection, ...]:
+    def on_drain(self, members: int, now: float) -> tuple[ClientSocket, ...]:
         """Ask rooms to connect elsewhere, so many members since the first call."""
         self._reconnections.ask_rooms(members, now)
         return self._take_ready()
 
-    def on_credentials_due(self) -> tuple[Connection, ...]:
+    def on_credentials_due(self) -> tuple[ClientSocket, ...]:
         """Send new ICE servers to all members: the old credentials expire soon."""
         members = [item for room in self._rooms.values() for item in room.items()]
         for member, connection in members:
@@ -201,14 +201,14 @@ class Introducer:
                 self._send(connection, encode(NewIceServers(self._ice_servers(member))))
         return self._take_ready()
 
-    def on_closed(self, connection: Connection) -> tuple[Connection, ...]:
+    def on_closed(self, connection: ClientSocket) -> tuple[ClientSocket, ...]:
         """Remove the connection of a WebSocket that has closed. Idempotent."""
         self._connections.remove(connection)
         self._depart(connection, "lost")
         connection.clear()
         return self._take_ready()
 
-    def on_stop(self) -> tuple[Connection, ...]:
+    def on_stop(self) -> tuple[ClientSocket, ...]:
         """Close all connections, and all that open later, without reporting who leaves."""
         self._stopped = True
         self._rooms.clear()
@@ -221,7 +221,7 @@ class Introducer:
 
     # ------------------------------------------------------------------------------ clients' frames
 
-    def _handle(self, connection: Connection, data: str | bytes, now: float) -> None:
+    def _handle(self, connection: ClientSocket, data: str | bytes, now: float) -> None:
         if isinstance(data, bytes):
             raise RefusalError(
                 Code.BAD_FRAME, "The frame is binary, but must be a text frame with JSON."
@@ -242,7 +242,7 @@ class Introducer:
         else:
             self._end(connection, LEFT, "left")
 
-    def _on_join(self, connection: Connection, join: Join, now: float) -> None:
+    def _on_join(self, connection: ClientSocket, join: Join, now: float) -> None:
         if connection.room is not None:
             raise RefusalError(
                 Code.ALREADY_JOINED,
@@ -277,7 +277,7 @@ class Introducer:
             self._send(other, joined)
 
     def _replace(
-        self, old: Connection, new: Connection, incarnation: Incarnation | None
+        self, old: ClientSocket, new: ClientSocket, incarnation: Incarnation | None
     ) -> Incarnation | None:
         """Replace the connection of a member that joins again. Return its incarnation if older.
 
@@ -340,7 +340,7 @@ class Introducer:
 
     # ------------------------------------------------------------------------ frames to the clients
 
-    def _send(self, connection: Connection, frame: bytes) -> None:
+    def _send(self, connection: ClientSocket, frame: bytes) -> None:
         """Queue a frame, or close the connection if its queue is full."""
         self._ready[connection] = None
         if not connection.put(frame):
@@ -352,7 +352,7 @@ class Introducer:
             )
 
     def _refuse(
-        self, connection: Connection, refusal: RefusalError, reason: LeftReason = "lost"
+        self, connection: ClientSocket, refusal: RefusalError, reason: LeftReason = "lost"
     ) -> None:
         """Send a refusal. If it is fatal, also close the connection."""
         self.metrics.count_refusal(refusal.code)
@@ -366,7 +366,7 @@ class Introducer:
 
     def _end(
         self,
-        connection: Connection,
+        connection: ClientSocket,
         closing: Closing,
         reason: LeftReason,
         last_frame: bytes | None = None,
@@ -375,7 +375,7 @@ class Introducer:
         self._ready[connection] = None
         self._depart(connection, reason)
 
-    def _depart(self, connection: Connection, reason: LeftReason) -> None:
+    def _depart(self, connection: ClientSocket, reason: LeftReason) -> None:
         """Remove a connection from its room, and the room if it is empty then."""
         name, member = connection.room, connection.member
         connection.room = connection.member = connection.incarnation = None
@@ -396,7 +396,7 @@ class Introducer:
             for other in tuple(self._rooms.get(departure.room, {}).values()):
                 self._send(other, left)
 
-    def _take_ready(self) -> tuple[Connection, ...]:
+    def _take_ready(self) -> tuple[ClientSocket, ...]:
         """Report departures, and return the connections that have something to do."""
         if self._departures:
             self._report_departures()

@@ -7,7 +7,7 @@ packages beside this one. ``wraft.core.consensus.raft`` is the algorithm without
 from importlib import import_module
 from typing import TYPE_CHECKING
 
-from wraft.core.config import Config
+from wraft.core.config import PROCESS, Config
 from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
@@ -52,25 +52,38 @@ from wraft.core.interfaces import (
     Transport,
     VersionedState,
 )
-from wraft.core.types import NodeId, Role
+from wraft.core.types import NodeId, Role, generation_of, name_of
 
 if TYPE_CHECKING:
     from wraft.core.admin import Admin
     from wraft.core.blocking import BlockingNode
+    from wraft.core.driver.durable_queue import QueuedCommand
+    from wraft.core.journal.startup import prepare_bootstrap
     from wraft.core.node import Node
     from wraft.core.observability.status import PeerLogSummary, PeerStatus, Status
+    from wraft.core.wire.codec import is_from_cluster
 else:
+    _LOADED_LATE = (
+        "admin",
+        "blocking",
+        "node",
+        "observability.status",
+        "driver.durable_queue",
+        "journal.startup",
+        "wire.codec",
+    )
 
     def __getattr__(name: str) -> object:
         """Import the names above on first use: a client, like `wraft get`, needs no algorithm."""
         if name in __all__:
-            for module in ("admin", "blocking", "node", "observability.status"):
+            for module in _LOADED_LATE:
                 if found := getattr(import_module(f"{__name__}.{module}"), name, None):
                     return found
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
 
 
 __all__ = [
+    "PROCESS",
     "Admin",
     "BlockingNode",
     "BoundedStorage",
@@ -95,6 +108,7 @@ __all__ = [
     "PeerLogSummary",
     "PeerStatus",
     "QueueStorage",
+    "QueuedCommand",
     "RaftError",
     "Removed",
     "Role",
@@ -120,4 +134,8 @@ __all__ = [
     "VersionedState",
     "WrongJournal",
     "WrongThread",
+    "generation_of",
+    "is_from_cluster",
+    "name_of",
+    "prepare_bootstrap",
 ]

@@ -207,7 +207,7 @@ class Admin:
         """Ask all connected peers how far their logs go, if there is no leader.
 
         The answers appear in ``Status.log_summaries``, until there is a leader. They help a person
-        to choose a survivor (``journal.recovery``). Answers can be lost, so ask again.
+        to choose a survivor (``journal.forcing``). Answers can be lost, so ask again.
 
         :raises Stopped: this node was never started
         """

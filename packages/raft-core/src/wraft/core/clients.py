@@ -1,12 +1,38 @@
-"""For clients that are not members, such as a short script."""
+"""For clients that are not members, such as a short script.
 
-from typing import Any
+Such a client batches and repeats its commands with ``Proposals``, as a member does. It sends each
+``Proposed`` to any member, which passes it to a ``ClientPort`` and returns the ``Answer``.
+"""
 
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from wraft.core.blocking import NodeThread
 from wraft.core.consensus.effects import Proposed
-from wraft.core.driver.driver import Driver
-from wraft.core.driver.remote_clients import RemoteClient
-from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.driver.proposals import Proposals
+from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome
 from wraft.core.types import RequestId
+from wraft.core.wire.messages import EXPIRED, FAILED, NOT_LEADER, Answer
+
+if TYPE_CHECKING:  # A client shall not load the algorithm.
+    from wraft.core.driver.driver import Driver
+    from wraft.core.driver.remote_clients import RemoteClient
+    from wraft.core.state_machine.state_machine import StateMachine
+
+__all__ = [
+    "EXPIRED",
+    "FAILED",
+    "NOT_LEADER",
+    "SESSION_OVERHEAD",
+    "Answer",
+    "ClientPort",
+    "NodeThread",
+    "Outcome",
+    "Proposals",
+    "Proposed",
+    "RequestId",
+]
 
 
 class ClientPort:

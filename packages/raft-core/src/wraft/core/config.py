@@ -10,6 +10,9 @@ from wraft.core.errors import InvalidConfig
 MAX_LEASE: Final = 0.9
 """The longest ``read_lease``, as a part of ``election_timeout``."""
 
+PROCESS: Final = 2
+"""The ``voter_priority`` of a process."""
+
 _MAY_BE_ZERO: Final = frozenset(
     {
         "read_lease",
@@ -89,7 +92,7 @@ class Config(Struct, frozen=True, kw_only=True):
 
     target_size: int = 3
     """Up to how many voters the cluster grows by itself. It must be odd."""
-    voter_priority: int = 2
+    voter_priority: int = PROCESS
     """How suitable this member is as a voter: the leader prefers higher values
     (``consensus.membership.automatic``). A process has 2, a browser window 1, and a phone on
     battery 0."""

@@ -69,7 +69,7 @@ MAX_GENERATION_LEAP: Final = 2**16
 
 
 def generation_of(term: Term) -> int:
-    """Return how often the cluster was recovered from one survivor (``journal.recovery``)."""
+    """Return how often the cluster was recovered from one survivor (``journal.forcing``)."""
     return term >> GENERATION_BITS
 
 

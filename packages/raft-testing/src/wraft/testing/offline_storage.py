@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 
 from wraft.core.consensus.log import Restored
 from wraft.core.interfaces import Journal
-from wraft.core.journal.recovery import Recovery, recover_from_survivor
+from wraft.core.journal.forcing import NewCluster, force_new_cluster
 from wraft.core.journal.startup import record_start
 from wraft.core.types import NodeId
 
@@ -61,12 +61,12 @@ class OfflineStorage:
         """There is nothing to close."""
 
 
-def recover(storage: OfflineStorage, node_id: NodeId) -> Recovery:
+def recover(storage: OfflineStorage, node_id: NodeId) -> NewCluster:
     """Force a new cluster from this member's journal; all other members are lost.
 
-    :raises OperationRefused: see ``recover_from_survivor``
+    :raises OperationRefused: see ``force_new_cluster``
     """
-    return _run(recover_from_survivor(storage, node_id, others_are_gone_for_ever=True))
+    return _run(force_new_cluster(storage, node_id, others_are_gone_for_ever=True))
 
 
 def count_start(storage: OfflineStorage, restored: Restored, nonce: str) -> None:

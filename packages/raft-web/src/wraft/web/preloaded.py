@@ -15,7 +15,7 @@ import secrets
 
 import anyio
 
-import wraft.core.journal.recovery
+import wraft.core.journal.forcing
 import wraft.core.observability.fault_tolerance
 import wraft.storage.indexeddb
 import wraft.storage.localstorage

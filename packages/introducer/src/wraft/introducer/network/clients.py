@@ -20,7 +20,7 @@ from collections.abc import Iterable
 from websockets.frames import Opcode
 from websockets.http11 import Request, Response
 
-from wraft.introducer.connection import Connection
+from wraft.introducer.connection import ClientSocket
 from wraft.introducer.network.handshake import Handshake, Visitor
 from wraft.introducer.network.timeouts import Timeouts
 from wraft.introducer.network.websocket import BUFFER_BYTES, WebSocket
@@ -55,7 +55,7 @@ class Clients:
         self._loop = asyncio.get_running_loop()
         self._websockets: set[WebSocket] = set()
         """All of them, also those that are not open yet."""
-        self._by_connection: dict[Connection, WebSocket] = {}
+        self._by_connection: dict[ClientSocket, WebSocket] = {}
         self._requests = Timeouts(limits.join_seconds, WebSocket.abort)
         self._joins = Timeouts(limits.join_seconds, self._on_join_timeout)
         self._pings = Timeouts(limits.ping_seconds, self._ping)
@@ -74,7 +74,7 @@ class Clients:
         """Return the `asyncio.Protocol` for a new TCP connection."""
         return WebSocket(self, make_parser(self._largest_frame))
 
-    def send(self, ready: Iterable[Connection]) -> None:
+    def send(self, ready: Iterable[ClientSocket]) -> None:
         """Send what waits for these connections, and close those that are due."""
         for connection in ready:
             websocket = self._by_connection.get(connection)
@@ -202,7 +202,7 @@ class Clients:
 
     # ----------------------------------------------------------------------------------- one client
 
-    def _send(self, websocket: WebSocket, connection: Connection) -> None:
+    def _send(self, websocket: WebSocket, connection: ClientSocket) -> None:
         if connection.closing is not None:
             self.on_closing(websocket)
         while websocket.is_writable:
@@ -229,7 +229,7 @@ class Clients:
     def _on_pong_timeout(self, websocket: WebSocket) -> None:
         self.send(self._introducer.on_pong_timeout(websocket.connection))
 
-    def _log_end(self, websocket: WebSocket, connection: Connection) -> None:
+    def _log_end(self, websocket: WebSocket, connection: ClientSocket) -> None:
         closing = connection.closing
         logger.log(
             self._level,

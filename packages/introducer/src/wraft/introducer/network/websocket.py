@@ -15,7 +15,7 @@ from websockets.http11 import Request, Response
 from websockets.protocol import Event, State
 from websockets.server import ServerProtocol
 
-from wraft.introducer.connection import Connection
+from wraft.introducer.connection import ClientSocket
 from wraft.introducer.network.handshake import Visitor
 from wraft.introducer.network.timeouts import Timeouts
 from wraft.introducer.refusals import Closing
@@ -114,7 +114,7 @@ class WebSocket(asyncio.BufferedProtocol):
         """Text and binary frames received."""
         # The rest is the owner's.
         self.timeouts: Timeouts[WebSocket] | None = None
-        self.connection: Connection
+        self.connection: ClientSocket
         """Set when the WebSocket opens."""
         self.opened_at = 0.0
         self.visitor = _UNKNOWN

@@ -81,7 +81,7 @@ class Status(Struct, frozen=True, kw_only=True):
     transfer: NodeId | None = None
     """The member to which this leader transfers its leadership."""
     generation: int = 0
-    """How often the cluster was recovered from one survivor (``journal.recovery``)."""
+    """How often the cluster was recovered from one survivor (``journal.forcing``)."""
     incompatible: dict[NodeId, str] = {}
     """Connected peers of another version. The text says which member to update."""
     recovering: bool = False
@@ -90,7 +90,7 @@ class Status(Struct, frozen=True, kw_only=True):
     recovering_members: tuple[NodeId, ...] = ()
     """All recovering members that this one knows of. If the others have no majority and there is no
     leader, no leader can be elected: either more members return, or an operator recovers the
-    cluster from a survivor (``journal.recovery``)."""
+    cluster from a survivor (``journal.forcing``)."""
     recovered_alone: bool = False
     """This member was recovering at its start, but continues because it is the only one."""
     log_terms: tuple[tuple[Index, Term], ...] = ()

@@ -14,7 +14,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core.errors import MalformedMessage, UnsupportedVersion
+from wraft.core.errors import MalformedMessage, RaftError, UnsupportedVersion
 from wraft.core.wire.decoding import (
     MAX_MESSAGE_NESTING,
     UNREADABLE,
@@ -34,10 +34,12 @@ from wraft.core.wire.messages import (
     Datagrams,
     Forward,
     ForwardReply,
+    Greeting,
     Header,
     Message,
     OperationReply,
     OperationStatus,
+    RequestVote,
 )
 
 WITHOUT_HEADER: Final = b"\x01"
@@ -190,3 +192,16 @@ def decode_header(payload: bytes) -> Header:
         return _decode_header(memoryview(payload)[2:size])
     except UNREADABLE as error:
         raise MalformedMessage(f"the header of a message cannot be decoded: {error}") from error
+
+
+def is_from_cluster(payload: bytes) -> bool:
+    """Whether a member of a cluster has sent this message. Older ones do not name their cluster."""
+    try:
+        if decode_header(payload).cluster:
+            return True
+        message = decode_message(payload)
+        # A new member may ask for votes as well, to start a cluster with others.
+        is_new = isinstance(message, RequestVote) and message.bootstrap_expect > 0
+        return not (is_new or (isinstance(message, Greeting) and not message.voters))
+    except RaftError:
+        return True  # of another version

@@ -9,7 +9,7 @@ import sys
 from pathlib import Path
 from typing import Final
 
-from wraft.core.journal.recovery import Recovery, Survivor, recover_from_survivor, survey
+from wraft.core.journal.forcing import NewCluster, Survivor, force_new_cluster, survey
 from wraft.node.cli.options import (
     InvalidArgument,
     add_data_option,
@@ -69,9 +69,9 @@ async def _survey(journal: Path, identity: Identity) -> Survivor:
     return await survey(storage, identity.node_id)
 
 
-async def _recover(journal: Path, identity: Identity) -> Recovery:
+async def _recover(journal: Path, identity: Identity) -> NewCluster:
     storage = SqliteStorage(journal, cluster_name=identity.cluster_name, node_id=identity.node_id)
-    return await recover_from_survivor(storage, identity.node_id, others_are_gone_for_ever=True)
+    return await force_new_cluster(storage, identity.node_id, others_are_gone_for_ever=True)
 
 
 def _describe(survivor: Survivor) -> None:

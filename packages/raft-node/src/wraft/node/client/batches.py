@@ -9,10 +9,7 @@ from math import inf
 from typing import Final
 
 from wraft.core import Config, RaftError, TooLarge
-from wraft.core.consensus.effects import Proposed
-from wraft.core.driver.proposals import Proposals
-from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome
-from wraft.core.wire.messages import NOT_LEADER, Answer
+from wraft.core.clients import NOT_LEADER, SESSION_OVERHEAD, Answer, Outcome, Proposals, Proposed
 from wraft.node.service.messages import (
     Answers,
     Applied,

@@ -20,8 +20,7 @@ import msgspec
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.queries import Query
 from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Stopped, StoppedMeanwhile, errors
-from wraft.core.blocking import NodeThread
-from wraft.core.wire.messages import FAILED
+from wraft.core.clients import FAILED, NodeThread
 from wraft.node.client.batches import Batches
 from wraft.node.client.reconnection import Connector, Reconnection
 from wraft.node.errors import ClientRefused, NotConnected

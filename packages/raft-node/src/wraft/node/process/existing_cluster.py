@@ -13,9 +13,7 @@ from collections.abc import Callable
 from random import SystemRandom
 from typing import Final
 
-from wraft.core import NodeId, RaftError, Transport
-from wraft.core.wire.codec import decode_header, decode_message
-from wraft.core.wire.messages import Greeting, RequestVote
+from wraft.core import NodeId, Transport, is_from_cluster
 from wraft.node.member.introducer_problems import for_operator
 from wraft.node.member.network import IntroducerTransport, Network, TransportWithStats, parts_of
 from wraft.transport.common import PeerState, new_member_id
@@ -48,7 +46,7 @@ async def find_cluster(cluster_key: str, network: Network, *, name: str = "") ->
     members: list[NodeId] = []
 
     def deliver(peer: NodeId, payload: bytes) -> None:
-        if _is_from_cluster(payload):
+        if is_from_cluster(payload):
             members.append(peer)
 
     await transport.start(new_member_id(name), deliver, lambda _: None)
@@ -60,19 +58,6 @@ async def find_cluster(cluster_key: str, network: Network, *, name: str = "") ->
     finally:
         await transport.stop()
     return members[0] if members else None
-
-
-def _is_from_cluster(payload: bytes) -> bool:
-    """Whether a member of a cluster has sent this message. Older ones do not name their cluster."""
-    try:
-        if decode_header(payload).cluster:
-            return True
-        message = decode_message(payload)
-        # A new member may ask for votes as well, to start a cluster with others.
-        is_new = isinstance(message, RequestVote) and message.bootstrap_expect > 0
-        return not (is_new or (isinstance(message, Greeting) and not message.voters))
-    except RaftError:
-        return True  # of another version
 
 
 async def _wait_for_introducer(transport: IntroducerTransport, members: list[NodeId]) -> None:

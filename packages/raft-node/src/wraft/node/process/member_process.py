@@ -13,10 +13,9 @@ from typing import Any, Final
 
 import msgspec
 
-from wraft.core import Config, State, Status
+from wraft.core import Config, State, Status, name_of
 from wraft.core.observability.events import Event, Halted
 from wraft.core.observability.metrics import Metrics
-from wraft.core.types import name_of
 from wraft.node.data_directory import ADDRESSES, JOURNAL, DataDirectory, default_name, read_identity
 from wraft.node.errors import DataDirectoryRefused, ExitCode
 from wraft.node.member.member import Member

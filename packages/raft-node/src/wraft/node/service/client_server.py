@@ -11,10 +11,7 @@ import msgspec
 from wraft.coordination.client.connection import NodeConnection
 from wraft.coordination.state.queries import AnyQuery
 from wraft.core import Node, Overloaded, RaftError, StateFailed, Status, Stopped
-from wraft.core.clients import ClientPort
-from wraft.core.state_machine.sessions import Outcome
-from wraft.core.types import RequestId
-from wraft.core.wire.messages import EXPIRED, Answer
+from wraft.core.clients import EXPIRED, Answer, ClientPort, Outcome, RequestId
 from wraft.node.errors import ExitCode, NodeError, RequestFailed, exit_code_of, name_of_error
 from wraft.node.service.messages import (
     MAX_MESSAGE,

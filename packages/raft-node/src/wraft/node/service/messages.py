@@ -11,9 +11,7 @@ from typing import Final, Protocol, TypeAlias
 
 import msgspec
 
-from wraft.core.state_machine.sessions import Outcome
-from wraft.core.types import RequestId
-from wraft.core.wire.messages import Answer
+from wraft.core.clients import Answer, Outcome, RequestId
 
 # --- from the client ------------------------------------------------------------------------------
 

@@ -104,7 +104,7 @@ class Invariant:
         """A member sends a message now; ``durable`` is the sender's durable state."""
 
     def cluster_forced(self, durable: Durable) -> None:
-        """A new generation starts with this state (``wraft.core.journal.recovery``)."""
+        """A new generation starts with this state (``wraft.core.journal.forcing``)."""
 
     def cloned(self, durable: Durable) -> None:
         """The storage of a stopped member was replaced by an older image: this state."""

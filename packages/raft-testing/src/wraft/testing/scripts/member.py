@@ -26,7 +26,7 @@ from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.interfaces import Journal
 from wraft.core.journal import records
-from wraft.core.journal.recovery import Recovery
+from wraft.core.journal.forcing import NewCluster
 from wraft.core.types import NodeId, RequestId, WriteId
 from wraft.core.wire.entries import COMMAND
 from wraft.core.wire.messages import APPLIED, Answer, Message, OperationReply
@@ -187,7 +187,7 @@ class ScriptedJournal:
         """Read the journal, as a member does when it starts."""
         return records.restore(self._load(), self.node_id)
 
-    def recover(self) -> Recovery:
+    def recover(self) -> NewCluster:
         """Make the stopped member the only voter of a new generation.
 
         :raises OperationRefused: the journal has nothing to recover

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from wraft.core.errors import Superseded
+from wraft.core import Superseded
 from wraft.core.observability.fault_tolerance import Level
 
 if TYPE_CHECKING:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from wraft.core import generation_of
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
-from wraft.core.types import generation_of
 from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
 from wraft.transport.common.cluster_key import Durability
 from wraft.web.page.messages import size_text

@@ -13,8 +13,7 @@ from typing import TYPE_CHECKING, Final
 from wraft.core import FencingTransport, SelectiveTransport
 
 if TYPE_CHECKING:
-    from wraft.core.interfaces import Transport
-    from wraft.core.types import NodeId
+    from wraft.core import NodeId, Transport
 
 MAX_MESSAGES: Final = 4096
 """Messages stored while frozen. Later ones are lost, as they may be in any network."""

@@ -10,7 +10,7 @@ import shlex
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Final
 
-from wraft.core.consensus.membership.automatic import PROCESS
+from wraft.core import PROCESS
 from wraft.transport.common.cluster_key import cluster_name
 from wraft.web.page.urls import introducer_urls, other_links, own_link
 

@@ -9,10 +9,8 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Final
 
-from wraft.core import Config, Node, RaftError, Status, StorageFailed
-from wraft.core.journal.recovery import recover_from_survivor
-from wraft.core.journal.startup import prepare_bootstrap
-from wraft.core.types import name_of
+from wraft.core import Config, Node, RaftError, Status, StorageFailed, name_of, prepare_bootstrap
+from wraft.core.journal.forcing import force_new_cluster
 from wraft.storage.localstorage import free_space, lock_member
 from wraft.transport.common import new_member_id
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
@@ -213,7 +211,7 @@ class MemberRunner:
         store = self._store
         if after_stop is AfterStop.FORCE_NEW_CLUSTER:
             member = self._node.node_id
-            await recover_from_survivor(store.open(member), member, others_are_gone_for_ever=True)
+            await force_new_cluster(store.open(member), member, others_are_gone_for_ever=True)
         else:
             await clear_cluster(store.area, store.browser, store.app, store.name)
         if after_stop is AfterStop.START:

@@ -15,7 +15,7 @@ from wraft.web.page.urls import format_fragment
 from wraft.web.presence.people import MARK
 
 if TYPE_CHECKING:
-    from wraft.core.driver.durable_queue import QueuedCommand
+    from wraft.core import QueuedCommand
     from wraft.transport.common.cluster_key import Durability
     from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.web.app import Internals, Person

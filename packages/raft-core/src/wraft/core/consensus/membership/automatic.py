@@ -27,20 +27,16 @@ instead, and then one change swaps the two. The old id gets a tombstone, so it n
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from math import inf
-from typing import Final
 
 from msgspec.structs import replace
 
+from wraft.core.config import PROCESS
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.faults.state_versions import outdated_members
 from wraft.core.consensus.membership.other_clusters import is_welcome, own_header
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId, name_of
 from wraft.core.wire.messages import NO_HEADER, Header
-
-PROCESS: Final = 2
-"""The ``Config.voter_priority`` of a process."""
-
 
 # --- what the leader observes of its peers --------------------------------------------------------
 

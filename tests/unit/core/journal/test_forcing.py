@@ -11,8 +11,8 @@ from tests.unit.core.storages import LossyStorage
 from tests.unit.core.support import configured
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.errors import JournalDamaged, OperationRefused, StorageFailed, WrongJournal
+from wraft.core.journal.forcing import NewCluster, force_new_cluster, survey
 from wraft.core.journal.records import bootstrap_record, first_record
-from wraft.core.journal.recovery import Recovery, recover_from_survivor, survey
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.types import NodeId, Role
@@ -21,8 +21,8 @@ from wraft.core.wire.records import Incarnation, Step, decode_record, encode_rec
 D, E = "d" * 16, "e" * 16
 
 
-async def recover(storage: MemoryStorage, node_id: NodeId) -> Recovery:
-    return await recover_from_survivor(storage, node_id, others_are_gone_for_ever=True)
+async def recover(storage: MemoryStorage, node_id: NodeId) -> NewCluster:
+    return await force_new_cluster(storage, node_id, others_are_gone_for_ever=True)
 
 
 def journal(configuration: Configuration, **incarnation: object) -> list[bytes]:
@@ -92,7 +92,7 @@ async def test_the_survivor_keeps_its_data_and_new_members_join(
 async def test_a_recovery_must_be_confirmed() -> None:
     storage = stored(journal(Configuration.of([A, B])))
     with pytest.raises(OperationRefused, match="others_are_gone_for_ever=True"):
-        await recover_from_survivor(storage, A, others_are_gone_for_ever=False)
+        await force_new_cluster(storage, A, others_are_gone_for_ever=False)
     assert len(storage.records) == 3
 
 

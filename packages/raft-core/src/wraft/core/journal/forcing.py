@@ -1,4 +1,4 @@
-"""Recovers a cluster from one survivor, after the majority of its voters is lost for ever."""
+"""Forces a new cluster from one survivor, after the majority of the voters is lost for ever."""
 
 import logging
 
@@ -22,8 +22,8 @@ from wraft.core.wire.records import Incarnation, Step, encode_record
 _log = logging.getLogger("wraft.core")
 
 
-class Recovery(Struct, frozen=True):
-    """What ``recover_from_survivor`` has done. All entries up to ``last_index`` are kept."""
+class NewCluster(Struct, frozen=True):
+    """What ``force_new_cluster`` has done. All entries up to ``last_index`` are kept."""
 
     node_id: NodeId
     generation: int
@@ -56,7 +56,7 @@ async def survey(storage: Storage, node_id: NodeId) -> Survivor:
 
     :param storage: not loaded yet, of a member that does not run. It is closed on return
     :raises OperationRefused: there is nothing to recover
-    :raises StorageError, UnsupportedVersion: as ``recover_from_survivor``
+    :raises StorageError, UnsupportedVersion: as ``force_new_cluster``
     """
     try:
         restored = restore(await storage.load(), node_id)
@@ -74,9 +74,9 @@ async def survey(storage: Storage, node_id: NodeId) -> Survivor:
     )
 
 
-async def recover_from_survivor(
+async def force_new_cluster(
     storage: Storage, node_id: NodeId, *, others_are_gone_for_ever: bool
-) -> Recovery:
+) -> NewCluster:
     """Make the member that owns this journal the only voter of a new cluster with its data.
 
     Use this only if more voters are lost than the cluster tolerates, or if so many are recovering
@@ -105,7 +105,7 @@ async def recover_from_survivor(
     if others_are_gone_for_ever is not True:
         raise OperationRefused(
             "data that only other members have is lost, and they must never run again: read the "
-            "documentation of recover_from_survivor, then pass others_are_gone_for_ever=True"
+            "documentation of force_new_cluster, then pass others_are_gone_for_ever=True"
         )
     try:
         restored = restore(await storage.load(), node_id)
@@ -119,7 +119,7 @@ async def recover_from_survivor(
     return recovery
 
 
-def _warn(recovery: Recovery) -> None:
+def _warn(recovery: NewCluster) -> None:
     _log.warning(
         "RECOVERED FROM ONE SURVIVOR: member %s is the only voter of generation %d. Never start "
         "these members with their old journals again: %s. %d entries are committed now that may "
@@ -131,7 +131,7 @@ def _warn(recovery: Recovery) -> None:
     )
 
 
-def _plan(restored: Restored) -> tuple[bytes, Recovery]:
+def _plan(restored: Restored) -> tuple[bytes, NewCluster]:
     """Return the record to write: what the leader of a new term with all votes would write."""
     node_id = restored.node_id
     before = _recoverable_configuration(restored)
@@ -148,7 +148,7 @@ def _plan(restored: Restored) -> tuple[bytes, Recovery]:
     last = restored.base_index + len(restored.entries)
     entry = Entry(last + 1, term, CONFIGURATION, encode_configuration(configuration))
     record = _record(restored, term, entry)
-    return record, Recovery(node_id, generation, gone, last, last - restored.commit_index)
+    return record, NewCluster(node_id, generation, gone, last, last - restored.commit_index)
 
 
 def _record(restored: Restored, term: Term, entry: Entry) -> bytes:
