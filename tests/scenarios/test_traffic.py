@@ -6,7 +6,7 @@ from math import inf
 
 import pytest
 
-from tests.unit.core.support import Member
+from tests.unit.core.support import Member, leadership_of
 from wraft.core.config import Config
 from wraft.core.consensus.effects import (
     Output,
@@ -45,11 +45,11 @@ class Link:
         """Run until "c" has the whole log, and return how long it took."""
         raft, start = self.leader.raft, self.now
         while self.peer.raft.log.last_index < raft.log.last_index:
-            if self._arrivals and self._arrivals[0][0] <= raft.heartbeat_deadline:
+            if self._arrivals and self._arrivals[0][0] <= leadership_of(raft).heartbeat_deadline:
                 self.now, _, receiver, received = heappop(self._arrivals)
                 self._step(receiver, received)
             else:
-                self.now = raft.heartbeat_deadline
+                self.now = leadership_of(raft).heartbeat_deadline
                 reply = AppendReply(raft.term, True, raft.log.last_index)
                 self._step(self.leader, Received("b", reply))
             assert self.now - start < seconds

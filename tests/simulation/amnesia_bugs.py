@@ -32,8 +32,8 @@ AMNESIA_BUGS = (
     Bug(
         "a recovering member campaigns",
         "campaigns",
-        "self.removed or self.recovering",
-        "self.removed",
+        "raft.removed or raft.recovering",
+        "raft.removed",
         FORGOTTEN,
         "amnesia",
     ),
@@ -64,7 +64,7 @@ AMNESIA_BUGS = (
     Bug(
         "a member recovers before its leader has committed an entry of its own term",
         "set_goal",
-        "max(raft.commit_index, raft.term_start)",
+        "max(raft.commit_index, leadership.term_start)",
         "raft.commit_index",
         FORGOTTEN,
         "amnesia",
@@ -72,15 +72,15 @@ AMNESIA_BUGS = (
     Bug(
         "a member recovers at the first entry of the leader's term, whatever is committed",
         "set_goal",
-        "max(raft.commit_index, raft.term_start)",
-        "raft.term_start",
+        "max(raft.commit_index, leadership.term_start)",
+        "leadership.term_start",
         FORGOTTEN,
         "amnesia",
     ),
     Bug(
         "a member recovers at the commit index from before the leader knew of the crash",
         "check_epoch",
-        "set_goal(raft, peer, progress)",
+        "set_goal(raft, leadership, peer, progress)",
         "progress.memory_epoch = message.memory_epoch",
         (),
         "amnesia",
@@ -88,7 +88,7 @@ AMNESIA_BUGS = (
     Bug(
         "a Recovered message for an earlier memory epoch is accepted",
         "on_recovered",
-        "message.memory_epoch == raft.memory_epoch",
+        "message.memory_epoch == raft.amnesia.memory_epoch",
         "True",
         (),
         "amnesia",
@@ -96,7 +96,7 @@ AMNESIA_BUGS = (
     Bug(
         "a new leader forgets the memory epochs of its peers",
         "set_goal",
-        "raft.memory_epochs.get(peer, 0)",
+        "raft.amnesia.memory_epochs.get(peer, 0)",
         "0",
         (),
         "amnesia",
@@ -111,8 +111,8 @@ AMNESIA_BUGS = (
     ),
     Bug(
         "a clean restart ends the recovery",
-        "incarnation",
-        "self.recovering,\n",
+        "own_incarnation",
+        "raft.recovering,\n",
         "False,\n",
         FORGOTTEN,
         "amnesia",
@@ -120,7 +120,7 @@ AMNESIA_BUGS = (
     Bug(
         "a recovering learner becomes a voter",
         "caught_up",
-        "learner not in raft.recovering_members",
+        "learner not in raft.amnesia.recovering_members",
         "True",
         (),
         "amnesia",
@@ -128,7 +128,7 @@ AMNESIA_BUGS = (
     Bug(
         "leadership is transferred to a recovering member",
         "advance",
-        "transfer.target in raft.recovering_members",
+        "transfer.target in raft.amnesia.recovering_members",
         "False",
         (),
         "amnesia",
@@ -136,7 +136,7 @@ AMNESIA_BUGS = (
     Bug(
         "a leader that stops hands over to a recovering member",
         "best_successor",
-        "peer not in raft.recovering_members",
+        "peer not in raft.amnesia.recovering_members",
         "True",
         (),
         "amnesia",
@@ -167,8 +167,8 @@ AMNESIA_BUGS = (
     ),
     Bug(
         "the first member loses the configuration with the others, and continues alone",
-        "restore_incarnation",
-        "self.configuration_index == incarnation.configuration_index",
+        "on_start",
+        "raft.configuration_index == incarnation.configuration_index",
         "True",
         (),
         "amnesia",
@@ -191,8 +191,8 @@ AMNESIA_BUGS = (
     ),
     Bug(
         "a recovering member loses the index of its latest configuration",
-        "incarnation",
-        "max(index, self._newest_configuration)",
+        "own_incarnation",
+        "max(index, raft.amnesia.newest_configuration)",
         "index",
         (),
         "amnesia",

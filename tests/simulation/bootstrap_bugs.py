@@ -33,8 +33,8 @@ BOOTSTRAP_BUGS = (
     Bug(
         "a member with a log still bootstraps",
         "pending_bootstrap",
-        "self.leader is not None or self.log.last_index > 0",
-        "self.leader is not None",
+        "raft.leader is not None or raft.log.last_index > 0",
+        "raft.leader is not None",
         ONE_CLUSTER,
         "bootstraps",
         "test_a_member_of_a_cluster_starts_no_other_one",
@@ -42,7 +42,7 @@ BOOTSTRAP_BUGS = (
     Bug(
         "a member that is connected to a cluster starts another one",
         "pending_bootstrap",
-        "any(self.headers[peer].cluster for peer in peers)",
+        "any(raft.headers[peer].cluster for peer in peers)",
         "False",
         (),
         shown_by="test_a_member_that_is_connected_to_a_cluster_waits_for_its_leader",

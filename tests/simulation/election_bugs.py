@@ -79,8 +79,8 @@ ELECTION_BUGS = (
     Bug(
         "pre-votes count as votes",
         "become_candidate",
-        "self.votes = {}",
-        "self.votes[self.node_id] = True",
+        "Candidacy({},",
+        "Candidacy({**(self.candidacy.votes if self.candidacy else {}), self.node_id: True},",
         VOTES,
         "partitions",
     ),
@@ -94,7 +94,7 @@ ELECTION_BUGS = (
     Bug(
         "a member votes although it hears a leader",
         "_accept_term",
-        "if self.hears_leader() and not message.transfer:",
+        "if raft.hears_leader() and not message.transfer:",
         "if False:",
         (),
     ),
@@ -108,17 +108,17 @@ ELECTION_BUGS = (
     Bug(
         "messages of older terms are processed",
         "_accept_term",
-        "if not is_credible(message.term, self.term):",
-        "if message.term < self.term:\n"
+        "if not is_credible(message.term, raft.term):",
+        "if message.term < raft.term:\n"
         "        return True\n"
-        "    if not is_credible(message.term, self.term):",
+        "    if not is_credible(message.term, raft.term):",
         (*VOTES, *COMMITTED, "durable before send", "log matching"),
         "pauses",
     ),
     Bug(
         "a higher term in a reply is ignored",
         "_accept_term",
-        "self.become_follower(message.term, None)\n        return True",
+        "raft.become_follower(message.term, None)\n        return True",
         "return False",
         (),
     ),
@@ -140,7 +140,7 @@ ELECTION_BUGS = (
     Bug(
         "a leader stays idle although its log grows",
         "check_activity",
-        "raft.log.last_index != raft.last_active_index",
+        "raft.log.last_index != leadership.last_active_index",
         "False",
         (),
         shown_by="test_a_new_entry_ends_it_in_the_same_step",
@@ -148,7 +148,7 @@ ELECTION_BUGS = (
     Bug(
         "learners are not told that the leader is idle",
         "schedule_heartbeat",
-        "raft.learner_deadline = raft.now",
+        "leadership.learner_deadline = raft.now",
         "pass",
         (),
         shown_by="test_all_members_are_told_at_once",
@@ -156,8 +156,8 @@ ELECTION_BUGS = (
     Bug(
         "a leader that was idle gives its peers no time to reply",
         "_hears_quorum",
-        "max(quorum_value(raft.configuration, heard), raft.busy_since)",
-        "quorum_value(raft.configuration, heard)",
+        "max(quorum_reached(raft, leadership, raft.now, _LAST_HEARD), leadership.busy_since)",
+        "quorum_reached(raft, leadership, raft.now, _LAST_HEARD)",
         (),
         shown_by="test_after_an_idle_time_peers_have_a_whole_timeout_to_reply",
     ),

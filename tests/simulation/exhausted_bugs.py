@@ -9,7 +9,7 @@ EXHAUSTED_BUGS = (
     Bug(
         "an entry is skipped before all voters hold it",
         "advance_skip",
-        "raft.holders >= raft.voters_since(index) - {raft.node_id}",
+        "leadership.holders >= voters_since(raft, index) - {raft.node_id}",
         "True",
         (),
         shown_by="test_the_leader_skips_an_entry_if_all_voters_hold_it",
@@ -41,7 +41,7 @@ EXHAUSTED_BUGS = (
     Bug(
         "a member forgets at its start that it may have applied an entry",
         "on_apply_failed",
-        "index > raft.known_index and not raft.recovering",
+        "index > raft.skips.known_index and not raft.recovering",
         "True",
         (),
         shown_by="test_it_does_not_say_so_if_it_may_have_applied_the_entry_before",
@@ -49,7 +49,7 @@ EXHAUSTED_BUGS = (
     Bug(
         "a member forgets that it has applied an entry when it applies the log again",
         "next_to_apply",
-        "raft.known_index = max(raft.known_index, raft.applied_index)",
+        "raft.skips.known_index = max(raft.skips.known_index, raft.applied_index)",
         "pass",
         (),
         shown_by="test_a_member_that_has_applied_the_entry_starts_again_from_its_snapshot",
@@ -57,7 +57,7 @@ EXHAUSTED_BUGS = (
     Bug(
         "an entry is tried again while the journal says that it was never applied",
         "next_to_apply",
-        "held.add(raft.exhausted_before)",
+        "held.add(raft.skips.exhausted_before)",
         "pass",
         (),
         shown_by="test_an_entry_is_tried_again_after_a_start_when_the_journal_does_not_name_it",
@@ -111,14 +111,14 @@ EXHAUSTED_BUGS = (
         "a removed voter does not count",
         "voters_since",
         "if start >= first",
-        "if start == self.configuration_index",
+        "if start == raft.configuration_index",
         (),
         shown_by="test_removed_voters_are_among_those_since_an_earlier_entry",
     ),
     Bug(
         "a voter that is away does not count",
         "exhausted_voters",
-        "peer not in self.connected or ",
+        "peer not in raft.connected or ",
         "",
         (),
         shown_by="test_a_voter_that_is_away_counts",
@@ -166,7 +166,7 @@ EXHAUSTED_BUGS = (
     Bug(
         "a snapshot lacks a skipped entry, and a restart cannot know it",
         "_take_snapshot",
-        "if self.raft.applied_index < self.raft.last_skip:",
+        "if self.raft.applied_index < self.raft.skips.last_skip:",
         "if False:",
         (),
         shown_by="test_there_is_no_snapshot_between_a_skipped_entry_and_its_skip",

@@ -40,7 +40,7 @@ GROWTH_BUGS = (
     Bug(
         "a voter gives its place while another one is gone",
         "_next_exchange",
-        "if not better or not _all_are_here(raft):",
+        "if not better or not _all_are_here(raft, leadership):",
         "if not better:",
         (),
         shown_by="test_a_voter_gives_its_place_only_while_all_voters_reply",

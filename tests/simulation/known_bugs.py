@@ -7,7 +7,6 @@ import __future__
 
 import inspect
 import pkgutil
-import sys
 import textwrap
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -77,13 +76,11 @@ def place_of(bug: Bug) -> Place:
 
 @contextmanager
 def inserted(bug: Bug) -> Iterator[None]:
-    """Insert a bug into ``wraft.core``, also where tests import the function, for this context.
+    """Insert a bug into ``wraft.core`` for this context.
 
     :raises LookupError: see ``place_of``
     """
     module, owner, source = place_of(bug)
-    name = bug.function
-    original = vars(owner)[name]
     code = compile(
         source.replace(bug.right, bug.wrong),
         f"<{bug.name}>",
@@ -92,18 +89,19 @@ def inserted(bug: Bug) -> Iterator[None]:
     )
     defined: dict[str, Any] = {}
     exec(code, vars(module), defined)
-    importers = [
-        other
-        for other_name, other in list(sys.modules.items())
-        if other_name.startswith(("wraft.core.", "tests.")) and vars(other).get(name) is original
-    ]
-    for place in importers or [owner]:
-        setattr(place, name, defined[name])
+    # The function itself changes, so that tables and modules that have imported it run the bug.
+    function = plain(vars(owner)[bug.function])
+    original = function.__code__
+    function.__code__ = plain(defined[bug.function]).__code__
     try:
         yield
     finally:
-        for place in importers or [owner]:
-            setattr(place, name, original)
+        function.__code__ = original
+
+
+def plain(value: Any) -> Any:
+    """Return the function of a property, a class method or a decorated function."""
+    return inspect.unwrap(getattr(value, "fget", None) or getattr(value, "__func__", value))
 
 
 VOTES = ("vote stability", "election safety", "quorums")

@@ -19,17 +19,17 @@ LEASE_BUGS = (
     Bug(
         "the lease starts with the reply instead of the request",
         "on_append_reply",
-        "raft.reads.acknowledge(sender, message.read_round)",
-        "raft.reads.acknowledge(sender, message.read_round)\n"
-        "        raft.reads.lease.start_round(\n"
-        "            message.read_round, raft.now, raft.config.read_lease)",
+        "reads.on_acknowledged(leadership, progress, message.read_round)",
+        "reads.on_acknowledged(leadership, progress, message.read_round)\n"
+        "        leadership.lease.start_round("
+        "message.read_round, raft.now, raft.config.read_lease)",
         (),
         "leases",
     ),
     Bug(
         "the lease survives a leadership transfer",
         "advance",
-        "raft.reads.lease.end()",
+        "leadership.lease.end()",
         "pass",
         STALE,
         "leases",
@@ -37,7 +37,7 @@ LEASE_BUGS = (
     Bug(
         "a leader uses its lease before it has committed an entry of its term",
         "_has_lease",
-        "raft.commit_index >= raft.term_start",
+        "raft.commit_index >= leadership.term_start",
         "True",
         STALE,
         "leases",
@@ -53,8 +53,8 @@ LEASE_BUGS = (
     Bug(
         "a learner renews the lease",
         "acknowledged_round",
-        "return int(quorum_value(raft.configuration, acknowledged))",
-        "return max(reads.acknowledged.values(), default=reads.round)",
+        "quorum_reached(raft, leadership, leadership.read_round, _READ_ROUND)",
+        "max(map(_READ_ROUND, leadership.progress.values()), default=leadership.read_round)",
         STALE,
         "leases",
     ),
@@ -68,8 +68,8 @@ LEASE_BUGS = (
     ),
     Bug(
         "a restarted voter votes before its old promise has expired",
-        "start_election_timer",
-        "self.now if self.config.read_lease and not alone else -inf",
+        "__init__",
+        "now if config.read_lease and not alone else -inf",
         "-inf",
         (),
         "leases",

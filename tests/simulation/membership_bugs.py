@@ -10,8 +10,8 @@ MEMBERSHIP_BUGS = (
     Bug(
         "two configuration changes run at once",
         "reconfigure",
-        "if raft.commit_index < max(raft.term_start, raft.configuration_index):",
-        "if raft.commit_index < raft.term_start:",
+        "if raft.commit_index < max(leadership.term_start, raft.configuration_index):",
+        "if raft.commit_index < leadership.term_start:",
         ("quorums",),
         "churn",
     ),
@@ -34,16 +34,20 @@ MEMBERSHIP_BUGS = (
     Bug(
         "a leader leaves the joint configuration before it is committed",
         "reconfigure",
-        "if raft.commit_index < max(raft.term_start, raft.configuration_index):",
+        "if raft.commit_index < max(leadership.term_start, raft.configuration_index):",
         "if raft.commit_index < raft.configuration_index and not raft.configuration.is_joint:",
         STEPS,
         "churn",
     ),
     Bug(
         "a leader counts learners in its quorum",
-        "quorum_value",
-        "value = majority_value(configuration.voters, value_of)",
-        "value = majority_value(configuration.voters + configuration.learners, value_of)",
+        "quorum_reached",
+        "    reached = {",
+        "    if (now := raft.configuration).learners:\n"
+        "        counted = now.of(now.voters + now.learners, (), now.outgoing)\n"
+        "        return quorum_value(counted, "
+        "lambda one: of(progress[one]) if one in progress else own)\n"
+        "    reached = {",
         ("quorums",),
         "churn",
     ),
@@ -106,7 +110,7 @@ MEMBERSHIP_BUGS = (
     Bug(
         "messages of removed members are processed",
         "_receive",
-        "if self.tombstones and sender in self.tombstones and sender != self.leader:",
+        "if raft.tombstones and sender in raft.tombstones and sender != raft.leader:",
         "if False:",
         STEPS,
         "churn",
@@ -130,12 +134,12 @@ MEMBERSHIP_BUGS = (
     Bug(
         "a delayed TimeoutNow of an older term starts an election",
         "_accept_term",
-        "if not is_credible(message.term, self.term):",
-        "if isinstance(message, TimeoutNow) and message.term < self.term:\n"
-        "        self.become_candidate()\n"
-        "        election._request_votes(self, pre=False, transfer=True)\n"
+        "if not is_credible(message.term, raft.term):",
+        "if isinstance(message, TimeoutNow) and message.term < raft.term:\n"
+        "        raft.become_candidate()\n"
+        "        election._request_votes(raft, pre=False, transfer=True)\n"
         "        return False\n"
-        "    if not is_credible(message.term, self.term):",
+        "    if not is_credible(message.term, raft.term):",
         HANDED_OVER,
         "churn",
     ),

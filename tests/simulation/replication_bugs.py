@@ -5,7 +5,7 @@ from tests.simulation.known_bugs import COMMITTED, Bug
 REPLICATION_BUGS = (
     Bug(
         "a follower acknowledges entries before they are durable",
-        "_acknowledge",
+        "_reply_when_durable",
         "raft.send((raft.leader,), reply, durable=True)",
         "raft.send((raft.leader,), reply)",
         ("durable before send",),
@@ -13,8 +13,8 @@ REPLICATION_BUGS = (
     Bug(
         "a leader counts its own entries before they are durable",
         "advance_commit",
-        "= raft.pending_writes.durable_index",
-        "= raft.log.last_index",
+        "raft.pending_writes.durable_index",
+        "raft.log.last_index",
         ("quorums",),
     ),
     Bug(
@@ -35,8 +35,8 @@ REPLICATION_BUGS = (
     Bug(
         "an entry of an older term commits by counting replicas (figure 8)",
         "advance_commit",
-        " and raft.log.term_at(index) == raft.term",
-        "",
+        "raft.log.term_at(index := int(reached)) == raft.term",
+        "(index := int(reached))",
         ("quorums",),
     ),
     Bug(
@@ -111,7 +111,7 @@ REPLICATION_BUGS = (
     Bug(
         "a new leader appends no entry of its own term",
         "start_term",
-        'raft.append((Entry(raft.term_start, raft.term, NOOP, b""),))',
+        'raft.append((Entry(leadership.term_start, raft.term, NOOP, b""),))',
         "pass",
         ("progress",),
         "crashes",
@@ -147,7 +147,7 @@ REPLICATION_BUGS = (
     Bug(
         "learners get no heartbeats",
         "_receivers_of_heartbeat",
-        "if raft.now >= raft.learner_deadline:",
+        "if raft.now >= leadership.learner_deadline:",
         "if False:",
         (),
         shown_by="test_learners_get_fewer_heartbeats_but_two_in_each_election_timeout",

@@ -13,7 +13,7 @@ from typing import Any
 
 import pytest
 
-from tests.simulation.known_bugs import Bug, inserted, place_of
+from tests.simulation.known_bugs import Bug, inserted, place_of, plain
 from tests.simulation.mutants import (
     ALL_BUGS,
     SCRIPTS,
@@ -65,14 +65,8 @@ def test_a_bug_applies_to_one_place_and_uses_existing_names(bug: Bug) -> None:
     """With an undefined name, every test would fail."""
     module, owner, _ = place_of(bug)
     with inserted(bug):
-        function = vars(owner)[bug.function]
-        assert undefined_names(code_of(function), vars(builtins) | vars(module)) == set()
-
-
-def code_of(function: Any) -> CodeType:
-    function = getattr(function, "fget", None) or getattr(function, "__func__", function)
-    code: CodeType = inspect.unwrap(function).__code__
-    return code
+        code = plain(vars(owner)[bug.function]).__code__
+        assert undefined_names(code, vars(builtins) | vars(module)) == set()
 
 
 def undefined_names(code: CodeType, known: Mapping[str, Any]) -> set[str]:

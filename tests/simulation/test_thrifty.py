@@ -9,6 +9,7 @@ from statistics import median
 import pytest
 from msgspec.structs import replace
 
+from tests.unit.core.support import leadership_of
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import NodeId
 from wraft.testing import Profile
@@ -61,10 +62,9 @@ def latencies(seed: int, fault: Fault, *, thrifty: bool) -> Iterator[float]:
     for _ in range(WRITES):
         write(world, leader)
     raft = raft_of(cluster, leader)
-    assert (raft.fast_quorum is not None) is thrifty
-    selected = (
-        raft.configuration.all_voters if raft.fast_quorum is None else raft.fast_quorum.members
-    )
+    fast = leadership_of(raft).fast_quorum
+    assert (fast is not None) is thrifty
+    selected = raft.configuration.all_voters if fast is None else fast.members
     assert selected is not None
     fault(cluster, leader, min(selected - {leader}))
     for _ in range(WRITES):
@@ -84,8 +84,8 @@ def is_complete(cluster: SimulatedCluster) -> bool:
         return False
     raft = raft_of(cluster, cluster.leaders[0])
     last = raft.log.last_index
-    return len(raft.connected) == len(raft.progress) > 1 and all(
-        progress.match_index == last for progress in raft.progress.values()
+    return len(raft.connected) == len(leadership_of(raft).progress) > 1 and all(
+        progress.match_index == last for progress in leadership_of(raft).progress.values()
     )
 
 

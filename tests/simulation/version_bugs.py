@@ -81,8 +81,8 @@ VERSION_BUGS = (
     ),
     Bug(
         "a member that cannot apply the log never campaigns",
-        "campaigns",
-        "and not self.sees_able_voter()",
+        "may_campaign",
+        "sees_able_voter(raft) or ",
         "",
         (),
         shown_by="test_a_blocked_member_campaigns_for_another_one_that_does_not_win",
@@ -90,7 +90,7 @@ VERSION_BUGS = (
     Bug(
         "a leader hands over to a member that cannot apply the log",
         "best_successor",
-        "and raft.may_lead(peer)",
+        "and state_versions.may_lead(raft, peer)",
         "",
         (),
         shown_by="test_a_voter_that_cannot_apply_the_log_is_no_successor",
@@ -114,7 +114,7 @@ VERSION_BUGS = (
     Bug(
         "a leader that cannot apply the log steps down before another one is up to date",
         "hand_over",
-        "elif raft.can_apply or not raft.sees_able_voter():",
+        "elif raft.can_apply or not state_versions.sees_able_voter(raft):",
         "else:",
         (),
         shown_by="test_a_leader_that_cannot_apply_the_log_first_brings_its_successor_up_to_date",

@@ -5,6 +5,7 @@ from copy import deepcopy
 from typing import Any
 
 import pytest
+from msgspec.structs import asdict
 
 from tests.unit.core.support import Member
 from wraft.core.consensus.configuration import Configuration
@@ -46,8 +47,11 @@ def whole_state(raft: Raft) -> dict[str, Any]:
     state["log"] = raft.log.slice(raft.log.first_index, raft.log.last_index + 1)
     state["random"] = raft.rng.getstate()
     state["pending_writes"] = _attributes(raft.pending_writes)
-    state["reads"] = _attributes(raft.reads) | {"lease": _attributes(raft.reads.lease)}
-    state["progress"] = {peer: _attributes(each) for peer, each in raft.progress.items()}
+    if raft.leadership is not None:
+        leadership = state["leadership"] = asdict(raft.leadership)
+        leadership["lease"] = _attributes(raft.leadership.lease)
+        progress = raft.leadership.progress
+        leadership["progress"] = {peer: _attributes(each) for peer, each in progress.items()}
     return deepcopy(state)
 
 

@@ -9,6 +9,7 @@ from zlib import crc32
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import Checkpoint, Input, Output, Persisted, Received, Write
+from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import Index, NodeId, Role, Term
@@ -49,6 +50,12 @@ def indexes(log: Iterable[Entry]) -> list[Index]:
 def terms(raft: Raft) -> list[Term]:
     """Return the terms in its log, from index 1 on."""
     return [item.term for item in raft.log.slice(1, raft.log.last_index + 1)]
+
+
+def leadership_of(raft: Raft) -> Leadership:
+    """Return what a member has as the leader, which it must be."""
+    assert raft.leadership is not None
+    return raft.leadership
 
 
 class Member:
@@ -144,7 +151,7 @@ class Member:
         for _ in range(10):
             if self.raft.commit_index == self.raft.log.last_index:
                 break
-            for peer in sorted(self.raft.progress):
+            for peer in sorted(leadership_of(self.raft).progress):
                 self.accept(peer)
         assert self.raft.commit_index == self.raft.log.last_index
         return self

@@ -1,6 +1,6 @@
 """A thrifty leader, and the entries that it sends to each peer."""
 
-from tests.unit.core.support import Member, replicated
+from tests.unit.core.support import Member, leadership_of, replicated
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Proposed
@@ -22,7 +22,7 @@ def leader(
     member.now += response_time
     member.settle()
     member.step(after=DELAY)
-    acknowledge(member, *sorted(member.raft.progress))
+    acknowledge(member, *sorted(leadership_of(member.raft).progress))
     member.step(after=DELAY)
     assert fast_quorum(member)
     return member
@@ -30,8 +30,9 @@ def leader(
 
 def fast_quorum(member: Member) -> str:
     """Return the members of the fast quorum, or "" if all peers get all entries at once."""
-    assert member.raft.fast_quorum is not None
-    return "".join(sorted(member.raft.fast_quorum.members or ()))
+    fast = leadership_of(member.raft).fast_quorum
+    assert fast is not None
+    return "".join(sorted(fast.members or ()))
 
 
 def propose(member: Member, *, durable: bool = True) -> dict[NodeId, list[list[Index]]]:
@@ -47,4 +48,4 @@ def propose(member: Member, *, durable: bool = True) -> dict[NodeId, list[list[I
 def acknowledge(member: Member, *peers: NodeId) -> None:
     """Peers acknowledge all entries that they were sent."""
     for peer in peers:
-        member.accept(peer, member.raft.progress[peer].next_index - 1)
+        member.accept(peer, leadership_of(member.raft).progress[peer].next_index - 1)

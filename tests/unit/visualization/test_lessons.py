@@ -51,9 +51,9 @@ def test_a_split_vote_has_two_candidates_with_two_votes_each() -> None:
     course = Course(LESSONS["split-vote"])
     play(course, 3)
     votes = [
-        sorted(raft.votes.values())
+        sorted(raft.candidacy.votes.values())
         for raft in course.history.world.running().values()
-        if raft.role is Role.CANDIDATE
+        if raft.role is Role.CANDIDATE and raft.candidacy is not None
     ]
     assert votes == [[False, False, True, True]] * 2
 

@@ -148,9 +148,9 @@ def test_a_joint_configuration_needs_both_majorities() -> None:
 def test_a_candidate_notes_which_voters_recover() -> None:
     member = voter().become_pre_candidate()
     member.receive("b", VoteReply(3, granted=False, pre=True, recovering=True))
-    assert member.raft.recovering_members == {"b"}
+    assert member.raft.amnesia.recovering_members == {"b"}
     member.receive("b", PRE_REFUSED)
-    assert member.raft.recovering_members == set()
+    assert member.raft.amnesia.recovering_members == set()
 
 
 def test_a_member_that_cannot_campaign_notices_that_the_leader_is_gone() -> None:

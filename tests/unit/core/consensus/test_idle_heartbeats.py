@@ -6,7 +6,7 @@ import pytest
 
 from tests.unit.core.changes import connect, settled
 from tests.unit.core.roles import follower
-from tests.unit.core.support import Member, sent
+from tests.unit.core.support import Member, leadership_of, sent
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.types import Role
@@ -22,9 +22,9 @@ def rest(member: Member, seconds: float = IDLE_AFTER + HEARTBEAT) -> Member:
     """Nothing happens for a while, but all peers reply. Return the same member."""
     end = member.now + seconds
     while member.now < end:
-        member.step(after=max(member.raft.heartbeat_deadline - member.now, 0.0))
-        for peer in sorted(member.raft.progress):
-            member.accept(peer, member.raft.progress[peer].match_index)
+        member.step(after=max(leadership_of(member.raft).heartbeat_deadline - member.now, 0.0))
+        for peer in sorted(leadership_of(member.raft).progress):
+            member.accept(peer, leadership_of(member.raft).progress[peer].match_index)
     return member
 
 
@@ -38,7 +38,7 @@ def idle_leader() -> Member:
 
 
 def next_heartbeat(member: Member) -> float:
-    return round(member.raft.heartbeat_deadline - member.now, 6)
+    return round(leadership_of(member.raft).heartbeat_deadline - member.now, 6)
 
 
 # --- leaders ------------------------------------------------------------------------------------
@@ -78,9 +78,9 @@ def test_a_new_connection_ends_it() -> None:
 
 def test_the_end_does_not_delay_a_heartbeat_that_is_due_earlier() -> None:
     member = idle_leader()
-    due = member.raft.heartbeat_deadline
+    due = leadership_of(member.raft).heartbeat_deadline
     member.step(Proposed(7, b"x"), after=due - member.now - HEARTBEAT / 2)
-    assert member.raft.heartbeat_deadline == due
+    assert leadership_of(member.raft).heartbeat_deadline == due
 
 
 def test_a_leader_is_not_idle_while_a_connected_peer_lacks_entries() -> None:

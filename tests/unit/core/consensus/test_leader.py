@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.core.changes import change, settled
 from tests.unit.core.roles import follower
-from tests.unit.core.support import Member, indexes, only, sent
+from tests.unit.core.support import Member, indexes, leadership_of, only, sent
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
@@ -185,9 +185,9 @@ def test_proposals_are_refused_above_the_limit_of_uncommitted_bytes() -> None:
 
 def test_a_new_leader_counts_the_uncommitted_bytes_in_its_log() -> None:
     member = Member([1, 2, 2]).lead()
-    assert member.raft.uncommitted_bytes == len(member.raft.log.entry(1).data) + 3
+    assert leadership_of(member.raft).uncommitted_bytes == len(member.raft.log.entry(1).data) + 3
     member.settle()
-    assert member.raft.uncommitted_bytes == 0
+    assert leadership_of(member.raft).uncommitted_bytes == 0
 
 
 @pytest.mark.parametrize("size, last_index", [(1000, 5), (1001, 4)])

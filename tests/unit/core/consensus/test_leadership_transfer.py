@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.core.changes import HEARTBEAT, change, connect, reply, settled
 from tests.unit.core.roles import follower
-from tests.unit.core.support import Member, sent
+from tests.unit.core.support import Member, leadership_of, sent
 from wraft.core.config import Config
 from wraft.core.consensus.effects import (
     ApplyFailed,
@@ -62,7 +62,7 @@ def test_a_successor_with_the_whole_log_starts_an_election_at_once() -> None:
     log = member.raft.log
     vote = RequestVote(member.raft.term + 1, log.last_index, log.last_term, False, transfer=True)
     assert member.receive("c", vote).role is Role.FOLLOWER
-    assert (member.raft.voted_for, member.raft.transfer) == ("c", None)
+    assert (member.raft.voted_for, member.raft.leadership) == ("c", None)
 
 
 def test_a_successor_first_gets_the_rest_of_the_log() -> None:
@@ -86,7 +86,7 @@ def test_a_transfer_ends_the_read_lease() -> None:
     member = settled(config=Config(read_lease=0.9))
     member.step(after=HEARTBEAT)
     raft = member.raft
-    member.receive("b", AppendReply(raft.term, True, 3, read_round=raft.reads.round))
+    member.receive("b", AppendReply(raft.term, True, 3, read_round=leadership_of(raft).read_round))
     assert member.step(ReadRequested(7)).reads == [7]
     assert successors(transfer(member, "b")) == ["b"]
     assert member.step(ReadRequested(8)).reads == ()
@@ -148,8 +148,9 @@ def test_a_leader_continues_if_the_successor_is_not_elected_in_time() -> None:
 def test_a_leader_continues_if_the_successor_is_no_longer_a_voter() -> None:
     member = leader()
     transfer(member, "b")
-    assert member.raft.transfer is not None
-    member.raft.transfer.target = "d"
+    started = leadership_of(member.raft).transfer
+    assert started is not None
+    started.target = "d"
     assert reply(member.step()).sentence == "d did not become leader: it is no longer a voter"
 
 
@@ -183,10 +184,10 @@ def test_a_removed_leader_without_connected_voters_steps_down_at_once() -> None:
 
 def test_a_leader_that_became_a_voter_again_stays_leader() -> None:
     member = leader()
-    member.raft.transfer = LeadershipTransfer("c", member.now, "", None)
+    leadership_of(member.raft).transfer = LeadershipTransfer("c", member.now, "", None)
     member.step()
     assert member.raft.role is Role.LEADER
-    assert member.raft.transfer is None
+    assert leadership_of(member.raft).transfer is None
 
 
 # --- a leader that stops ------------------------------------------------------------------------
@@ -230,7 +231,7 @@ def test_a_voter_that_cannot_apply_the_log_is_no_successor() -> None:
 def test_the_next_voter_follows_if_the_successor_cannot_apply_the_log_either() -> None:
     member = leader()
     member.step(ApplyFailed(1))
-    transfer = member.raft.transfer
+    transfer = leadership_of(member.raft).transfer
     assert transfer is not None
     member.step(HeaderReceived(transfer.target, Header(can_apply=False)))
     assert member.raft.role is Role.LEADER
@@ -244,6 +245,6 @@ def test_a_leader_that_cannot_apply_the_log_first_brings_its_successor_up_to_dat
     member.step(HeaderReceived("b", Header(can_apply=False)))
     member.accept("b")
     member.step(ApplyFailed(1))
-    assert (member.raft.role, member.raft.transfer) == (Role.LEADER, None)
+    assert (member.raft.role, leadership_of(member.raft).transfer) == (Role.LEADER, None)
     member.accept("c")
     assert successors(member.step(after=HEARTBEAT)) == ["c"]

@@ -13,6 +13,7 @@ from tests.unit.core.support import (
     entries,
     entry,
     indexes,
+    leadership_of,
     only,
     request_vote,
     sent,
@@ -208,8 +209,8 @@ def test_a_leader_names_the_proposer_of_each_entry() -> None:
     member.step(Proposed(7, b"x"))
     member.receive("b", Forward((ForwardedProposal(8, b"x"),)))
     assert member.accept("c").resolved == [Resolved(5, "", 7), Resolved(6, "b", 8)]
-    assert (member.raft.pending, member.raft.proposed) == ({}, set())
-    assert member.raft.uncommitted_bytes == 0
+    assert (leadership_of(member.raft).pending, leadership_of(member.raft).proposed) == ({}, set())
+    assert leadership_of(member.raft).uncommitted_bytes == 0
 
 
 # --- results, changes and the deadline ----------------------------------------------------------

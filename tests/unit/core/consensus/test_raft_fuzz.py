@@ -190,7 +190,8 @@ class CheckedMember:
         )
         assert all(send.to and send.after <= self.written for send in out.sends)
         assert out.deadline > self.now
-        for peer, progress in raft.progress.items():
+        assert (raft.leadership is not None) == (raft.role is Role.LEADER)
+        for peer, progress in raft.leadership.progress.items() if raft.leadership else ():
             assert peer != "a"
             assert progress.match_index < progress.next_index <= raft.log.last_index + 1
         restored = restore(Journal(self.records), "a")

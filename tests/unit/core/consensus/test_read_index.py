@@ -7,7 +7,16 @@ import pytest
 from tests.unit.core import thrifty
 from tests.unit.core.changes import of
 from tests.unit.core.roles import in_every_role, whole_state
-from tests.unit.core.support import ABC, Member, append, configured, only, replicated, sent
+from tests.unit.core.support import (
+    ABC,
+    Member,
+    append,
+    configured,
+    leadership_of,
+    only,
+    replicated,
+    sent,
+)
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output, Proposed, ReadRequested, Received
@@ -27,7 +36,7 @@ def leader(configuration: Configuration = ABC, config: Config | None = None) -> 
 def acknowledge(member: Member, peer: NodeId, number: int | None = None) -> Output:
     """Receive the reply of ``peer`` to a round, by default the latest."""
     raft = member.raft
-    number = raft.reads.round if number is None else number
+    number = leadership_of(raft).read_round if number is None else number
     return member.receive(
         peer, AppendReply(raft.term, True, raft.log.last_index, read_round=number)
     )
@@ -83,7 +92,9 @@ def test_a_new_leader_first_commits_an_entry_of_its_term() -> None:
     """It does not know before what its predecessors committed."""
     member = Member([1, 1]).lead()
     member.step(READ)
-    before = AppendReply(member.raft.term, True, member.raft.term_start - 1, read_round=1)
+    before = AppendReply(
+        member.raft.term, True, leadership_of(member.raft).term_start - 1, read_round=1
+    )
     assert not member.receive("b", before).reads
     assert member.accept("b").reads == [7]
 
@@ -206,13 +217,13 @@ def test_a_lease_starts_with_the_heartbeat_and_not_with_the_reply() -> None:
 
 def test_a_heartbeat_and_a_read_in_one_step_share_a_round() -> None:
     member = leader(config=LEASE)
-    latest = member.raft.reads.round
+    latest = leadership_of(member.raft).read_round
     assert rounds(member.step(READ, after=HEARTBEAT)) == {latest + 1}
 
 
 def test_a_new_leader_has_no_lease_before_it_commits_an_entry() -> None:
     member = Member([1, 1], config=LEASE).lead()
-    term, start = member.raft.term, member.raft.term_start
+    term, start = member.raft.term, leadership_of(member.raft).term_start
     member.receive("b", AppendReply(term, True, start - 1, read_round=1))
     assert member.step(READ).reads == ()
     assert acknowledge(member, "b").reads == [7]

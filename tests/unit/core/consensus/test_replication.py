@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.unit.core.support import Member, indexes, replicated, sent, terms
+from tests.unit.core.support import Member, indexes, leadership_of, replicated, sent, terms
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
@@ -78,7 +78,7 @@ def test_messages_are_limited(
     member = leader(config)
     assert propose(member, count, size)["b"] == messages
     member.accept("b")
-    assert member.raft.progress["b"].inflight_messages == 0
+    assert leadership_of(member.raft).progress["b"].inflight_messages == 0
 
 
 def test_a_reply_makes_room_for_the_next_entries() -> None:
@@ -112,19 +112,22 @@ def test_the_logs_of_figure_7_are_repaired_in_three_round_trips(theirs: list[int
             (reply,) = following.receive("a", message).sends
             out = leading.receive("b", reply.message)
     assert terms(following.raft) == [*ours, 8]
-    assert leading.raft.progress["b"].match_index == 11
+    assert leadership_of(leading.raft).progress["b"].match_index == 11
 
 
 def test_replies_of_non_members_or_about_missing_entries_are_ignored() -> None:
     member = new_leader()
     member.accept("x")
     member.accept("b", 99)
-    assert (member.raft.commit_index, member.raft.progress["b"].match_index) == (0, 0)
+    assert (member.raft.commit_index, leadership_of(member.raft).progress["b"].match_index) == (
+        0,
+        0,
+    )
 
 
 def test_an_index_outside_the_log_stops_the_member() -> None:
     member = leader()
-    member.raft.progress["b"].probe(99)
+    leadership_of(member.raft).progress["b"].probe(99)
     with pytest.raises(InvariantBroken, match="next_index 99 of"):
         member.step(after=HEARTBEAT)
 
@@ -133,7 +136,7 @@ def test_a_peer_gets_no_snapshot_if_the_log_has_all_that_it_needs() -> None:
     member = new_leader([1] * 8, Config(trailing_entries=2))
     member.accept("b")
     member.step(SnapshotTaken(10, b"state"))
-    progress = member.raft.progress["c"]
+    progress = leadership_of(member.raft).progress["c"]
     member.receive("c", AppendReply(2, False, progress.next_index - 1, 1, 1))
     assert progress.state is SNAPSHOT
     member.accept("c", 9)
@@ -243,7 +246,7 @@ def test_an_unsent_chunk_is_repeated_after_the_next_probe() -> None:
     member = new_leader(config=Config(trailing_entries=0))
     member.accept("b")
     member.step(SnapshotTaken(4, bytes(100)))
-    snapshot = member.raft.progress["c"].snapshot
+    snapshot = leadership_of(member.raft).progress["c"].snapshot
     assert snapshot is not None
     snapshot.on_reply(0, 1)
     snapshot.next_chunk(40, 80)

@@ -13,6 +13,7 @@ from tests.unit.core.support import (
     configured,
     entries,
     indexes,
+    leadership_of,
     only,
     sent,
 )
@@ -116,7 +117,7 @@ def sending(config: Config = TIGHT) -> Member:
     member = leader(config)
     probe = only(take(member), InstallSnapshot)
     assert (probe.last_index, probe.last_term, probe.offset, probe.data) == (8, 2, 1, b"")
-    assert member.raft.progress["c"].state is SNAPSHOT
+    assert leadership_of(member.raft).progress["c"].state is SNAPSHOT
     return member
 
 
@@ -137,7 +138,7 @@ def test_a_peer_that_needs_compacted_entries_gets_a_snapshot_in_chunks() -> None
     assert (probe.offset, probe.data) == (2, b"")
     assert [send.to for send in out.sends] == [("c",), ("b",)], "it gets no other heartbeat"
     out = member.accept("c", 8)
-    assert member.raft.progress["c"].state is REPLICATE
+    assert leadership_of(member.raft).progress["c"].state is REPLICATE
     assert sent(out, InstallSnapshot) == []
 
 
@@ -146,7 +147,7 @@ def test_two_peers_get_the_same_bytes() -> None:
     for peer in "bc":
         member.accept(peer)
     take(member)
-    one, other = (member.raft.progress[peer].snapshot for peer in "de")
+    one, other = (leadership_of(member.raft).progress[peer].snapshot for peer in "de")
     assert one is not None
     assert other is not None
     assert one.encoded is other.encoded
@@ -186,7 +187,7 @@ def test_a_new_member_gets_a_snapshot_only_if_it_needs_one() -> None:
     take(member)
     assert member.raft.log.last_index == member.raft.log.base_index
     member.step(PeersChanged(frozenset("bcd")))
-    assert member.raft.progress["d"].state is PROBE
+    assert leadership_of(member.raft).progress["d"].state is PROBE
 
 
 def test_without_a_snapshot_a_compacted_log_stops_the_member() -> None:
@@ -200,10 +201,10 @@ def test_a_reply_confirms_its_read_round_unless_the_peer_is_a_clone() -> None:
     member = sending()
     member.step(ReadRequested(7), ReadRequested(8))
     assert member.raft.encoded_snapshot is not None
-    digest, number = member.raft.encoded_snapshot.digest, member.raft.reads.round
+    digest, number = member.raft.encoded_snapshot.digest, leadership_of(member.raft).read_round
     clone = SnapshotReply(2, digest, 0, 0, number, 1, True, True)
     assert member.receive("c", clone).reads == ()
-    assert member.raft.clones == {"c"}
+    assert member.raft.amnesia.clones == {"c"}
     earlier = SnapshotReply(2, digest, 0, 0, number)
     assert member.receive("c", earlier).reads == (), "it is of an earlier memory epoch"
     member = sending()
@@ -214,4 +215,4 @@ def test_a_reply_confirms_its_read_round_unless_the_peer_is_a_clone() -> None:
 def test_a_late_refusal_does_not_end_a_transfer() -> None:
     member = sending()
     member.receive("c", AppendReply(2, False, 8, 0, 0))
-    assert member.raft.progress["c"].state is SNAPSHOT
+    assert leadership_of(member.raft).progress["c"].state is SNAPSHOT

@@ -4,7 +4,7 @@ from math import inf
 
 import pytest
 
-from tests.unit.core.support import Member, configured, entry, replicated
+from tests.unit.core.support import Member, configured, entry, leadership_of, replicated
 from tests.unit.core.thrifty import (
     DELAY,
     HEARTBEAT,
@@ -42,7 +42,7 @@ def test_new_entries_go_to_the_fast_quorum_at_once_and_to_the_others_in_a_batch(
     acknowledge(member, "b")
     member.step(after=DELAY - MOMENT)
     assert replicated(member.out) == {"c": [[5, 6]]}
-    assert member.raft.rest_deadline == inf
+    assert leadership_of(member.raft).rest_deadline == inf
 
 
 def test_a_new_leader_sends_all_entries_to_all() -> None:
@@ -59,11 +59,11 @@ def test_by_default_leaders_are_not_thrifty() -> None:
 
 def test_a_heartbeat_contains_what_was_held_back() -> None:
     member = leader()
-    member.now = member.raft.heartbeat_deadline - MOMENT
+    member.now = leadership_of(member.raft).heartbeat_deadline - MOMENT
     propose(member)
     member.step(after=MOMENT)
     assert replicated(member.out) == {"b": [[]], "c": [[5]]}
-    assert member.raft.rest_deadline == inf
+    assert leadership_of(member.raft).rest_deadline == inf
 
 
 def test_learners_are_never_in_the_fast_quorum() -> None:
@@ -92,7 +92,7 @@ def test_the_only_voter_sends_to_its_learners_in_batches() -> None:
 def test_a_cluster_of_two_has_nobody_to_delay() -> None:
     member = leader("ab")
     assert propose(member) == {"b": [[5]]}
-    assert member.raft.rest_deadline == inf
+    assert leadership_of(member.raft).rest_deadline == inf
 
 
 def test_a_peer_that_is_behind_gets_its_entries_at_once() -> None:
@@ -216,7 +216,7 @@ def test_a_silent_member_is_replaced_with_the_next_heartbeat() -> None:
     member.step(after=1.5 * DELAY)
     acknowledge(member, "c")
     assert (member.raft.commit_index, fast_quorum(member)) == (5, "ab")
-    member.now = member.raft.heartbeat_deadline
+    member.now = leadership_of(member.raft).heartbeat_deadline
     member.step()
     assert fast_quorum(member) == "ac"
 
@@ -254,9 +254,9 @@ def test_with_a_new_link_to_the_fast_quorum_entries_go_to_all() -> None:
 
 def acknowledge_round(member: Member, peer: NodeId) -> Output:
     raft = member.raft
-    match_index = raft.progress[peer].match_index
+    match_index = leadership_of(raft).progress[peer].match_index
     return member.receive(
-        peer, AppendReply(raft.term, True, match_index, read_round=raft.reads.round)
+        peer, AppendReply(raft.term, True, match_index, read_round=leadership_of(raft).read_round)
     )
 
 
@@ -267,7 +267,7 @@ def test_a_read_round_goes_to_the_fast_quorum_first() -> None:
     assert acknowledge_round(member, "b").reads == [1]
     member.step(after=DELAY)
     assert replicated(member.out) == {"c": [[]]}
-    assert member.raft.rest_deadline == inf
+    assert leadership_of(member.raft).rest_deadline == inf
 
 
 def test_after_a_late_reply_the_next_round_goes_to_all() -> None:

@@ -4,7 +4,7 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, alone, command
-from tests.unit.core.support import append, entry
+from tests.unit.core.support import append, entry, leadership_of
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
@@ -164,7 +164,7 @@ def test_a_leader_answers_a_read_after_a_round_of_heartbeats() -> None:
     answers = read(rig)
     rig.driver.tick()
     assert answers == []
-    last, reads = rig.raft.log.last_index, rig.raft.reads.round
+    last, reads = rig.raft.log.last_index, leadership_of(rig.raft).read_round
     rig.deliver("b", AppendReply(rig.raft.term, True, last, read_round=reads))
     assert answers == [{"k": "v"}]
 

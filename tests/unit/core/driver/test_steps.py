@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, alone, command
-from tests.unit.core.support import append
+from tests.unit.core.support import append, leadership_of
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Input, Output, PeersChanged, Persisted, Proposed, Received
@@ -132,7 +132,7 @@ def test_entries_that_were_not_sent_are_sent_again() -> None:
     rig.accept("c")
     rig.unreachable = {"b"}
     rig.submit()
-    assert rig.raft.progress["b"].inflight_messages == 0
+    assert leadership_of(rig.raft).progress["b"].inflight_messages == 0
     rig.unreachable.clear()
     rig.wait(rig.config.heartbeat_interval)
     resent = [m for m in rig.to("b") if isinstance(m, AppendEntries) and m.entries]
@@ -251,7 +251,7 @@ def test_a_read_sees_what_its_step_commits() -> None:
     states: list[dict[str, str]] = []
     rig.submit("k", "1")
     rig.driver.read(5.0, lambda _: states.append(dict(rig.state.items)))
-    last, reads = rig.raft.log.last_index, rig.raft.reads.round
+    last, reads = rig.raft.log.last_index, leadership_of(rig.raft).read_round
     rig.deliver("b", AppendReply(rig.raft.term, True, last, read_round=reads))
     assert states == [{"k": "1"}]
 
@@ -259,7 +259,7 @@ def test_a_read_sees_what_its_step_commits() -> None:
 def test_a_read_after_a_timeout_uses_a_new_clock_value() -> None:
     """The machine may sleep while the callback runs. Meanwhile there may be a new leader."""
     rig = Rig("abc", config=Config(read_lease=0.9)).lead()
-    reply = AppendReply(rig.raft.term, True, 2, read_round=rig.raft.reads.round)
+    reply = AppendReply(rig.raft.term, True, 2, read_round=leadership_of(rig.raft).read_round)
     rig.deliver("b", reply)
     answers: list[object] = []
 

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.unit.core.rig import Rig, alone
+from wraft.core.consensus.faults.amnesia import note_recovering
 from wraft.core.errors import Stopped
 from wraft.core.observability.events import Event, Halted, MemberRecovered, MemberRecovering
 from wraft.core.observability.notifications import Notifications
@@ -79,7 +80,7 @@ def test_the_end_of_a_condition_is_an_event_as_well() -> None:
     observers.start(rig.driver)
     observers.observe_events(events.append)
     for recovering in (True, True, False, False):
-        rig.raft.note_recovering("b", recovering=recovering)
+        note_recovering(rig.raft, "b", recovering=recovering)
         observers.notify(rig.driver)
     assert events == [MemberRecovering("b"), MemberRecovered("b")]
 

@@ -7,8 +7,10 @@ from msgspec import Struct
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output, Write
+from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.log import Log
 from wraft.core.consensus.progress import PeerProgress
+from wraft.core.consensus.state import Amnesia
 from wraft.core.types import Role
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.records import Step
@@ -38,6 +40,20 @@ class FakeMember(Struct):
     recovering: bool = False
     memory_epoch: int = 0
     cloned: bool = False
+
+    @property
+    def leadership(self) -> Leadership:
+        return Leadership(
+            term_start=1,
+            progress=self.progress,
+            fast_quorum=None,
+            uncommitted_bytes=0,
+            heartbeat_deadline=0.0,
+        )
+
+    @property
+    def amnesia(self) -> Amnesia:
+        return Amnesia(self.memory_epoch, cloned=self.cloned)
 
 
 def leader(node_id: str, term: int, **state: object) -> FakeMember:

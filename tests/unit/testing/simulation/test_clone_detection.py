@@ -36,7 +36,7 @@ def test_a_clone_that_is_the_only_voter_is_detected_at_its_start() -> None:
         cluster.schedule.run_next()
     cloned(world)
     assert raft_of(cluster, "a").configuration.members == {"a"}
-    assert raft_of(cluster, "a").cloned
+    assert raft_of(cluster, "a").amnesia.cloned
 
 
 @pytest.mark.parametrize(
@@ -56,7 +56,7 @@ def test_a_clone_is_detected_before_it_receives_a_dangerous_message(
     world = cloned(with_image())
     world.cluster._deliver("a", "b", encode_message(message))
     assert (world.counts["clone detected in time"] == 1) is dangerous
-    assert raft_of(world.cluster, "a").cloned is dangerous
+    assert raft_of(world.cluster, "a").amnesia.cloned is dangerous
 
 
 def test_a_clone_that_crashes_before_it_has_stored_that_it_is_one_is_undetected_again() -> None:
@@ -65,10 +65,10 @@ def test_a_clone_that_crashes_before_it_has_stored_that_it_is_one_is_undetected_
     storage = cluster.members["a"].storage
     storage.delay = lambda: 1e9
     cloned(world, at_start=True)
-    assert raft_of(cluster, "a").cloned
+    assert raft_of(cluster, "a").amnesia.cloned
     assert cluster.clone_detection.undetected == set()
     storage._pending.clear()
     cluster.crash("a")
     cluster.start("a")
-    assert not raft_of(cluster, "a").cloned
+    assert not raft_of(cluster, "a").amnesia.cloned
     assert cluster.clone_detection.undetected == {"a"}

@@ -6,6 +6,7 @@ from typing import Final
 from visualization.simulation.network import Flight
 from visualization.simulation.world import MEMBERS, World
 from visualization.story.words import kind, name
+from wraft.core.consensus.election import campaigns
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import NodeId, Role
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
@@ -120,7 +121,7 @@ def member_body(world: World, member: NodeId) -> str:
 
 def timer(raft: Raft | None, now: float) -> float:
     """Return how much of a member's election timeout is left, from 0 to 1."""
-    if raft is None or raft.role is Role.LEADER or not raft.campaigns():
+    if raft is None or raft.role is Role.LEADER or not campaigns(raft):
         return 0.0
     left = (raft.election_deadline - now) / raft.config.election_timeout_max
     return min(max(left, 0.0), 1.0)

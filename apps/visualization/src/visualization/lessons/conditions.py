@@ -84,7 +84,8 @@ def replicated(value: str, count: int) -> Condition:
         raft = world.running()[name]
         entries = raft.log.slice(1, raft.log.last_index + 1)
         found = [entry.index for entry in entries if entry.data == value.encode()]
-        reached = [peer.match_index for peer in raft.progress.values()]
+        peers = () if raft.leadership is None else raft.leadership.progress.values()
+        reached = [peer.match_index for peer in peers]
         return bool(found) and 1 + sum(index >= found[0] for index in reached) >= count
 
     return condition
@@ -106,7 +107,8 @@ def voters(expected: str) -> Condition:
 def tie(world: World) -> bool:
     """Wait until two candidates of one term have all answers, and nobody has won."""
     running = world.running().values()
-    all_answered = [len(raft.votes) == len(running) for raft in running if raft.votes]
+    votes = [raft.candidacy.votes for raft in running if raft.candidacy is not None]
+    all_answered = [len(each) == len(running) for each in votes if each]
     return candidates(2)(world) and all_answered == [True, True]
 
 

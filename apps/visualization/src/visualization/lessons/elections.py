@@ -28,7 +28,7 @@ ELECTION: Final = Lesson(
             start,
             "Five members have just started, and none of them leads. The ring around each one is "
             "its election timeout. Each timeout is random, so that they rarely end together.",
-            source="wraft.core.consensus.state:ElectionTimer._draw_election_deadline",
+            source="wraft.core.consensus.state:RaftState.reset_election_timer",
         ),
         Moment(
             any_is(Role.PRE_CANDIDATE),
@@ -81,7 +81,7 @@ SPLIT_VOTE: Final = Lesson(
             tie,
             "Two votes against two: nobody has three, and no vote can be taken back. This term has "
             "no leader. But each has drawn a new random timeout, and one of them ends first.",
-            source="wraft.core.consensus.state:ElectionTimer._draw_election_deadline",
+            source="wraft.core.consensus.state:RaftState.reset_election_timer",
         ),
         Moment(
             any_is(Role.LEADER),

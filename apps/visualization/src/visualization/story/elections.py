@@ -37,7 +37,7 @@ def on_request(event: MemberStep, sender: NodeId, message: RequestVote) -> Itera
     if not replies:
         leader = "It leads itself" if before.role is Role.LEADER else "It still hears a leader"
         text = f"{me} ignores {candidate}. {leader}, so there is no need for an election."
-        yield Happening(text, "wraft.core.consensus.raft:Raft._accept_term")
+        yield Happening(text, "wraft.core.consensus.raft:_accept_term")
     elif replies[0].granted and message.pre:
         text = f"{me} would vote for {candidate}: it hears no leader either, and {candidate}'s "
         yield Happening(f"{text}log has all that its own has.", source, major=False)

@@ -61,7 +61,7 @@ def on_reply(
         text = f"{names(_holders(raft, after.commit_index))} have {_listed(new)}: a majority. "
         yield Happening(f"{text}{me} commits.", source)
         return
-    reached = {peer: progress.match_index for peer, progress in raft.progress.items()}
+    reached = _match_indexes(raft)
     reached[event.member] = raft.durable_index
     index = int(quorum_value(raft.configuration, reached.__getitem__))
     if index > after.commit_index and message.accepted and message.match_index == index:
@@ -77,9 +77,14 @@ def on_reply(
         yield Happening(text, f"{_REPLICATION}:on_append_reply", major=False)
 
 
+def _match_indexes(raft: Raft) -> dict[NodeId, int]:
+    peers = {} if raft.leadership is None else raft.leadership.progress
+    return {peer: progress.match_index for peer, progress in peers.items()}
+
+
 def _holders(raft: Raft, index: int) -> list[NodeId]:
     """Return the members that have an entry, as far as the leader knows."""
-    others = [peer for peer, progress in raft.progress.items() if progress.match_index >= index]
+    others = [peer for peer, reached in _match_indexes(raft).items() if reached >= index]
     return [raft.node_id, *others]
 
 

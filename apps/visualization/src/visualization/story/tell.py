@@ -67,7 +67,7 @@ def _on_message(
     me, before, after = name(event.member), event.before, event.after
     if after.term > before.term and before.role is Role.LEADER:
         text = f"{me} hears of term {after.term}. Its own term {before.term} is over, so it is no "
-        yield Happening(f"{text}longer the leader.", "wraft.core.consensus.raft:Raft._accept_term")
+        yield Happening(f"{text}longer the leader.", "wraft.core.consensus.raft:_accept_term")
     if isinstance(message, RequestVote):
         yield from elections.on_request(event, sender, message)
     elif isinstance(message, VoteReply):
@@ -84,7 +84,7 @@ def _on_message(
         yield Happening(text, "wraft.core.consensus.election:on_timeout_now")
     else:
         text = f"{me} gets a message from {name(sender)}: {describe(message)}."
-        yield Happening(text, "wraft.core.consensus.raft:Raft._receive", major=False)
+        yield Happening(text, "wraft.core.consensus.raft:_receive", major=False)
 
 
 def _on_configuration(event: MemberStep) -> Iterator[Happening]:

@@ -20,6 +20,7 @@ from wraft.core.checks import check_bootstrap, check_methods, check_node_id, che
 from wraft.core.clients import ClientPort
 from wraft.core.config import Config
 from wraft.core.consensus.effects import PeersChanged
+from wraft.core.consensus.faults.amnesia import recovery_warning
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.consensus.state import ExpectedBootstrap
@@ -535,8 +536,8 @@ class Node(Generic[Command, Result]):
             state_version=self._machine.supported_version,
             expected_bootstrap=self._expected_bootstrap,
         )
-        if raft.recovering or raft.recovered_alone:
-            _log.warning("member %s %s", self.node_id, raft.recovery_warning)
+        if raft.recovering or raft.amnesia.recovered_alone:
+            _log.warning("member %s %s", self.node_id, recovery_warning(raft))
         send: Callable[[NodeId, bytes], bool] = self._transport.send
         if self._metrics is not None:
             storage = self._metrics.storing(storage, self._clock)

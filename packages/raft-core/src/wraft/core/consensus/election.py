@@ -3,25 +3,41 @@
 from math import inf
 
 from wraft.core.consensus import leader
+from wraft.core.consensus.faults import amnesia, state_versions
 from wraft.core.consensus.membership import bootstrap
 from wraft.core.consensus.quorum import Vote, vote_result
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import Candidacy, RaftState
 from wraft.core.types import NodeId, Role
-from wraft.core.wire.messages import RequestVote, VoteReply
+from wraft.core.wire.messages import RequestVote, TimeoutNow, VoteReply
 
 # --- candidates ---------------------------------------------------------------------------------
 
 
+def campaigns(raft: RaftState) -> bool:
+    """Whether this member may start an election.
+
+    A voter may, unless it recovers: it may lack entries that it helped to commit. So may a
+    member that starts a cluster with others. So may a voter that an uncommitted entry removes:
+    perhaps no other member has that entry, and then nobody else can be elected without this
+    member's vote (thesis, 4.2.2).
+    """
+    if raft.removed or raft.recovering:
+        return False
+    if not raft.can_apply and not state_versions.may_campaign(raft):
+        return False
+    if raft.node_id in raft.configuration.all_voters or bootstrap.pending_bootstrap(raft):
+        return True
+    return (
+        raft.configuration_index > raft.commit_index
+        and raft.node_id in raft.configurations[-2][1].all_voters
+    )
+
+
 def on_election_timeout(raft: RaftState) -> None:
     """Start an election, because no leader was heard for an election timeout."""
-    if raft.campaigns():
-        if raft.can_apply or raft.has_waited:
+    if campaigns(raft):
+        if not state_versions.lets_others_campaign(raft):
             campaign(raft)
-            return
-        # A voter that can apply the log may win meanwhile (``consensus.faults.state_versions``).
-        raft.become_follower(raft.term, None)
-        raft.has_waited = True
-        raft.reset_election_timer()
     elif raft.leader is not None:
         # A member that cannot campaign must still notice that the leader is gone.
         raft.become_follower(raft.term, None)
@@ -49,25 +65,24 @@ def campaign(raft: RaftState) -> None:
     So a member that was disconnected does not disturb the others when it returns. A candidate whose
     own vote is not durable yet waits: a new term would need another write after that one.
     """
-    if raft.role is Role.CANDIDATE and raft.node_id not in raft.votes:
+    if raft.candidacy is not None and raft.node_id not in raft.candidacy.votes:
         raft.reset_election_timer()
         return
-    raft.become_pre_candidate()
-    if _finish_election(raft):
-        return
-    _request_votes(raft, pre=True)
+    candidacy = raft.become_pre_candidate()
+    if not _finish_election(raft, candidacy):
+        _request_votes(raft, pre=True)
 
 
-def on_timeout_now(raft: RaftState, sender: NodeId) -> None:
+def on_timeout_now(raft: RaftState, sender: NodeId, _message: TimeoutNow) -> None:
     """Start an election without pre-votes, because the leader of this term wants it."""
-    if sender == raft.leader and raft.role is Role.FOLLOWER and raft.can_apply and raft.campaigns():
+    if sender == raft.leader and raft.role is Role.FOLLOWER and raft.can_apply and campaigns(raft):
         raft.become_candidate()
         _request_votes(raft, pre=False, transfer=True)
 
 
 def _request_votes(raft: RaftState, *, pre: bool, transfer: bool = False) -> None:
     """Ask all other voters. A request for a vote waits until this member's own vote is durable."""
-    expected = raft.pending_bootstrap()
+    expected = bootstrap.pending_bootstrap(raft)
     if expected is None:
         voters = raft.configuration.all_voters
     else:
@@ -85,27 +100,27 @@ def _request_votes(raft: RaftState, *, pre: bool, transfer: bool = False) -> Non
 def on_vote_reply(raft: RaftState, sender: NodeId, message: VoteReply) -> None:
     """Count a reply, if it belongs to the current election."""
     wanted = Role.PRE_CANDIDATE if message.pre else Role.CANDIDATE
-    if raft.role is not wanted:
+    if raft.candidacy is None or raft.role is not wanted:
         return
-    raft.note_recovering(sender, recovering=message.recovering)
+    amnesia.note_recovering(raft, sender, recovering=message.recovering)
     if message.pre and message.granted and message.term != raft.term + 1:
         return
-    count_vote(raft, sender, granted=message.granted)
+    count_vote(raft, raft.candidacy, sender, granted=message.granted)
 
 
-def count_vote(raft: RaftState, voter: NodeId, *, granted: bool) -> None:
+def count_vote(raft: RaftState, candidacy: Candidacy, voter: NodeId, *, granted: bool) -> None:
     """Count the vote or pre-vote of ``voter``. Only its first reply counts."""
-    raft.votes.setdefault(voter, granted)
-    _finish_election(raft)
+    candidacy.votes.setdefault(voter, granted)
+    _finish_election(raft, candidacy)
 
 
-def _finish_election(raft: RaftState) -> bool:
+def _finish_election(raft: RaftState, candidacy: Candidacy) -> bool:
     """Act on the result of the election. Returns False if there is none yet."""
-    expected = raft.pending_bootstrap()
+    expected = bootstrap.pending_bootstrap(raft)
     if expected is None:
-        result = vote_result(raft.configuration, raft.votes)
+        result = vote_result(raft.configuration, candidacy.votes)
     else:
-        result = bootstrap.election_result(raft, expected)
+        result = bootstrap.election_result(raft, expected, candidacy.votes)
     if result is Vote.PENDING:
         return False
     if result is Vote.LOST:
@@ -114,10 +129,9 @@ def _finish_election(raft: RaftState) -> bool:
         raft.become_candidate()
         _request_votes(raft, pre=False)
     else:
-        raft.become_leader()
         if expected is not None:
             bootstrap.start_cluster(raft, expected)
-        leader.start_term(raft)
+        leader.start_term(raft, raft.become_leader())
     return True
 
 

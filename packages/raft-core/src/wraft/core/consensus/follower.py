@@ -6,6 +6,7 @@ from typing import Final
 
 from wraft.core.consensus.configuration import is_configuration
 from wraft.core.consensus.effects import Proposed
+from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.log import follow
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import FOLLOWER, LEADER, NodeId
@@ -103,14 +104,16 @@ def refuse(raft: RaftState, sender: NodeId, message: AppendEntries, *, read_roun
     prev = message.prev_log_index
     hint = log.agreement_hint(prev, message.prev_log_term)
     known = log.term_at(hint) or 0
-    reply = AppendReply(raft.term, False, prev, hint, known, read_round, *raft.recovery_fields)
+    reply = AppendReply(
+        raft.term, False, prev, hint, known, read_round, *amnesia.reply_fields(raft)
+    )
     raft.send((sender,), reply, durable=True)
 
 
 # --- proposals ----------------------------------------------------------------------------------
 
 
-def on_proposals(raft: RaftState, proposals: Sequence[Proposed]) -> None:
+def forward_proposals(raft: RaftState, proposals: Sequence[Proposed]) -> None:
     """Forward proposals to the leader. The proposer repeats those that get lost."""
     if raft.leader is None:
         raft.answers.extend(Answer(proposal.request, NOT_LEADER) for proposal in proposals)

@@ -23,6 +23,7 @@ It is safe, because members only wait longer:
 
 from typing import Final
 
+from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import REPLICATE
 from wraft.core.consensus.state import RaftState
 
@@ -30,39 +31,39 @@ INTERVAL: Final = 1.0
 """The time between two heartbeats of an idle leader, as a part of ``election_timeout``."""
 
 
-def check_activity(raft: RaftState) -> None:
+def check_activity(raft: RaftState, leadership: Leadership) -> None:
     """Notice what has happened. An idle leader does this in each step, others with a heartbeat."""
-    if raft.reconsider or raft.log.last_index != raft.last_active_index:
-        on_activity(raft)
+    if leadership.reconsider or raft.log.last_index != leadership.last_active_index:
+        on_activity(raft, leadership)
 
 
-def on_activity(raft: RaftState) -> None:
+def on_activity(raft: RaftState, leadership: Leadership) -> None:
     """The log has grown, or other peers are connected: send heartbeats as usual."""
-    raft.last_active = raft.now
-    raft.last_active_index = raft.log.last_index
+    leadership.last_active = raft.now
+    leadership.last_active_index = raft.log.last_index
     if raft.idle:
         raft.idle = False
-        raft.busy_since = raft.now
+        leadership.busy_since = raft.now
         usual = raft.now + raft.config.heartbeat_interval
-        raft.heartbeat_deadline = min(raft.heartbeat_deadline, usual)
+        leadership.heartbeat_deadline = min(leadership.heartbeat_deadline, usual)
 
 
-def schedule_heartbeat(raft: RaftState) -> None:
+def schedule_heartbeat(raft: RaftState, leadership: Leadership) -> None:
     """With each heartbeat: decide whether this leader is idle, and when the next one is due."""
     config = raft.config
-    if not raft.idle and _nothing_happens(raft):
+    if not raft.idle and _nothing_happens(raft, leadership):
         raft.idle = True
-        raft.learner_deadline = raft.now  # The learners must know it, too.
+        leadership.learner_deadline = raft.now  # The learners must know it, too.
     interval = INTERVAL * config.election_timeout if raft.idle else config.heartbeat_interval
-    raft.heartbeat_deadline = raft.now + interval
+    leadership.heartbeat_deadline = raft.now + interval
 
 
-def _nothing_happens(raft: RaftState) -> bool:
-    if raft.now - raft.last_active < raft.config.idle_after or raft.config.read_lease:
+def _nothing_happens(raft: RaftState, leadership: Leadership) -> bool:
+    if raft.now - leadership.last_active < raft.config.idle_after or raft.config.read_lease:
         return False
     last = raft.log.last_index
     return raft.commit_index == last and all(
         progress.match_index == last and progress.state is REPLICATE
-        for peer, progress in raft.progress.items()
+        for peer, progress in leadership.progress.items()
         if peer in raft.connected
     )

@@ -1,16 +1,17 @@
 """Leaders: the start of a term, heartbeats, check-quorum, and proposals."""
 
 from collections.abc import Sequence
-from math import inf
+from operator import attrgetter
+from typing import Final
 
 from wraft.core.consensus import idle_heartbeats, reads, replication, transfer
-from wraft.core.consensus.effects import Proposed
+from wraft.core.consensus.effects import Applied, Proposed
 from wraft.core.consensus.faults import state_versions
 from wraft.core.consensus.faults.state_versions import refuse_too_new
-from wraft.core.consensus.leadership import FastQuorum
+from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.membership import changes, other_clusters, removal
 from wraft.core.consensus.progress import REPLICATE
-from wraft.core.consensus.quorum import quorum_value
+from wraft.core.consensus.quorum import quorum_reached
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import LEADER, NodeId
 from wraft.core.wire.entries import COMMAND, NOOP, Entry
@@ -18,68 +19,58 @@ from wraft.core.wire.messages import (
     NOT_LEADER,
     OVERLOADED,
     Answer,
+    Forward,
     ForwardedProposal,
     ForwardReply,
     batches,
 )
 
+_LAST_HEARD: Final = attrgetter("last_heard")
 
-def start_term(raft: RaftState) -> None:
+
+def start_term(raft: RaftState, leadership: Leadership) -> None:
     """Append a no-op. Once it is committed, so are all entries before it (paper, 5.4.2 and 8)."""
-    raft.count_uncommitted()
-    raft.heartbeat_deadline = raft.now + raft.config.heartbeat_interval
-    raft.fast_quorum = FastQuorum(raft.config.heartbeat_interval) if raft.config.thrifty else None
-    raft.reconsider = True
-    raft.log_summaries.clear()
-    raft.term_start = raft.log.last_index + 1
-    reads.start_term(raft)
-    raft.append((Entry(raft.term_start, raft.term, NOOP, b""),))
-    changes.update_progress(raft)
-    idle_heartbeats.on_activity(raft)
+    reads.on_heartbeat(raft, leadership)
+    raft.append((Entry(leadership.term_start, raft.term, NOOP, b""),))
+    changes.update_progress(raft, leadership)
+    idle_heartbeats.on_activity(raft, leadership)
 
 
-def on_step_end(raft: RaftState) -> None:
+def on_step_end(raft: RaftState, leadership: Leadership) -> None:
     """Do what is due at the end of a leader's step, and then send all messages."""
-    heartbeat = raft.now >= raft.heartbeat_deadline
-    if heartbeat or raft.idle or raft.reconsider:
-        idle_heartbeats.check_activity(raft)
+    heartbeat = raft.now >= leadership.heartbeat_deadline
+    if heartbeat or raft.idle or leadership.reconsider:
+        idle_heartbeats.check_activity(raft, leadership)
     if heartbeat:
-        if not _hears_quorum(raft) or _is_blocked(raft):
+        if not _hears_quorum(raft, leadership) or _is_blocked(raft):
             raft.become_follower(raft.term, None)
             return
-        idle_heartbeats.schedule_heartbeat(raft)
-        reads.on_heartbeat(raft)
-        raft.reconsider = True
-        for progress in raft.progress.values():
+        idle_heartbeats.schedule_heartbeat(raft, leadership)
+        reads.on_heartbeat(raft, leadership)
+        leadership.reconsider = True
+        for progress in leadership.progress.values():
             if progress.state is REPLICATE:
                 progress.paused = False
-    if raft.reconsider:
-        raft.reconsider = False
-        changes.reconfigure(raft)
+    if leadership.reconsider:
+        leadership.reconsider = False
+        changes.reconfigure(raft, leadership)
         if raft.role is not LEADER:
             return
-    if raft.transfer is not None:
-        transfer.advance(raft, raft.transfer, heartbeat=heartbeat)
+    if leadership.transfer is not None:
+        transfer.advance(raft, leadership, leadership.transfer, heartbeat=heartbeat)
         if raft.role is not LEADER:
             return
-    if heartbeat and raft.tombstones:
-        removal.notify_removed(raft, raft.tombstones & raft.connected)
     if heartbeat:
+        removal.notify_removed(raft, raft.tombstones & raft.connected)
         other_clusters.notify_replaced(raft)
-    replication.replicate(raft, heartbeat=heartbeat)
-    reads.confirm(raft)
+    replication.replicate(raft, leadership, heartbeat=heartbeat)
+    reads.confirm(raft, leadership)
 
 
-def _hears_quorum(raft: RaftState) -> bool:
+def _hears_quorum(raft: RaftState, leadership: Leadership) -> bool:
     """Check-quorum: a leader that no quorum hears steps down (thesis, section 6.2)."""
-
-    def heard(member: NodeId) -> float:
-        if member == raft.node_id:
-            return raft.now
-        return -inf if member in raft.clones else raft.progress[member].last_heard
-
     # An idle leader expected no replies earlier.
-    heard_at = max(quorum_value(raft.configuration, heard), raft.busy_since)
+    heard_at = max(quorum_reached(raft, leadership, raft.now, _LAST_HEARD), leadership.busy_since)
     return raft.now - heard_at < raft.config.election_timeout + raft.idle_extension()
 
 
@@ -96,7 +87,10 @@ def _is_blocked(raft: RaftState) -> bool:
 
 
 def on_proposals(
-    raft: RaftState, origin: NodeId, proposals: Sequence[Proposed | ForwardedProposal]
+    raft: RaftState,
+    leadership: Leadership,
+    origin: NodeId,
+    proposals: Sequence[Proposed | ForwardedProposal],
 ) -> None:
     """Append proposals of the member ``origin``; "" is this member.
 
@@ -106,19 +100,19 @@ def on_proposals(
     this leader is no longer a voter (``consensus.faults.state_versions``). Skips a repetition of
     a proposal that is in the log.
     """
-    if raft.transfer is not None or raft.node_id not in raft.configuration.all_voters:
+    if leadership.transfer is not None or raft.node_id not in raft.configuration.all_voters:
         raft.answer(origin, [Answer(proposal.request, NOT_LEADER) for proposal in proposals])
         return
     limit = raft.config.max_uncommitted_bytes
     largest = raft.config.max_proposal_bytes
     term = raft.term
     index = raft.log.last_index
-    size = raft.uncommitted_bytes
+    size = leadership.uncommitted_bytes
     entries = []
     refused = []
     for proposal in proposals:
         proposer = (origin, proposal.request)
-        if proposer in raft.proposed:
+        if proposer in leadership.proposed:
             continue
         if proposal.state_version > raft.configuration.state_version:
             refused.append(refuse_too_new(raft, proposal.request))
@@ -130,33 +124,37 @@ def on_proposals(
         size += length
         index += 1
         entries.append(Entry(index, term, COMMAND, proposal.data))
-        raft.pending[index] = proposer
-        raft.proposed.add(proposer)
-    raft.uncommitted_bytes = size
+        leadership.pending[index] = proposer
+        leadership.proposed.add(proposer)
+    leadership.uncommitted_bytes = size
     if entries:
         raft.append(entries)
     if refused:
         raft.answer(origin, refused)
 
 
-def on_forward(raft: RaftState, sender: NodeId, proposals: Sequence[ForwardedProposal]) -> None:
+def on_forward(raft: RaftState, sender: NodeId, message: Forward) -> None:
     """Take proposals from another member, or refuse them if this member does not lead."""
-    if raft.role is LEADER:
-        on_proposals(raft, sender, proposals)
+    leadership = raft.leadership
+    if leadership is not None:
+        on_proposals(raft, leadership, sender, message.proposals)
     else:
-        raft.answer(sender, [Answer(proposal.request, NOT_LEADER) for proposal in proposals])
+        raft.answer(sender, [Answer(each.request, NOT_LEADER) for each in message.proposals])
 
 
-def on_applied(raft: RaftState, answers: Sequence[tuple[NodeId, Answer]]) -> None:
+def on_applied(raft: RaftState, item: Applied) -> None:
     """Send the results of applied entries to the members that proposed them."""
     by_peer: dict[NodeId, list[Answer]] = {}
-    for peer, answer in answers:
+    for peer, answer in item.answers:
         by_peer.setdefault(peer, []).append(answer)
+    leadership = raft.leadership
     for peer, results in by_peer.items():
-        progress = raft.progress.get(peer)
+        progress = None if leadership is None else leadership.progress.get(peer)
         commit = 0
         if progress is not None:
-            commit = min(state_versions.commit_index_for(raft, peer), progress.match_index)
+            commit = min(
+                state_versions.commit_index_for(raft, peer, progress), progress.match_index
+            )
         for batch in batches(results, raft.config.max_append_bytes):
             reply = ForwardReply(raft.term, commit, batch)
             raft.send((peer,), reply, durable=raft.role is not LEADER)

@@ -1,43 +1,72 @@
-"""What a leader has and a follower has not. All of it ends with the term.
-
-A leader's read lease: while it holds, reads need no round of heartbeats (thesis, 6.4.1).
-
-Off by default. ``Config.read_lease`` sets its length, and says what it requires of the clocks.
-
-With leases every heartbeat starts a round (``consensus.reads``), and the leader notes when. A
-voter that replies to the round has heard the leader after that time. It then votes for nobody,
-itself included, for an election timeout on its own clock. So once a quorum has replied, no other
-leader can be elected until ``read_lease`` after the START of the round. When the replies arrived
-does not matter.
-
-A voter could break this promise in five cases:
-
-- Leadership transfer: voters vote for the successor although they hear the leader (thesis, 3.10).
-  So the first ``TimeoutNow`` ends the lease for the rest of the term: it may arrive late.
-- Restart: a voter forgets when it last heard a leader. So it acts as if that was at its start. A
-  cluster's only voter need not wait, because no other member can have a lease.
-- A newer term without a leader: a voter keeps its promise to the leader of the earlier term. So the
-  time counts, and not whether a leader is known (``RaftState.hears_leader``).
-- A closed connection to the leader: without leases, voters then wait for a shorter time
-  (``consensus.election``).
-- A change of voters: the replies count by the configuration in force at the time of the read. An
-  entry of this term is committed, so the next leader is elected by this configuration or by the one
-  before or after it, and the majorities of both share a voter. That voter can be the candidate
-  itself, which has promised nothing if it is the only voter and has just started. Only a leader
-  that removes itself can cause this, and a leader that is no voter has no lease.
-"""
+"""What a leader has and a follower has not. All of it ends with the term."""
 
 from collections import defaultdict, deque
-from collections.abc import Sequence
 from math import inf
 from typing import Final
 
-from msgspec import Struct
+from msgspec import Struct, field
 
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.progress import REPLICATE, PeerProgress
 from wraft.core.types import Index, NodeId, RequestId
 from wraft.core.wire.messages import ForwardedChange, TransferRequest
+
+
+class Leadership(Struct, kw_only=True):
+    """All that only a leader has. ``RaftState.leadership`` is None in every other role."""
+
+    # Replication (paper, figure 2).
+    term_start: Index
+    """The first entry of this leader's term."""
+    progress: dict[NodeId, PeerProgress] = {}
+    """How much of the log each other member has."""
+    fast_quorum: "FastQuorum | None"
+    """None unless the leader is thrifty."""
+
+    # Proposals.
+    pending: dict[Index, tuple[NodeId, RequestId]] = {}
+    """Who proposed each entry that is not applied yet; "" is this member."""
+    proposed: set[tuple[NodeId, RequestId]] = set()
+    """The values of ``pending``."""
+    uncommitted_bytes: int
+
+    # When messages are due.
+    heartbeat_deadline: float
+    learner_deadline: float = -inf
+    """The next heartbeat after this time also goes to the learners."""
+    notice_deadline: float = inf
+    """When followers must be notified of a new commit index."""
+    rest_deadline: float = inf
+    """When a thrifty leader must send what it held back."""
+    last_active: float = -inf
+    """When the log grew last, or other peers were connected (``idle_heartbeats``)."""
+    last_active_index: Index = 0
+    busy_since: float = -inf
+    """When this leader was idle last."""
+
+    # Reads (``reads``).
+    read_round: int = 0
+    """The latest round, which each message to a follower carries; 0 before the first."""
+    round_starts: bool = False
+    """The round starts in this step: every voter must get a message."""
+    waiting_reads: deque[tuple[int, Index, NodeId, RequestId]] = field(default_factory=deque)
+    """Reads with the round and the index that each waits for. The member "" is this one."""
+    lease: "ReadLease" = field(default_factory=lambda: ReadLease())  # noqa: PLW0108 - it is below
+
+    # Changes of the members and of the leader (``membership.changes``, ``transfer``).
+    reconsider: bool = True
+    """The members may have to change in this step."""
+    change: "PendingChange | None" = None
+    rounds: "dict[NodeId, CatchUpRound]" = {}
+    transfer: "LeadershipTransfer | None" = None
+
+    # Entries that no voter can apply (``faults.state_versions``).
+    holders: set[NodeId] = set()
+    """The voters that will not apply the entry of this leader's last HOLD."""
+    exhausted: dict[NodeId, Index] = {}
+    """What ``exhausted_voters`` has returned to this leader."""
+    exhausted_since: float = inf
+    """Since when it returns the same."""
 
 
 class PendingChange(Struct):
@@ -78,18 +107,13 @@ class LeadershipTransfer(Struct):
 
 
 class ReadLease:
-    """The rounds that can extend the lease of a leader, in one term."""
+    """The rounds that can extend the lease of a leader, in one term (``consensus.reads``)."""
 
     __slots__ = ("_ended", "_rounds")
 
     def __init__(self) -> None:
         self._rounds: deque[tuple[int, float]] = deque()
         """The number and the start of each round that can still count, the oldest first."""
-        self._ended = False
-
-    def start_term(self) -> None:
-        """This member is leader of a new term."""
-        self._rounds.clear()
         self._ended = False
 
     def start_round(self, number: int, now: float, length: float) -> None:
@@ -103,7 +127,7 @@ class ReadLease:
         """Another member may win an election from now on, although voters hear this leader."""
         self._ended = True
 
-    def holds(self, now: float, length: float, acknowledged: int) -> bool:
+    def holds(self, now: float, length: float, acknowledged: float) -> bool:
         """Whether the lease holds, if a quorum has replied to the round ``acknowledged``."""
         if self._ended:
             return False
@@ -112,48 +136,6 @@ class ReadLease:
             rounds.popleft()
         number, started = rounds[0]
         return number <= acknowledged and now - started < length
-
-
-class ReadRounds:
-    """A leader's rounds, and the reads that this member's own clients wait for."""
-
-    __slots__ = ("acknowledged", "confirmed", "lease", "round", "starts", "waiting")
-
-    def __init__(self) -> None:
-        self.confirmed: list[tuple[Index, RequestId]] = []
-        """Reads of this member that wait until the entry at their index is applied."""
-        # The rest belongs to a leader.
-        self.round = 0
-        """The latest round, which each message to a follower carries; 0 before the first."""
-        self.starts = False
-        """The round starts in this step: every voter must get a message."""
-        self.waiting: deque[tuple[int, Index, NodeId, RequestId]] = deque()
-        """Reads with the round and the index that each waits for. The member "" is this one."""
-        self.acknowledged: dict[NodeId, int] = {}
-        """The latest round that each peer acknowledged."""
-        self.lease = ReadLease()
-
-    def start_term(self) -> None:
-        """This member is leader of a new term, and numbers its rounds from 1."""
-        self.round = 0
-        self.acknowledged = {}
-        self.lease.start_term()
-
-    def end_term(self) -> None:
-        """This member is no longer leader. Clients repeat the reads that were waiting."""
-        self.starts = False
-        self.waiting.clear()
-
-    def acknowledge(self, peer: NodeId, number: int) -> None:
-        """``peer`` replied to a message of this round, and knew no newer term."""
-        if self.acknowledged.get(peer, 0) < number <= self.round:
-            self.acknowledged[peer] = number
-
-    def take_ready(self, applied_index: Index) -> Sequence[RequestId]:
-        """Remove and return the reads that the state at ``applied_index`` can serve."""
-        ready = [request for index, request in self.confirmed if index <= applied_index]
-        self.confirmed = [item for item in self.confirmed if item[0] > applied_index]
-        return ready
 
 
 SMOOTHING: Final = 1 / 8
@@ -197,7 +179,7 @@ class ResponseTime:
 
 
 class FastQuorum:
-    """What a thrifty leader knows in one term.
+    """What a thrifty leader knows in one term. ``consensus.thrifty`` chooses the quorum.
 
     :param timeout: seconds that the first commit of the term may take
     """

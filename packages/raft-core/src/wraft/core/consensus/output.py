@@ -2,8 +2,9 @@
 
 from math import inf
 
+from wraft.core.consensus import election, reads
 from wraft.core.consensus.effects import Checkpoint, Output, Resolved, Send, Write
-from wraft.core.consensus.faults import state_versions
+from wraft.core.consensus.faults import amnesia, state_versions
 from wraft.core.consensus.membership.other_clusters import notify_replaced
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import FOLLOWER, LEADER, Index
@@ -18,7 +19,7 @@ def take_output(raft: RaftState) -> Output:
     if raft.tombstones and raft.node_id in raft.tombstones and raft.role is not LEADER:
         raft.removed = True
     if raft.accepted_upto is not None:
-        _acknowledge(raft, raft.accepted_upto)
+        _reply_when_durable(raft, raft.accepted_upto)
     out = Output(inf, _next_write(raft))
     if raft.sends:
         newest = raft.pending_writes.last_write
@@ -27,8 +28,8 @@ def take_output(raft: RaftState) -> Output:
         ]
         raft.sends.clear()
     _take_applicable(raft, out)
-    if raft.reads.confirmed:
-        out.reads = raft.reads.take_ready(raft.applied_index)
+    if raft.confirmed_reads:
+        out.reads = reads.take_ready(raft)
     if raft.answers:
         out.answers = raft.answers
         raft.answers = []
@@ -44,19 +45,26 @@ def take_output(raft: RaftState) -> Output:
         out.configuration = raft.configuration if raft.configuration != configuration else None
         raft.reported = (raft.role, raft.configuration)
     deadline = raft.pending_writes.save_deadline
-    if raft.role is LEADER:
+    leadership = raft.leadership
+    if leadership is not None:
         out.deadline = min(
-            raft.heartbeat_deadline, raft.notice_deadline, raft.rest_deadline, deadline
+            leadership.heartbeat_deadline,
+            leadership.notice_deadline,
+            leadership.rest_deadline,
+            deadline,
         )
-    elif raft.leader is not None or raft.campaigns():
+    elif raft.leader is not None or election.campaigns(raft):
         out.deadline = min(raft.election_deadline, deadline)
     else:
         out.deadline = deadline
     return out
 
 
-def _acknowledge(raft: RaftState, upto: Index) -> None:
-    """Send one reply for all messages of the leader in this step."""
+def _reply_when_durable(raft: RaftState, upto: Index) -> None:
+    """Send one reply for all messages of the leader in this step.
+
+    It waits for the disk: ``take_output`` names the newest write in ``Send.after``.
+    """
     if raft.role is FOLLOWER and raft.leader is not None:
         reply = AppendReply(
             raft.term,
@@ -65,8 +73,8 @@ def _acknowledge(raft: RaftState, upto: Index) -> None:
             0,
             0,
             raft.accepted_round,
-            *raft.recovery_fields,
-            raft.exhausted_at,
+            *amnesia.reply_fields(raft),
+            raft.skips.exhausted_at,
         )
         raft.send((raft.leader,), reply, durable=True)
     raft.accepted_upto = None
@@ -94,7 +102,7 @@ def _next_write(raft: RaftState) -> Write | Checkpoint | None:
             log.base_term,
             log.slice(log.first_index, last + 1),
             raft.commit_index,
-            raft.incarnation(),
+            amnesia.own_incarnation(raft),
             sync,
         )
     elif (
@@ -111,7 +119,7 @@ def _next_write(raft: RaftState) -> Write | Checkpoint | None:
             log.slice(pending.first_unwritten, last + 1),
             sync,
             raft.commit_index,
-            raft.incarnation() if sync else None,
+            amnesia.own_incarnation(raft) if sync else None,
         )
     else:
         pending.save_commit_index(raft.commit_index, raft.now + raft.config.commit_save_delay)
@@ -125,7 +133,7 @@ def _take_applicable(raft: RaftState, out: Output) -> None:
     if raft.incoming is not None and raft.incoming.index <= raft.commit_index:
         raft.incoming = None  # The entries themselves arrived before the snapshot.
     limit = min(raft.commit_index, raft.pending_writes.durable_index)
-    if raft.skip_entries or raft.exhausted_before:
+    if raft.skips.entries or raft.skips.exhausted_before:
         limit, out.skipped = state_versions.next_to_apply(raft, limit)
     if limit <= raft.applied_index or not raft.can_apply:
         return
@@ -135,14 +143,15 @@ def _take_applicable(raft: RaftState, out: Output) -> None:
     entries = raft.log.slice(raft.applied_index + 1, limit + 1)
     raft.applied_index = limit
     out.apply = entries
-    if raft.role is not LEADER:
+    leadership = raft.leadership
+    if leadership is None:
         return
-    pending = raft.pending
+    pending = leadership.pending
     resolved = []
     for entry in entries:
-        raft.uncommitted_bytes -= len(entry.data)
+        leadership.uncommitted_bytes -= len(entry.data)
         if entry.index in pending:
             proposer = pending.pop(entry.index)
-            raft.proposed.discard(proposer)
+            leadership.proposed.discard(proposer)
             resolved.append(Resolved(entry.index, *proposer))
     out.resolved = resolved

@@ -49,6 +49,7 @@ class PeerProgress:
         "memory_epoch",
         "next_index",
         "paused",
+        "read_round",
         "sent_commit",
         "snapshot",
         "state",
@@ -63,6 +64,8 @@ class PeerProgress:
         self.sent_commit: Index = 0
         """The highest commit index that was sent to the peer."""
         self.last_heard = now
+        self.read_round = 0
+        """The latest round of ``consensus.reads`` that the peer has acknowledged."""
         self.snapshot: OutgoingSnapshot | None = None
         """Not None in the state SNAPSHOT only."""
         self.memory_epoch = 0

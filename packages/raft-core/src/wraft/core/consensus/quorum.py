@@ -1,9 +1,13 @@
-"""Majorities of one configuration, or of both halves of a joint one."""
+"""Quorums: the majority of the voters, or of both halves of a joint configuration."""
 
 from collections.abc import Callable, Collection, Mapping
 from enum import Enum
+from math import inf
 
 from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.leadership import Leadership
+from wraft.core.consensus.progress import PeerProgress
+from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId
 
 
@@ -13,6 +17,24 @@ class Vote(Enum):
     PENDING = 0
     WON = 1
     LOST = 2
+
+
+def quorum_reached(
+    raft: RaftState, leadership: Leadership, own: float, of: Callable[[PeerProgress], float]
+) -> float:
+    """Return the value that a quorum has reached: for commits, check-quorum and reads.
+
+    Clones do not count (``faults.clones``). So the result is ``-inf`` if a quorum needs one.
+
+    :param own: the value of this leader
+    :param of: returns the value of a peer
+    """
+    progress, clones = leadership.progress, raft.amnesia.clones
+    reached = {raft.node_id: own}
+    for voter in raft.configuration.all_voters:
+        if voter != raft.node_id:
+            reached[voter] = -inf if voter in clones else of(progress[voter])
+    return quorum_value(raft.configuration, reached.__getitem__)
 
 
 def majority_value(voters: Collection[NodeId], value_of: Callable[[NodeId], float]) -> float:

@@ -5,8 +5,11 @@ randomness of its own, so the same steps always have the same results. The handl
 over ``RaftState``, in the other modules of ``consensus``.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from random import Random
+from typing import Any, Final, get_args
 
+from wraft.core.config import Config
 from wraft.core.consensus import (
     election,
     follower,
@@ -35,14 +38,13 @@ from wraft.core.consensus.effects import (
     Unreachable,
 )
 from wraft.core.consensus.faults import amnesia, clones, state_versions
+from wraft.core.consensus.log import Restored
 from wraft.core.consensus.membership import changes, forcing, removal
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import ExpectedBootstrap, RaftState
 from wraft.core.types import (
     LEADER,
-    Index,
     NodeId,
     Role,
-    WriteId,
     generation_of,
     is_credible,
 )
@@ -59,7 +61,6 @@ from wraft.core.wire.messages import (
     InstallSnapshot,
     LogSummary,
     LogSurvey,
-    Message,
     Operation,
     OperationReply,
     ReadIndex,
@@ -75,22 +76,40 @@ from wraft.core.wire.messages import (
     WithTerm,
 )
 
-_WITHOUT_TERM = (
-    Forward,
-    ReadIndex,
-    ReadIndexReply,
-    ForwardedChange,
-    TransferRequest,
-    OperationReply,
-    Removal,
-    LogSurvey,
-    LogSummary,
-    Greeting,
-)
-
 
 class Raft(RaftState):
-    """The algorithm for one member. Call ``step``, and do what it returns before the next call."""
+    """The algorithm for one member. Call ``step``, and do what it returns before the next call.
+
+    This is ``RaftState`` with the calls of a driver, and has no state of its own. The handlers
+    import ``RaftState``, so that class cannot call them.
+
+    :param restored: the contents of the journal, see ``journal.records.restore``
+    :param rng: the only source of randomness, for election timeouts
+    :param now: the time in seconds; it must never decrease between steps
+    :param state_version: the latest version of the replicated state that this member can apply
+    :param expected_bootstrap: set if this member may start a cluster with others. It has no effect
+        on a member of a cluster
+    """
+
+    def __init__(
+        self,
+        config: Config,
+        restored: Restored,
+        *,
+        rng: Random,
+        now: float,
+        state_version: int = 0,
+        expected_bootstrap: ExpectedBootstrap | None = None,
+    ) -> None:
+        super().__init__(
+            config,
+            restored,
+            rng=rng,
+            now=now,
+            state_version=state_version,
+            expected_bootstrap=expected_bootstrap,
+        )
+        amnesia.on_start(self, restored.incarnation)
 
     def step(self, now: float, inputs: Sequence[Input]) -> Output:
         """Handle the inputs in order, and then what is due at ``now``.
@@ -102,72 +121,25 @@ class Raft(RaftState):
         self.now = now
         proposals: list[Proposed] = []
         for item in inputs:
-            # `type() is` first: isinstance takes six times as long when it is False.
             if type(item) is Received:
-                self._receive(item.sender, item.message)
+                _receive(self, item.sender, item.message)
             elif type(item) is Proposed:
                 proposals.append(item)
-            elif isinstance(item, Persisted):
-                self._on_persisted(item.write_id)
+            elif handler := INPUT_HANDLERS.get(type(item)):
+                handler(self, item)
             else:
-                self._on_rare_input(item)
-        if proposals:
-            if self.role is LEADER:
-                leader.on_proposals(self, "", proposals)
-            else:
-                follower.on_proposals(self, proposals)
-        if self.role is LEADER:
-            leader.on_step_end(self)
-        elif now >= self.election_deadline:
-            election.on_election_timeout(self)
-        return output.take_output(self)
-
-    @property
-    def durable_index(self) -> Index:
-        """The last entry that a crash cannot remove from this member's log."""
-        return self.pending_writes.durable_index
-
-    # --- inputs --------------------------------------------------------------------------------
-
-    def _on_rare_input(self, item: Input) -> None:
-        if isinstance(item, SnapshotTaken):
-            snapshots.on_snapshot_taken(self, item)
-        elif isinstance(item, ReadRequested):
-            reads.on_read(self, "", item.request)
-        elif isinstance(item, PeersChanged):
-            replication.on_connected(self, item.connected - self.connected)
-            election.on_disconnected(self, self.connected - item.connected)
-            self.connected = item.connected
-            since = self.connected_since
-            self.connected_since = {peer: since.get(peer, self.now) for peer in item.connected}
-            known = item.connected | self.configuration.members
-            self.headers = {peer: header for peer, header in self.headers.items() if peer in known}
-            self.reconsider = True
-        elif isinstance(item, HeaderReceived):
-            self.headers = {**self.headers, item.peer: item.header}
-            self.reconsider = True
-        elif isinstance(item, Applied):
-            leader.on_applied(self, item.answers)
-        elif isinstance(item, ApplyFailed):
-            state_versions.on_apply_failed(self, item)
-        elif isinstance(item, Unreachable):
-            replication.on_unreachable(self, item)
-        elif isinstance(item, OperationRequested):
-            self._on_request(item.operation)
-        elif isinstance(item, StepDown):
-            transfer.step_down(self)
-            self.pending_writes.save_commit_index(self.commit_index, self.now)
-        elif isinstance(item, CloneDetected):
-            clones.on_clone_detected(self)
+                raise TypeError(f"{item!r} is not an input")
+        leadership = self.leadership
+        if leadership is not None:
+            if proposals:
+                leader.on_proposals(self, leadership, "", proposals)
+            leader.on_step_end(self, leadership)
         else:
-            raise TypeError(f"{item!r} is not an input")
-
-    def _on_persisted(self, write_id: WriteId) -> None:
-        self.pending_writes.finish(write_id, self.now)
-        if self.role is LEADER and self.awaits_write():
-            replication.advance_commit(self)
-        elif self.role is Role.CANDIDATE and write_id >= self.vote_write:
-            election.count_vote(self, self.node_id, granted=True)
+            if proposals:
+                follower.forward_proposals(self, proposals)
+            if now >= self.election_deadline:
+                election.on_election_timeout(self)
+        return output.take_output(self)
 
     def awaits_write(self) -> bool:
         """Whether a write that becomes durable now has an effect: a commit, a vote, an entry.
@@ -176,126 +148,167 @@ class Raft(RaftState):
         """
         if self.commit_index > self.applied_index or self.role is Role.CANDIDATE:
             return True
-        if self.role is not LEADER:
+        if self.leadership is None:
             return False
         # One of several voters is no quorum, so a peer must have an entry that is not committed.
         commit_index = self.commit_index
-        for progress in self.progress.values():
+        for progress in self.leadership.progress.values():
             if progress.match_index > commit_index:
                 return True
         return len(self.configuration.all_voters) == 1
 
-    def _on_request(self, request: Operation | LogSurvey) -> None:
-        """Handle a request of this member's own client. It repeats what gets lost."""
-        if isinstance(request, LogSurvey):
-            forcing.start_survey(self, request)
-        elif self.role is LEADER:
-            self._on_operation("", request)
-        elif self.leader is not None:
-            self.send((self.leader,), request)
-        else:
-            self.replies.append(OperationReply(request.name, request.attempt, NO_LEADER))
 
-    def _on_operation(self, origin: NodeId, operation: Operation) -> None:
-        if self.role is not LEADER:
-            reason = f"{self.node_id} is not the leader"
-            self.reply(origin, OperationReply(operation.name, operation.attempt, TRY_AGAIN, reason))
-        elif isinstance(operation, ForwardedChange):
-            changes.on_change(self, origin, operation)
-        else:
-            transfer.on_request(self, origin, operation)
+# --- messages -------------------------------------------------------------------------------------
 
-    # --- messages ------------------------------------------------------------------------------
 
-    def _receive(self, sender: NodeId, message: Message) -> None:
-        if self.tombstones and sender in self.tombstones and sender != self.leader:
-            # A leader that removes itself leads until another one is elected.
-            removal.on_removed_sender(self, sender, message)
-            return
-        if type(message) is AppendReply:
-            if message.term == self.term or self._accept_term(sender, message):
-                replication.on_append_reply(self, sender, message)
-        elif isinstance(message, AppendEntries):
-            if message.term == self.term or self._accept_term(sender, message):
-                follower.on_append_entries(self, sender, message)
-        elif isinstance(message, _WITHOUT_TERM):
-            self._on_message_without_term(sender, message)
-        elif message.term == self.term or self._accept_term(sender, message):
-            self._on_message_with_term(sender, message)
+def _receive(raft: RaftState, sender: NodeId, message: Any) -> None:
+    if raft.tombstones and sender in raft.tombstones and sender != raft.leader:
+        # A leader that removes itself leads until another one is elected.
+        removal.on_removed_sender(raft, sender, message)
+        return
+    kind = type(message)
+    if kind in _WITHOUT_TERM or message.term == raft.term or _accept_term(raft, sender, message):
+        HANDLERS[kind](raft, sender, message)
 
-    def _on_message_with_term(self, sender: NodeId, message: WithTerm) -> None:
-        if isinstance(message, ForwardReply):
-            follower.on_forward_reply(self, sender, message)
-        elif isinstance(message, RequestVote):
-            election.on_request_vote(self, sender, message)
-        elif isinstance(message, InstallSnapshot):
-            snapshots.on_install_snapshot(self, sender, message)
-        elif isinstance(message, SnapshotReply):
-            snapshots.on_snapshot_reply(self, sender, message)
-        elif isinstance(message, TimeoutNow):
-            election.on_timeout_now(self, sender)
-        elif isinstance(message, Recovered):
-            amnesia.on_recovered(self, sender, message)
-        elif isinstance(message, Acknowledged):
-            clones.on_acknowledged(self, message)
-        elif isinstance(message, VoteReply):  # pragma: no branch - there are no others
-            election.on_vote_reply(self, sender, message)
 
-    def _on_message_without_term(self, sender: NodeId, message: WithoutTerm) -> None:
-        """Handle a message that is valid in every term: its sender may not know the leader."""
-        if isinstance(message, Forward):
-            leader.on_forward(self, sender, message.proposals)
-        elif isinstance(message, ReadIndex):
-            reads.on_read(self, sender, message.request)
-        elif isinstance(message, ReadIndexReply):
-            self.reads.confirmed.append((message.read_index, message.request))
-        elif isinstance(message, OperationReply):
-            self.replies.append(message)
-        elif isinstance(message, Removal):
-            removal.on_removal(self, sender, message)
-        elif isinstance(message, LogSurvey):
-            forcing.on_log_survey(self, sender)
-        elif isinstance(message, LogSummary):
-            forcing.on_log_summary(self, sender, message)
-        elif not isinstance(message, Greeting):  # Its header has said all.
-            self._on_operation(sender, message)
+def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
+    """Apply the term rule (paper, section 5.1). Returns False if the message must be ignored.
 
-    def _accept_term(self, sender: NodeId, message: WithTerm) -> bool:
-        """Apply the term rule (paper, section 5.1). Returns False if the message must be ignored.
+    A message with a newer term makes this member a follower in that term, except:
 
-        A message with a newer term makes this member a follower in that term, except:
+    - A pre-vote changes no member's term. A granted one carries the term of the next election.
+    - A request for a vote is ignored while this member hears a leader. Otherwise a member that
+      was disconnected could depose the leader (thesis, 4.2.3 and 9.6). If the leader itself
+      wants the election, the request counts (thesis, 3.10).
+    - No election can have led to this term, so it is ignored.
 
-        - A pre-vote changes no member's term. A granted one carries the term of the next election.
-        - A request for a vote is ignored while this member hears a leader. Otherwise a member that
-          was disconnected could depose the leader (thesis, 4.2.3 and 9.6). If the leader itself
-          wants the election, the request counts (thesis, 3.10).
-        - No election can have led to this term, so it is ignored.
-
-        A message with an older term is ignored. If its sender waits for a reply, it gets this
-        member's term.
-        """
-        if not is_credible(message.term, self.term):
-            return False
-        if generation_of(message.term) != generation_of(self.term):
-            return forcing.on_other_generation(self, sender, message)
-        if message.term > self.term:
-            if isinstance(message, RequestVote):
-                if self.hears_leader() and not message.transfer:
-                    return False
-                if message.pre:
-                    return True
-            elif isinstance(message, VoteReply) and message.pre and message.granted:
-                return True
-            self.become_follower(message.term, None)
-            return True
-        if isinstance(message, AppendEntries):
-            follower.refuse(self, sender, message)
-        elif isinstance(message, InstallSnapshot):
-            reply = AppendReply(self.term, False, 0, 0, 0, 0, *self.recovery_fields)
-            self.send((sender,), reply, durable=True)
-        elif isinstance(message, RequestVote):
-            refusal = VoteReply(self.term, False, message.pre, self.recovering)
-            self.send((sender,), refusal, durable=True)
-        elif isinstance(message, ForwardReply):
-            follower.take_answers(self, message.answers)
+    A message with an older term is ignored. If its sender waits for a reply, it gets this
+    member's term.
+    """
+    if not is_credible(message.term, raft.term):
         return False
+    if generation_of(message.term) != generation_of(raft.term):
+        return forcing.on_other_generation(raft, sender, message)
+    if message.term > raft.term:
+        if isinstance(message, RequestVote):
+            if raft.hears_leader() and not message.transfer:
+                return False
+            if message.pre:
+                return True
+        elif isinstance(message, VoteReply) and message.pre and message.granted:
+            return True
+        raft.become_follower(message.term, None)
+        return True
+    if isinstance(message, AppendEntries):
+        follower.refuse(raft, sender, message)
+    elif isinstance(message, InstallSnapshot):
+        reply = AppendReply(raft.term, False, 0, 0, 0, 0, *amnesia.reply_fields(raft))
+        raft.send((sender,), reply, durable=True)
+    elif isinstance(message, RequestVote):
+        refusal = VoteReply(raft.term, False, message.pre, raft.recovering)
+        raft.send((sender,), refusal, durable=True)
+    elif isinstance(message, ForwardReply):
+        follower.take_answers(raft, message.answers)
+    return False
+
+
+def _on_operation(raft: RaftState, origin: NodeId, operation: Operation) -> None:
+    leadership = raft.leadership
+    if leadership is None:
+        reason = f"{raft.node_id} is not the leader"
+        raft.reply(origin, OperationReply(operation.name, operation.attempt, TRY_AGAIN, reason))
+    elif isinstance(operation, ForwardedChange):
+        changes.on_change(raft, leadership, origin, operation)
+    else:
+        transfer.on_request(raft, leadership, origin, operation)
+
+
+HANDLERS: Final[dict[type, Callable[[RaftState, NodeId, Any], None]]] = {
+    RequestVote: election.on_request_vote,
+    VoteReply: election.on_vote_reply,
+    TimeoutNow: election.on_timeout_now,
+    AppendEntries: follower.on_append_entries,
+    AppendReply: replication.on_append_reply,
+    InstallSnapshot: snapshots.on_install_snapshot,
+    SnapshotReply: snapshots.on_snapshot_reply,
+    Forward: leader.on_forward,
+    ForwardReply: follower.on_forward_reply,
+    ReadIndex: lambda raft, sender, message: reads.on_read(raft, sender, message.request),
+    ReadIndexReply: reads.on_read_index_reply,
+    ForwardedChange: _on_operation,
+    TransferRequest: _on_operation,
+    OperationReply: lambda raft, _, message: raft.replies.append(message),
+    Removal: removal.on_removal,
+    LogSurvey: forcing.on_log_survey,
+    LogSummary: forcing.on_log_summary,
+    Recovered: amnesia.on_recovered,
+    Acknowledged: clones.on_acknowledged,
+    Greeting: lambda *_: None,  # Its header has said all.
+}
+"""The handler of each message. It runs after the term rule, if the message has a term."""
+
+_WITHOUT_TERM: Final = frozenset(get_args(WithoutTerm))
+
+# --- other inputs ---------------------------------------------------------------------------------
+
+
+def _on_persisted(raft: Raft, item: Persisted) -> None:
+    raft.pending_writes.finish(item.write_id, raft.now)
+    leadership, candidacy = raft.leadership, raft.candidacy
+    if leadership is not None:
+        if raft.awaits_write():
+            replication.advance_commit(raft, leadership)
+    elif candidacy is not None and 0 < candidacy.vote_write <= item.write_id:
+        election.count_vote(raft, candidacy, raft.node_id, granted=True)
+
+
+def _on_operation_requested(raft: RaftState, item: OperationRequested) -> None:
+    """Handle a request of this member's own client. It repeats what gets lost."""
+    request = item.operation
+    if isinstance(request, LogSurvey):
+        forcing.start_survey(raft, request)
+    elif raft.role is LEADER:
+        _on_operation(raft, "", request)
+    elif raft.leader is not None:
+        raft.send((raft.leader,), request)
+    else:
+        raft.replies.append(OperationReply(request.name, request.attempt, NO_LEADER))
+
+
+def _on_peers_changed(raft: RaftState, item: PeersChanged) -> None:
+    if raft.leadership is not None:
+        replication.on_connected(raft, raft.leadership, item.connected - raft.connected)
+    election.on_disconnected(raft, raft.connected - item.connected)
+    raft.connected = item.connected
+    since = raft.connected_since
+    raft.connected_since = {peer: since.get(peer, raft.now) for peer in item.connected}
+    known = item.connected | raft.configuration.members
+    raft.headers = {peer: header for peer, header in raft.headers.items() if peer in known}
+    raft.reconsider_members()
+
+
+def _on_header_received(raft: RaftState, item: HeaderReceived) -> None:
+    raft.headers = {**raft.headers, item.peer: item.header}
+    raft.reconsider_members()
+
+
+def _on_step_down(raft: RaftState, _item: StepDown) -> None:
+    if raft.leadership is not None:
+        transfer.step_down(raft, raft.leadership)
+    raft.pending_writes.save_commit_index(raft.commit_index, raft.now)
+
+
+INPUT_HANDLERS: Final[dict[type, Callable[[Raft, Any], None]]] = {
+    Persisted: _on_persisted,
+    Applied: leader.on_applied,
+    ApplyFailed: state_versions.on_apply_failed,
+    SnapshotTaken: snapshots.on_snapshot_taken,
+    ReadRequested: lambda raft, item: reads.on_read(raft, "", item.request),
+    OperationRequested: _on_operation_requested,
+    PeersChanged: _on_peers_changed,
+    HeaderReceived: _on_header_received,
+    Unreachable: replication.on_unreachable,
+    StepDown: _on_step_down,
+    CloneDetected: lambda raft, _: clones.on_clone_detected(raft),
+}
+"""The handler of each input, except those that ``Raft.step`` handles itself."""

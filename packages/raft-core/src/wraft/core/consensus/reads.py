@@ -12,32 +12,54 @@ rounds from 1 in each term.
 
 Requests and replies may get lost. The client repeats the read.
 
-This needs no clocks. A member with a clock that it can trust may save the round
-(``ReadLease``).
+This needs no clocks. A member with a clock that it can trust may save the round.
+
+**Read leases.** While a leader's lease holds, reads need no round (thesis, 6.4.1). Leases are off
+by default. ``Config.read_lease`` sets the length, and says what it requires of the clocks.
+
+With leases every heartbeat starts a round, and the leader notes when. A voter that replies to the
+round has heard the leader after that time. It then votes for nobody, itself included, for an
+election timeout on its own clock. So once a quorum has replied, no other leader can be elected
+until ``read_lease`` after the START of the round. When the replies arrived does not matter.
+
+A voter could break this promise in five cases:
+
+- Leadership transfer: voters vote for the successor although they hear the leader (thesis, 3.10).
+  So the first ``TimeoutNow`` ends the lease for the rest of the term: it may arrive late.
+- Restart: a voter forgets when it last heard a leader. So it acts as if that was at its start. A
+  cluster's only voter need not wait, because no other member can have a lease.
+- A newer term without a leader: a voter keeps its promise to the leader of the earlier term. So the
+  time counts, and not whether a leader is known (``RaftState.hears_leader``).
+- A closed connection to the leader: without leases, voters then wait for a shorter time
+  (``consensus.election``).
+- A change of voters: the replies count by the configuration in force at the time of the read. An
+  entry of this term is committed, so the next leader is elected by this configuration or by the one
+  before or after it, and the majorities of both share a voter. That voter can be the candidate
+  itself, which has promised nothing if it is the only voter and has just started. Only a leader
+  that removes itself can cause this, and a leader that is no voter has no lease.
 """
 
 from math import inf
+from operator import attrgetter
+from typing import Final
 
-from wraft.core.consensus.quorum import quorum_value
+from wraft.core.consensus.leadership import Leadership
+from wraft.core.consensus.progress import PeerProgress
+from wraft.core.consensus.quorum import quorum_reached
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import LEADER, Index, NodeId, RequestId
+from wraft.core.types import Index, NodeId, RequestId
 from wraft.core.wire.messages import ReadIndex, ReadIndexReply
 
-
-def start_term(raft: RaftState) -> None:
-    """Number the rounds of a new leader from 1."""
-    raft.reads.start_term()
-    on_heartbeat(raft)
+_READ_ROUND: Final = attrgetter("read_round")
 
 
-def on_heartbeat(raft: RaftState) -> None:
+def on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
     """With read leases, start a round: every peer gets a message in this step anyway."""
     length = raft.config.read_lease
     if length:
-        reads = raft.reads
-        if not reads.starts:
-            reads.round += 1
-        reads.lease.start_round(reads.round, raft.now, length)
+        if not leadership.round_starts:
+            leadership.read_round += 1
+        leadership.lease.start_round(leadership.read_round, raft.now, length)
 
 
 def on_read(raft: RaftState, origin: NodeId, request: RequestId) -> None:
@@ -46,63 +68,75 @@ def on_read(raft: RaftState, origin: NodeId, request: RequestId) -> None:
     A new leader does not know yet what its predecessors committed. All of it is before the first
     entry of its term (leader completeness), so a read waits for that entry.
     """
-    if raft.role is not LEADER:
+    leadership = raft.leadership
+    if leadership is None:
         if not origin and raft.leader is not None:
             raft.send((raft.leader,), ReadIndex(request))
         return
-    if origin and origin not in raft.progress:
+    if origin and origin not in leadership.progress:
         return
-    if _has_lease(raft):
+    if _has_lease(raft, leadership):
         _confirm(raft, raft.commit_index, origin, request)
         return
-    reads = raft.reads
-    if not reads.starts:
-        reads.starts = True
-        reads.round += 1
-    index = max(raft.commit_index, raft.term_start)
-    reads.waiting.append((reads.round, index, origin, request))
-    if raft.rest_deadline < inf and origin and raft.progress[origin].next_index <= index:
-        raft.rest_deadline = raft.now  # The reader needs entries that were held back from it.
+    if not leadership.round_starts:
+        leadership.round_starts = True
+        leadership.read_round += 1
+    index = max(raft.commit_index, leadership.term_start)
+    leadership.waiting_reads.append((leadership.read_round, index, origin, request))
+    holds_back = leadership.rest_deadline < inf
+    if holds_back and origin and leadership.progress[origin].next_index <= index:
+        leadership.rest_deadline = raft.now  # The reader needs entries that were held back from it.
 
 
-def _has_lease(raft: RaftState) -> bool:
+def _has_lease(raft: RaftState, leadership: Leadership) -> bool:
     """Whether this leader has a lease, and knows all that is committed."""
     length = raft.config.read_lease
     return (
         length > 0
-        and raft.commit_index >= raft.term_start
+        and raft.commit_index >= leadership.term_start
         and raft.node_id in raft.configuration.all_voters
-        and raft.reads.lease.holds(raft.now, length, acknowledged_round(raft))
+        and leadership.lease.holds(raft.now, length, acknowledged_round(raft, leadership))
     )
 
 
-def confirm(raft: RaftState) -> None:
+def confirm(raft: RaftState, leadership: Leadership) -> None:
     """At the end of a leader's step: confirm the reads whose round a quorum has acknowledged."""
-    reads = raft.reads
-    reads.starts = False
-    waiting = reads.waiting
+    leadership.round_starts = False
+    waiting = leadership.waiting_reads
     if not waiting:
         return
-    acknowledged = acknowledged_round(raft)
+    acknowledged = acknowledged_round(raft, leadership)
     while waiting and waiting[0][0] <= acknowledged:
         _, index, origin, request = waiting.popleft()
         _confirm(raft, index, origin, request)
 
 
-def acknowledged_round(raft: RaftState) -> int:
-    """Return the latest round that a quorum has acknowledged. Clones do not count."""
-    reads = raft.reads
+def on_acknowledged(leadership: Leadership, progress: PeerProgress, number: int) -> None:
+    """A peer replied to a message of this round, and knew no newer term."""
+    if progress.read_round < number <= leadership.read_round:
+        progress.read_round = number
 
-    def acknowledged(member: NodeId) -> int:
-        if member == raft.node_id:
-            return reads.round
-        return 0 if member in raft.clones else reads.acknowledged.get(member, 0)
 
-    return int(quorum_value(raft.configuration, acknowledged))
+def acknowledged_round(raft: RaftState, leadership: Leadership) -> float:
+    """Return the latest round that a quorum has acknowledged."""
+    return quorum_reached(raft, leadership, leadership.read_round, _READ_ROUND)
 
 
 def _confirm(raft: RaftState, index: Index, origin: NodeId, request: RequestId) -> None:
     if origin:
         raft.send((origin,), ReadIndexReply(request, index))
     else:
-        raft.reads.confirmed.append((index, request))
+        raft.confirmed_reads.append((index, request))
+
+
+def on_read_index_reply(raft: RaftState, _sender: NodeId, message: ReadIndexReply) -> None:
+    """A leader has confirmed a read of this member."""
+    raft.confirmed_reads.append((message.read_index, message.request))
+
+
+def take_ready(raft: RaftState) -> list[RequestId]:
+    """Remove and return the confirmed reads whose entries are applied."""
+    applied_index = raft.applied_index
+    ready = [request for index, request in raft.confirmed_reads if index <= applied_index]
+    raft.confirmed_reads = [item for item in raft.confirmed_reads if item[0] > applied_index]
+    return ready

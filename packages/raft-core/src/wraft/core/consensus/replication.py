@@ -2,13 +2,15 @@
 
 from collections.abc import Collection, Sequence
 from math import inf
+from operator import attrgetter
 from typing import Final
 
-from wraft.core.consensus import snapshots, thrifty
+from wraft.core.consensus import reads, snapshots, thrifty
 from wraft.core.consensus.effects import Unreachable
 from wraft.core.consensus.faults import amnesia, clones, state_versions
+from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
-from wraft.core.consensus.quorum import quorum_value
+from wraft.core.consensus.quorum import quorum_reached
 from wraft.core.consensus.state import RaftState
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import Index, NodeId
@@ -19,65 +21,71 @@ LEARNER_INTERVAL: Final = 0.4
 """The time between two heartbeats to a learner, as a part of ``election_timeout``. If one is late,
 the learner still hears the leader."""
 
+_MATCH_INDEX: Final = attrgetter("match_index")
+
 # --- replies ------------------------------------------------------------------------------------
 
 
 def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> None:
     """Note how much of the log a peer has, and commit what a quorum has."""
-    progress = raft.progress.get(sender)
-    if progress is None:
+    leadership = raft.leadership
+    if leadership is None or (progress := leadership.progress.get(sender)) is None:
         return
     recovering = (
         message.recovering
         or message.memory_epoch != progress.memory_epoch
-        or raft.recovering_members
+        or raft.amnesia.recovering_members
     )
-    if recovering and not _is_of_latest_epoch(raft, sender, progress, message):
+    if recovering and not _is_of_latest_epoch(raft, leadership, sender, progress, message):
         return
     progress.last_heard = raft.now
     if message.read_round:
-        raft.reads.acknowledge(sender, message.read_round)
+        reads.on_acknowledged(leadership, progress, message.read_round)
     if not message.accepted:
         clones.check_refusal(raft, sender, progress, message)
         agreement = raft.log.agreement_hint(message.hint_index, message.hint_term)
         progress.on_refused(message.match_index, agreement)
     elif message.match_index <= raft.log.last_index and progress.on_accepted(message.match_index):
-        if raft.fast_quorum is not None:
-            raft.fast_quorum.response_times[sender].on_acknowledged(message.match_index, raft.now)
+        if leadership.fast_quorum is not None:
+            leadership.fast_quorum.response_times[sender].on_acknowledged(
+                message.match_index, raft.now
+            )
         if progress.state is SNAPSHOT and progress.match_index >= raft.log.base_index:
             progress.replicate()
         if progress.match_index > raft.commit_index:
-            advance_commit(raft)
+            advance_commit(raft, leadership)
     if message.exhausted_at:
-        state_versions.on_held(raft, sender, message)
+        state_versions.on_held(raft, leadership, sender, message)
     if message.recovering:
         amnesia.finish_recovery(raft, sender, progress, message)
 
 
 def _is_of_latest_epoch(
-    raft: RaftState, peer: NodeId, progress: PeerProgress, message: AppendReply
+    raft: RaftState,
+    leadership: Leadership,
+    peer: NodeId,
+    progress: PeerProgress,
+    message: AppendReply,
 ) -> bool:
-    was_clone = peer in raft.clones
-    if not amnesia.check_epoch(raft, peer, progress, message):
+    was_clone = peer in raft.amnesia.clones
+    if not amnesia.check_epoch(raft, leadership, peer, progress, message):
         return False
-    if was_clone and peer not in raft.clones:
-        advance_commit(raft)  # Its entries count from now on.
+    if was_clone and peer not in raft.amnesia.clones:
+        advance_commit(raft, leadership)  # Its entries count from now on.
     return True
 
 
-def advance_commit(raft: RaftState) -> None:
+def advance_commit(raft: RaftState, leadership: Leadership) -> None:
     """Commit what a quorum has, if the last of it is of this term (paper, 5.4.2 and figure 8)."""
-    reached = {peer: progress.match_index for peer, progress in raft.progress.items()}
-    reached[raft.node_id] = raft.pending_writes.durable_index
-    for clone in raft.clones:
-        reached[clone] = 0
-    index = int(quorum_value(raft.configuration, reached.__getitem__))
-    if index > raft.commit_index and raft.log.term_at(index) == raft.term:
+    reached = quorum_reached(raft, leadership, raft.pending_writes.durable_index, _MATCH_INDEX)
+    if reached > raft.commit_index and raft.log.term_at(index := int(reached)) == raft.term:
         # Without learners and without a change under way the members stay as they are.
-        changing = raft.commit_index < max(raft.term_start, raft.configuration_index)
-        raft.reconsider = raft.reconsider or changing or bool(raft.configuration.learners)
+        changing = raft.commit_index < max(leadership.term_start, raft.configuration_index)
+        leadership.reconsider = (
+            leadership.reconsider or changing or bool(raft.configuration.learners)
+        )
         raft.commit_index = index
-        raft.notice_deadline = raft.now + raft.config.commit_notice_delay
+        leadership.notice_deadline = raft.now + raft.config.commit_notice_delay
 
 
 # --- links --------------------------------------------------------------------------------------
@@ -85,8 +93,8 @@ def advance_commit(raft: RaftState) -> None:
 
 def on_unreachable(raft: RaftState, item: Unreachable) -> None:
     """Stop sending entries to this peer until it replies or the next heartbeat is due."""
-    progress = raft.progress.get(item.peer)
-    if progress is None:
+    leadership = raft.leadership
+    if leadership is None or (progress := leadership.progress.get(item.peer)) is None:
         return
     if item.offset is None:
         progress.on_unsent(item.next_index)
@@ -94,10 +102,10 @@ def on_unreachable(raft: RaftState, item: Unreachable) -> None:
         progress.snapshot.on_unsent(item.offset)
 
 
-def on_connected(raft: RaftState, peers: frozenset[NodeId]) -> None:
+def on_connected(raft: RaftState, leadership: Leadership, peers: frozenset[NodeId]) -> None:
     """Probe peers with a new link: messages on the old one may be lost."""
-    for peer in peers & raft.progress.keys():
-        progress = raft.progress[peer]
+    for peer in peers & leadership.progress.keys():
+        progress = leadership.progress[peer]
         last = max(raft.log.last_index, raft.log.first_index)
         progress.probe(max(min(progress.next_index, last), progress.match_index + 1))
 
@@ -105,7 +113,7 @@ def on_connected(raft: RaftState, peers: frozenset[NodeId]) -> None:
 # --- messages -----------------------------------------------------------------------------------
 
 
-def replicate(raft: RaftState, *, heartbeat: bool) -> None:
+def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> None:
     """Send to each peer what it lacks, if its window is open, and a heartbeat if one is due.
 
     Peers with the same ``next_index`` share a message.
@@ -116,20 +124,20 @@ def replicate(raft: RaftState, *, heartbeat: bool) -> None:
     behind: dict[Index, list[NodeId]] = {}
     idle: dict[Index, list[NodeId]] = {}
     held_back: list[NodeId] = []
-    notice = raft.now >= raft.notice_deadline
+    notice = raft.now >= leadership.notice_deadline
     if notice:
-        raft.notice_deadline = inf
-    fast = raft.fast_quorum
+        leadership.notice_deadline = inf
+    fast = leadership.fast_quorum
     # Peers that must get a message because a read round starts.
-    asked: Collection[NodeId] = raft.configuration.all_voters if raft.reads.starts else ()
+    asked: Collection[NodeId] = raft.configuration.all_voters if leadership.round_starts else ()
     if fast is not None:
-        asked = thrifty.start_sending(raft, fast, to_all=heartbeat or notice)
+        asked = thrifty.start_sending(raft, leadership, fast, to_all=heartbeat or notice)
     if heartbeat:
-        asked = _receivers_of_heartbeat(raft)
+        asked = _receivers_of_heartbeat(raft, leadership)
     base = raft.log.base_index
-    for peer, progress in raft.progress.items():
+    for peer, progress in leadership.progress.items():
         if progress.next_index <= base or progress.state is SNAPSHOT:
-            snapshots.send_snapshot(raft, peer, heartbeat=heartbeat)
+            snapshots.send_snapshot(raft, leadership, peer, heartbeat=heartbeat)
         elif progress.next_index <= last and progress.may_send(messages, size):
             if fast is not None and fast.holds_back_from(peer, progress):
                 held_back.append(peer)
@@ -138,20 +146,22 @@ def replicate(raft: RaftState, *, heartbeat: bool) -> None:
         elif peer in asked or (notice and _needs_notice(raft, progress)):
             idle.setdefault(progress.next_index, []).append(peer)
     if behind:
-        _send_missing(raft, behind)
-        _cancel_needless_notice(raft)
-    if fast is not None and not thrifty.finish_sending(raft, fast, held_back):
-        _send_missing(raft, _by_next_index(raft, held_back))
+        _send_missing(raft, leadership, behind)
+        _cancel_needless_notice(raft, leadership)
+    if fast is not None and not thrifty.finish_sending(raft, leadership, fast, held_back):
+        _send_missing(raft, leadership, _by_next_index(leadership, held_back))
     for next_index, peers in idle.items():
-        _send_empty(raft, peers, next_index)
+        _send_empty(raft, leadership, peers, next_index)
 
 
-def _receivers_of_heartbeat(raft: RaftState) -> Collection[NodeId]:
+def _receivers_of_heartbeat(raft: RaftState, leadership: Leadership) -> Collection[NodeId]:
     """Return who gets this heartbeat. Learners that follow get fewer: there can be many."""
-    if raft.now >= raft.learner_deadline:
-        raft.learner_deadline = raft.now + LEARNER_INTERVAL * raft.config.election_timeout
-        return raft.progress.keys()
-    probed = {peer for peer, progress in raft.progress.items() if progress.state is not REPLICATE}
+    if raft.now >= leadership.learner_deadline:
+        leadership.learner_deadline = raft.now + LEARNER_INTERVAL * raft.config.election_timeout
+        return leadership.progress.keys()
+    probed = {
+        peer for peer, progress in leadership.progress.items() if progress.state is not REPLICATE
+    }
     return probed | raft.configuration.all_voters
 
 
@@ -164,36 +174,38 @@ def _needs_notice(raft: RaftState, progress: PeerProgress) -> bool:
     )
 
 
-def _cancel_needless_notice(raft: RaftState) -> None:
-    if raft.notice_deadline < inf:
-        for progress in raft.progress.values():  # any() with a generator takes twice as long.
+def _cancel_needless_notice(raft: RaftState, leadership: Leadership) -> None:
+    if leadership.notice_deadline < inf:
+        for progress in leadership.progress.values():  # any() with a generator takes twice as long.
             if _needs_notice(raft, progress):
                 return
-        raft.notice_deadline = inf
+        leadership.notice_deadline = inf
 
 
-def _by_next_index(raft: RaftState, peers: Sequence[NodeId]) -> dict[Index, list[NodeId]]:
+def _by_next_index(leadership: Leadership, peers: Sequence[NodeId]) -> dict[Index, list[NodeId]]:
     groups: dict[Index, list[NodeId]] = {}
     for peer in peers:
-        groups.setdefault(raft.progress[peer].next_index, []).append(peer)
+        groups.setdefault(leadership.progress[peer].next_index, []).append(peer)
     return groups
 
 
-def _send_missing(raft: RaftState, behind: dict[Index, list[NodeId]]) -> None:
+def _send_missing(
+    raft: RaftState, leadership: Leadership, behind: dict[Index, list[NodeId]]
+) -> None:
     """Send as many messages with entries as the windows of the peers allow."""
     config = raft.config
     last = raft.log.last_index
     while behind:
         next_index, peers = behind.popitem()
         entries = _batch(raft, next_index)
-        _send_entries(raft, peers, next_index, entries)
+        _send_entries(raft, leadership, peers, next_index, entries)
         upto = entries[-1].index
         weight = sum([len(entry.data) for entry in entries])
         for peer in peers:
-            progress = raft.progress[peer]
+            progress = leadership.progress[peer]
             progress.on_sent(upto, weight)
-            if raft.fast_quorum is not None:
-                raft.fast_quorum.response_times[peer].on_sent(upto, raft.now)
+            if leadership.fast_quorum is not None:
+                leadership.fast_quorum.response_times[peer].on_sent(upto, raft.now)
             if progress.next_index <= last and progress.may_send(
                 config.max_inflight_messages, config.max_inflight_bytes
             ):
@@ -207,37 +219,49 @@ def _batch(raft: RaftState, start: Index) -> Sequence[Entry]:
     return entries[: fitting(entries, raft.config.max_append_bytes)]
 
 
-def _send_empty(raft: RaftState, peers: Sequence[NodeId], next_index: Index) -> None:
+def _send_empty(
+    raft: RaftState, leadership: Leadership, peers: Sequence[NodeId], next_index: Index
+) -> None:
     """Send a message without entries: a heartbeat, a new commit index, or a read round."""
-    _send_entries(raft, peers, next_index, ())
+    _send_entries(raft, leadership, peers, next_index, ())
     for peer in peers:
-        if raft.progress[peer].state is PROBE:
-            raft.progress[peer].paused = True
+        if leadership.progress[peer].state is PROBE:
+            leadership.progress[peer].paused = True
 
 
 def _send_entries(
-    raft: RaftState, peers: Sequence[NodeId], next_index: Index, entries: Sequence[Entry]
+    raft: RaftState,
+    leadership: Leadership,
+    peers: Sequence[NodeId],
+    next_index: Index,
+    entries: Sequence[Entry],
 ) -> None:
     prev = next_index - 1
     prev_term = raft.log.term_at(prev)
     if prev_term is None:
         raise InvariantBroken(f"next_index {next_index} of {peers} is outside the log")
     waits = raft.uncommitted_configuration < inf and amnesia.was_alone(raft)
-    for commit, group in _by_commit_index(raft, peers).items():
+    for commit, group in _by_commit_index(raft, leadership, peers).items():
         message = AppendEntries(
-            raft.term, prev, prev_term, commit, tuple(entries), raft.reads.round, raft.idle
+            raft.term, prev, prev_term, commit, tuple(entries), leadership.read_round, raft.idle
         )
         raft.send(tuple(group), message, durable=waits)
         known = min(commit, prev + len(entries))
         for peer in group:
-            raft.progress[peer].sent_commit = max(raft.progress[peer].sent_commit, known)
+            leadership.progress[peer].sent_commit = max(
+                leadership.progress[peer].sent_commit, known
+            )
 
 
-def _by_commit_index(raft: RaftState, peers: Sequence[NodeId]) -> dict[Index, Sequence[NodeId]]:
+def _by_commit_index(
+    raft: RaftState, leadership: Leadership, peers: Sequence[NodeId]
+) -> dict[Index, Sequence[NodeId]]:
     """Group the peers by the commit index that they may know."""
     if not raft.configuration.learners:
         return {raft.commit_index: peers}
     groups: dict[Index, list[NodeId]] = {}
     for peer in peers:
-        groups.setdefault(state_versions.commit_index_for(raft, peer), []).append(peer)
+        groups.setdefault(
+            state_versions.commit_index_for(raft, peer, leadership.progress[peer]), []
+        ).append(peer)
     return dict(groups)

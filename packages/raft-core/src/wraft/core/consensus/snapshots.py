@@ -5,9 +5,11 @@ See section 7 of the paper and chapter 5 of the thesis.
 
 from typing import Final
 
+from wraft.core.consensus import reads
 from wraft.core.consensus.effects import SnapshotTaken
 from wraft.core.consensus.faults import amnesia, state_versions
 from wraft.core.consensus.follower import follow_leader
+from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.log import Snapshot
 from wraft.core.consensus.progress import SNAPSHOT
 from wraft.core.consensus.snapshot_chunks import (
@@ -46,12 +48,13 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     raft.snapshot = Snapshot(item.index, term, position, configuration, item.data)
     raft.encoded_snapshot = None
     base = _last_to_compact(raft, item.index)
-    if raft.fast_quorum is not None:
-        base = min(base, raft.fast_quorum.sent_to_all)
+    leadership = raft.leadership
+    if leadership is not None and leadership.fast_quorum is not None:
+        base = min(base, leadership.fast_quorum.sent_to_all)
     if base > raft.log.base_index:
         raft.log.compact(base)
     raft.configurations = [place for place in raft.configurations if place[0] >= position]
-    raft.compact_skip_entries(raft.log.base_index)
+    state_versions.on_compacted(raft)
     raft.pending_writes.replaces_all = True
 
 
@@ -65,7 +68,8 @@ def _last_to_compact(raft: RaftState, index: Index) -> Index:
     lowest = index - config.trailing_entries
     limit = config.trailing_bytes
     size_of_state = 0 if raft.snapshot is None else len(raft.snapshot.data)
-    for progress in raft.progress.values():
+    peers = () if raft.leadership is None else raft.leadership.progress.values()
+    for progress in peers:
         if progress.state is SNAPSHOT:
             lowest = min(lowest, progress.next_index - 1)
             # As many bytes as the log gets between two snapshots (``journal.writer``).
@@ -83,21 +87,36 @@ def _last_to_compact(raft: RaftState, index: Index) -> Index:
 # --- sent to peers ------------------------------------------------------------------------------
 
 
-def send_snapshot(raft: RaftState, peer: NodeId, *, heartbeat: bool) -> None:
+def send_snapshot(
+    raft: RaftState, leadership: Leadership, peer: NodeId, *, heartbeat: bool
+) -> None:
     """Send as many chunks as the window allows, and with each heartbeat a probe."""
-    progress = raft.progress[peer]
+    progress = leadership.progress[peer]
     outgoing = progress.snapshot
     if outgoing is None or _is_outdated(raft, outgoing):
         outgoing = progress.send_snapshot(_newest_snapshot(raft))
     config = raft.config
     encoded = outgoing.encoded
+
+    def send(offset: int, data: bytes) -> None:
+        """Send a chunk. Without data this is the probe with the number ``offset``."""
+        message = InstallSnapshot(
+            raft.term,
+            encoded.index,
+            encoded.term,
+            len(encoded.payload),
+            encoded.digest,
+            offset,
+            data,
+            leadership.read_round,
+        )
+        raft.send((peer,), message)
+
     if heartbeat or outgoing.probes_now:
-        _send_chunk(raft, peer, encoded, outgoing.next_probe(), b"")
-    while True:
-        chunk = outgoing.next_chunk(config.snapshot_chunk_bytes, config.max_inflight_snapshot_bytes)
-        if chunk is None:
-            return
-        _send_chunk(raft, peer, encoded, *chunk)
+        send(outgoing.next_probe(), b"")
+    size, window = config.snapshot_chunk_bytes, config.max_inflight_snapshot_bytes
+    while chunk := outgoing.next_chunk(size, window):
+        send(*chunk)
 
 
 def _is_outdated(raft: RaftState, outgoing: OutgoingSnapshot) -> bool:
@@ -119,31 +138,16 @@ def _newest_snapshot(raft: RaftState) -> EncodedSnapshot:
     return raft.encoded_snapshot
 
 
-def _send_chunk(
-    raft: RaftState, peer: NodeId, encoded: EncodedSnapshot, offset: int, data: bytes
-) -> None:
-    """Send a chunk. Without data this is the probe with the number ``offset``."""
-    message = InstallSnapshot(
-        raft.term,
-        encoded.index,
-        encoded.term,
-        len(encoded.payload),
-        encoded.digest,
-        offset,
-        data,
-        raft.reads.round,
-    )
-    raft.send((peer,), message)
-
-
 def on_snapshot_reply(raft: RaftState, sender: NodeId, message: SnapshotReply) -> None:
     """Note how much of its snapshot a peer has."""
-    progress = raft.progress.get(sender)
-    if progress is None or not amnesia.check_epoch(raft, sender, progress, message):
+    leadership = raft.leadership
+    if leadership is None or (progress := leadership.progress.get(sender)) is None:
+        return
+    if not amnesia.check_epoch(raft, leadership, sender, progress, message):
         return
     progress.last_heard = raft.now
     if message.read_round:
-        raft.reads.acknowledge(sender, message.read_round)
+        reads.on_acknowledged(leadership, progress, message.read_round)
     outgoing = progress.snapshot
     if outgoing is not None and outgoing.encoded.digest == message.digest:
         outgoing.on_reply(message.offset, message.probe)
@@ -202,6 +206,6 @@ def _refuse(raft: RaftState, sender: NodeId, message: InstallSnapshot) -> None:
 def _reply(raft: RaftState, sender: NodeId, message: InstallSnapshot, offset: int) -> None:
     probe = 0 if message.data else message.offset
     reply = SnapshotReply(
-        raft.term, message.digest, offset, probe, message.read_round, *raft.recovery_fields
+        raft.term, message.digest, offset, probe, message.read_round, *amnesia.reply_fields(raft)
     )
     raft.send((sender,), reply, durable=True)

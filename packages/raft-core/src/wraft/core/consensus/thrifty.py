@@ -31,7 +31,7 @@ from math import inf
 from typing import Final
 
 from wraft.core.consensus import reads
-from wraft.core.consensus.leadership import FastQuorum
+from wraft.core.consensus.leadership import FastQuorum, Leadership
 from wraft.core.consensus.progress import REPLICATE
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId
@@ -40,20 +40,22 @@ TOLERANCE: Final = 2
 """How many times its usual time a quorum may take before it is late, or is replaced."""
 
 
-def start_sending(raft: RaftState, fast: FastQuorum, *, to_all: bool) -> Collection[NodeId]:
+def start_sending(
+    raft: RaftState, leadership: Leadership, fast: FastQuorum, *, to_all: bool
+) -> Collection[NodeId]:
     """Before the messages of a step: return the peers that must get one because of a read round.
 
     :param to_all: all peers get a message in this step, so nothing is held back
     """
-    starts = raft.reads.starts
-    _check_deadline(raft, fast, round_starts=starts)
-    if to_all or fast.members is None or raft.now >= raft.rest_deadline:
+    starts = leadership.round_starts
+    _check_deadline(raft, leadership, fast, round_starts=starts)
+    if to_all or fast.members is None or raft.now >= leadership.rest_deadline:
         asked = raft.configuration.all_voters if starts or fast.round_is_partial else frozenset()
         if fast.members is not None:
             asked = asked if starts else asked - fast.members
-            _choose(raft, fast)
+            _choose(raft, leadership, fast)
         fast.round_is_partial = False
-        _hold_back_nothing(raft, fast)
+        _hold_back_nothing(raft, leadership, fast)
         return asked
     if not starts:
         return ()
@@ -61,28 +63,30 @@ def start_sending(raft: RaftState, fast: FastQuorum, *, to_all: bool) -> Collect
     return fast.members
 
 
-def finish_sending(raft: RaftState, fast: FastQuorum, held_back: Sequence[NodeId]) -> bool:
+def finish_sending(
+    raft: RaftState, leadership: Leadership, fast: FastQuorum, held_back: Sequence[NodeId]
+) -> bool:
     """After the messages of a step: return False if ``held_back`` must get theirs now as well.
 
     That is so if a member of the quorum could not be sent all new entries.
     """
-    served = not held_back or _is_served(raft, fast)
+    served = not held_back or _is_served(raft, leadership, fast)
     if not served:
         fast.members = None
     if not (held_back and served):
-        _hold_back_nothing(raft, fast)
+        _hold_back_nothing(raft, leadership, fast)
         if not fast.round_is_partial:
             return served
-    if raft.rest_deadline == inf:
-        raft.rest_deadline = raft.now + raft.config.thrifty_delay
+    if leadership.rest_deadline == inf:
+        leadership.rest_deadline = raft.now + raft.config.thrifty_delay
     return served
 
 
-def _is_served(raft: RaftState, fast: FastQuorum) -> bool:
+def _is_served(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> bool:
     """Whether each member of the quorum was sent the whole log."""
     last = raft.log.last_index
     for member in fast.members or ():
-        progress = raft.progress.get(member)
+        progress = leadership.progress.get(member)
         if progress is not None and (
             progress.next_index <= last or progress.state is not REPLICATE
         ):
@@ -90,14 +94,16 @@ def _is_served(raft: RaftState, fast: FastQuorum) -> bool:
     return True
 
 
-def _hold_back_nothing(raft: RaftState, fast: FastQuorum) -> None:
+def _hold_back_nothing(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> None:
     """All entries so far are sent to all in this step."""
     fast.sent_to_all = raft.log.last_index
     if not fast.round_is_partial:
-        raft.rest_deadline = inf
+        leadership.rest_deadline = inf
 
 
-def _check_deadline(raft: RaftState, fast: FastQuorum, *, round_starts: bool) -> None:
+def _check_deadline(
+    raft: RaftState, leadership: Leadership, fast: FastQuorum, *, round_starts: bool
+) -> None:
     """Stop using a quorum that is late, and use one again after a commit in time."""
     now = raft.now
     last = raft.log.last_index
@@ -109,31 +115,31 @@ def _check_deadline(raft: RaftState, fast: FastQuorum, *, round_starts: bool) ->
     late = now > fast.deadline
     if late or raft.configuration is not fast.configuration:
         fast.members = None
-    if fast.deadline < inf and _is_goal_reached(raft, fast):
+    if fast.deadline < inf and _is_goal_reached(raft, leadership, fast):
         fast.deadline = inf
         if fast.members is None:
-            _choose(raft, fast)
+            _choose(raft, leadership, fast)
             if late:
                 fast.members = None
     if fast.deadline == inf and (round_starts or last > raft.commit_index):
         fast.goal = last
-        fast.round = raft.reads.round if round_starts else 0
+        fast.round = leadership.read_round if round_starts else 0
         fast.deadline = now + fast.timeout
 
 
-def _is_goal_reached(raft: RaftState, fast: FastQuorum) -> bool:
+def _is_goal_reached(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> bool:
     return raft.commit_index >= fast.goal and (
-        not fast.round or reads.acknowledged_round(raft) >= fast.round
+        not fast.round or reads.acknowledged_round(raft, leadership) >= fast.round
     )
 
 
-def _choose(raft: RaftState, fast: FastQuorum) -> None:
+def _choose(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> None:
     """Choose the fastest quorum, unless the present one is not much slower."""
     config = raft.config
     configuration = fast.configuration = raft.configuration
 
     def time(member: NodeId) -> float:
-        return _expected_time(raft, fast, member)
+        return _expected_time(raft, leadership, fast, member)
 
     def order(member: NodeId) -> tuple[float, bool, NodeId]:
         return time(member), member != raft.node_id, member
@@ -152,9 +158,11 @@ def _choose(raft: RaftState, fast: FastQuorum) -> None:
     fast.timeout = min(longest, config.heartbeat_interval)
 
 
-def _expected_time(raft: RaftState, fast: FastQuorum, member: NodeId) -> float:
+def _expected_time(
+    raft: RaftState, leadership: Leadership, fast: FastQuorum, member: NodeId
+) -> float:
     if member == raft.node_id:
         return fast.own_time.expected(raft.now)
-    progress = raft.progress[member]
+    progress = leadership.progress[member]
     follows = progress.state is REPLICATE and not progress.paused
     return fast.response_times[member].expected(raft.now) if follows else inf

@@ -6,9 +6,10 @@ not won after an election timeout, the leader continues. Messages can get lost o
 without harm, because the successor needs votes like any other candidate.
 """
 
-from wraft.core.consensus.leadership import LeadershipTransfer
+from wraft.core.consensus.faults import state_versions
+from wraft.core.consensus.leadership import Leadership, LeadershipTransfer
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import LEADER, NodeId
+from wraft.core.types import NodeId
 from wraft.core.wire.messages import (
     REFUSED,
     TRY_AGAIN,
@@ -19,29 +20,31 @@ from wraft.core.wire.messages import (
 )
 
 
-def on_request(raft: RaftState, origin: NodeId, request: TransferRequest) -> None:
-    """Start the transfer, or reply why not. Only a leader may call this.
+def on_request(
+    raft: RaftState, leadership: Leadership, origin: NodeId, request: TransferRequest
+) -> None:
+    """Start the transfer, or reply why not.
 
     A successful transfer gets no reply: the client sees the new leader.
     """
     if request.to == raft.node_id:
         return
-    transfer = raft.transfer
+    transfer = leadership.transfer
     if transfer is not None:
         if request.to not in (None, transfer.target):
             reason = f"leadership is already being transferred to {transfer.target}"
             _reply(raft, origin, request, TRY_AGAIN, reason)
         return
-    target = request.to or best_successor(raft)
+    target = request.to or best_successor(raft, leadership)
     if target is None:
         _reply(raft, origin, request, REFUSED, "no other voter is connected")
     elif target not in raft.configuration.voters:
         _reply(raft, origin, request, REFUSED, f"{target} is not a voter")
-    elif not raft.may_lead(target):
+    elif not state_versions.may_lead(raft, target):
         reason = f"{target} cannot apply the log: update it first"
         _reply(raft, origin, request, REFUSED, reason)
     else:
-        _start(raft, target, origin, request)
+        _start(raft, leadership, target, origin, request)
 
 
 def _reply(
@@ -55,77 +58,88 @@ def should_hand_over(raft: RaftState) -> bool:
     return raft.node_id not in raft.configuration.voters or not raft.can_apply
 
 
-def hand_over(raft: RaftState) -> None:
+def hand_over(raft: RaftState, leadership: Leadership) -> None:
     """Transfer leadership to the best voter. If there is none, just step down.
 
     A leader that cannot apply the log stays while it sends another one what that lacks.
     """
-    if raft.transfer is not None:
+    if leadership.transfer is not None:
         return
-    target = best_successor(raft)
+    target = best_successor(raft, leadership)
     if target is not None:
-        _start(raft, target, "", None)
-    elif raft.can_apply or not raft.sees_able_voter():
+        _start(raft, leadership, target, "", None)
+    elif raft.can_apply or not state_versions.sees_able_voter(raft):
         raft.become_follower(raft.term, None)
 
 
 def _start(
-    raft: RaftState, target: NodeId, origin: NodeId, request: TransferRequest | None
+    raft: RaftState,
+    leadership: Leadership,
+    target: NodeId,
+    origin: NodeId,
+    request: TransferRequest | None,
 ) -> None:
     deadline = raft.now + raft.config.election_timeout
-    raft.transfer = LeadershipTransfer(target, deadline, origin, request)
+    leadership.transfer = LeadershipTransfer(target, deadline, origin, request)
 
 
-def advance(raft: RaftState, transfer: LeadershipTransfer, *, heartbeat: bool) -> None:
+def advance(
+    raft: RaftState, leadership: Leadership, transfer: LeadershipTransfer, *, heartbeat: bool
+) -> None:
     """In each step of a transfer: send ``TimeoutNow`` when the successor has the whole log."""
-    progress = raft.progress.get(transfer.target)
+    progress = leadership.progress.get(transfer.target)
     if progress is None or transfer.target not in raft.configuration.voters:
-        _give_up(raft, transfer, "it is no longer a voter")
-    elif not raft.may_lead(transfer.target):
-        _give_up(raft, transfer, "it cannot apply the log")
+        _give_up(raft, leadership, transfer, "it is no longer a voter")
+    elif not state_versions.may_lead(raft, transfer.target):
+        _give_up(raft, leadership, transfer, "it cannot apply the log")
     elif raft.now >= transfer.deadline:
-        _give_up(raft, transfer, f"it was not elected within {raft.config.election_timeout:g} s")
-    elif transfer.target in raft.recovering_members:
+        _give_up(
+            raft,
+            leadership,
+            transfer,
+            f"it was not elected within {raft.config.election_timeout:g} s",
+        )
+    elif transfer.target in raft.amnesia.recovering_members:
         return  # It would not campaign. It recovers as soon as it has the log.
     elif progress.match_index == raft.log.last_index and (heartbeat or not transfer.sent):
         transfer.sent = True
-        raft.reads.lease.end()
+        leadership.lease.end()
         raft.send((transfer.target,), TimeoutNow(raft.term))
 
 
-def _give_up(raft: RaftState, transfer: LeadershipTransfer, why: str) -> None:
-    raft.transfer = None
-    raft.reconsider = True
+def _give_up(
+    raft: RaftState, leadership: Leadership, transfer: LeadershipTransfer, why: str
+) -> None:
+    leadership.transfer = None
+    leadership.reconsider = True
     request = transfer.request
     if request is not None:
         reason = f"{transfer.target} did not become leader: {why}"
         _reply(raft, transfer.origin, request, REFUSED, reason)
-    elif should_hand_over(raft) and raft.may_lead(transfer.target):
+    elif should_hand_over(raft) and state_versions.may_lead(raft, transfer.target):
         raft.become_follower(raft.term, None)
 
 
-def step_down(raft: RaftState) -> None:
+def step_down(raft: RaftState, leadership: Leadership) -> None:
     """Step down because this member is about to stop. The best successor starts an election."""
-    if raft.role is not LEADER:
-        return
-    target = best_successor(raft)
+    target = best_successor(raft, leadership)
     if target is not None:
         raft.send((target,), TimeoutNow(raft.term))
         raft.become_follower(raft.term, None)
 
 
-def best_successor(raft: RaftState) -> NodeId | None:
+def best_successor(raft: RaftState, leadership: Leadership) -> NodeId | None:
     """Return the connected voter with the longest log, or None.
 
     It must have all committed entries, must not recover, and must be able to apply the log.
     """
     candidates = [
         (progress.match_index, progress.last_heard, peer)
-        for peer, progress in raft.progress.items()
+        for peer, progress in leadership.progress.items()
         if peer in raft.configuration.voters
         and peer in raft.connected
-        and peer not in raft.recovering_members
-        and raft.may_lead(peer)
+        and peer not in raft.amnesia.recovering_members
+        and state_versions.may_lead(raft, peer)
         and progress.match_index >= raft.commit_index
     ]
     return max(candidates)[2] if candidates else None

@@ -29,9 +29,14 @@ from wraft.core.consensus.effects import (
     SnapshotTaken,
     StepDown,
 )
-from wraft.core.consensus.faults.state_versions import outdated_members, refuse_too_new
+from wraft.core.consensus.faults.amnesia import own_incarnation
+from wraft.core.consensus.faults.state_versions import (
+    exhausted_voters,
+    outdated_members,
+    refuse_too_new,
+)
 from wraft.core.consensus.log import Restored
-from wraft.core.consensus.membership.bootstrap import missing_members
+from wraft.core.consensus.membership.bootstrap import missing_members, pending_bootstrap
 from wraft.core.consensus.membership.needed_peers import NeededPeers, needed_peers
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.raft import Raft
@@ -262,7 +267,7 @@ class Driver:
         """Return this error. If the member is in no cluster, the message says what it waits for."""
         if not isinstance(error, NoLeader) or self.raft.configuration.members:
             return error
-        missing, expected = missing_members(self.raft), self.raft.pending_bootstrap()
+        missing, expected = missing_members(self.raft), pending_bootstrap(self.raft)
         if missing is not None and expected is not None:
             return NoLeader(
                 f"{error}; this member waits for {missing} more to start a cluster "
@@ -410,7 +415,7 @@ class Driver:
             return
         raft = self.raft
         # If the storage refuses this, the transport detects it again at the next start.
-        incarnation = replace(raft.incarnation(), superseded=True)
+        incarnation = replace(own_incarnation(raft), superseded=True)
         self._journal.write_incarnation(raft.term, raft.voted_for, incarnation)
         error = Superseded()
         _log.error("member %s: %s", raft.node_id, error)
@@ -637,8 +642,8 @@ class Driver:
         if had_failed:
             _log.warning("member %s applies entries again, without a skipped one", raft.node_id)
             self._last_leader = (None, 0)  # Tell the peers.
-        if self._last_skip < raft.last_skip <= raft.applied_index:
-            self._last_skip = raft.last_skip
+        if self._last_skip < raft.skips.last_skip <= raft.applied_index:
+            self._last_skip = raft.skips.last_skip
             self._snapshot_requested = True  # New members must not receive the skipped entry.
 
     def _on_state_failed(self, problem: str) -> None:
@@ -661,7 +666,7 @@ class Driver:
         if (
             len(self._proposals)
             and outdated_members(raft) >= raft.configuration.all_voters
-            and not raft.exhausted_voters()
+            and not exhausted_voters(raft)
         ):
             reason = f"no member can apply the log, so this command may be applied later: {problem}"
             self._proposals.fail_all(lambda: StateFailed(reason))
@@ -683,7 +688,7 @@ class Driver:
 
     def _take_snapshot(self) -> None:
         """Give the algorithm a snapshot of the state, which has applied all of its entries."""
-        if self.raft.applied_index < self.raft.last_skip:
+        if self.raft.applied_index < self.raft.skips.last_skip:
             return  # A restart would not know that the snapshot already lacks the skipped entry.
         self._snapshot_requested = False
         if self._machine.problem is not None:

@@ -8,6 +8,7 @@ from typing import TypeAlias
 
 from msgspec import Struct
 
+from wraft.core.consensus.faults.amnesia import known_recovering
 from wraft.core.consensus.faults.state_versions import outdated_members
 from wraft.core.consensus.membership.bootstrap import missing_members
 from wraft.core.consensus.raft import Raft
@@ -166,7 +167,7 @@ class Changes:
         self._other_clusters: dict[NodeId, OtherCluster] = {}
         self._outdated: frozenset[NodeId] = frozenset()
         self._version = driver.raft.configuration.state_version
-        alone = driver.raft.recovered_alone
+        alone = driver.raft.amnesia.recovered_alone
         self._recovering = frozenset((driver.raft.node_id,)) if alone else frozenset()
         self._remember()
 
@@ -207,7 +208,7 @@ class Changes:
             self._other_clusters = dict(other_clusters)
         events += self._find_missing_members(raft)
         events += self._find_slow_storage(raft)
-        if raft.recovering or raft.recovering_members or self._recovering:
+        if raft.recovering or raft.amnesia.recovering_members or self._recovering:
             events += self._find_recovering(raft)
         events += self._find_versions(raft)
         if self.driver.problem is not None and problem is None:
@@ -230,7 +231,7 @@ class Changes:
         return [StorageSlow(timeout)] if self._was_slow and not was_slow else []
 
     def _find_recovering(self, raft: Raft) -> list[Event]:
-        before, self._recovering = self._recovering, raft.known_recovering
+        before, self._recovering = self._recovering, known_recovering(raft)
         recovered = before - self._recovering
         if raft.role is not Role.LEADER:
             # Only a leader knows about its peers. One that steps down forgets them.

@@ -86,7 +86,7 @@ class Notifications(Generic[Command, Result]):
             self._state.call()
         # These change in place, or depend on more.
         look_always = bool(
-            raft.recovering_members
+            raft.amnesia.recovering_members
             or dropped.incompatible
             or driver.peer_headers.other_clusters
             or not raft.commit_index
@@ -132,7 +132,7 @@ class Notifications(Generic[Command, Result]):
             tuple(driver.peer_headers.other_clusters),
             driver.state_problem,
             outdated_members(raft),
-            (raft.recovering, len(raft.recovering_members)),
+            (raft.recovering, len(raft.amnesia.recovering_members)),
             None if raft.commit_index else missing_members(raft),
         )
         if status != self._last_status:

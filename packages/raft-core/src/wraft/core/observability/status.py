@@ -3,6 +3,7 @@
 from msgspec import Struct
 from msgspec.structs import replace
 
+from wraft.core.consensus.faults.amnesia import known_recovering
 from wraft.core.consensus.faults.state_versions import members_versions, outdated_members
 from wraft.core.consensus.membership.bootstrap import missing_members
 from wraft.core.consensus.membership.other_clusters import own_header
@@ -146,7 +147,8 @@ def status_of(raft: Raft, problem: str | None) -> Status:
     """
     configuration = raft.configuration
     alive = raft.connected | {raft.node_id} if problem is None else raft.connected
-    recovering_members = raft.known_recovering
+    transfer = None if raft.leadership is None else raft.leadership.transfer
+    recovering_members = known_recovering(raft)
     expected, missing = raft.expected_bootstrap, missing_members(raft)
     return Status(
         node_id=raft.node_id,
@@ -181,12 +183,12 @@ def status_of(raft: Raft, problem: str | None) -> Status:
         state_versions=members_versions(raft),
         outdated_members=tuple(sorted(outdated_members(raft))),
         voter_priorities=_voter_priorities(raft),
-        transfer=None if raft.transfer is None else raft.transfer.target,
+        transfer=None if transfer is None else transfer.target,
         connected=tuple(sorted(raft.connected)),
         fault_tolerance=_fault_tolerance(raft, alive - recovering_members),
         recovering=raft.recovering,
         recovering_members=tuple(sorted(recovering_members)),
-        recovered_alone=raft.recovered_alone,
+        recovered_alone=raft.amnesia.recovered_alone,
         problem=problem,
         log_summaries=_log_summaries(raft),
         progress=_progress(raft),
@@ -239,5 +241,5 @@ def _progress(raft: Raft) -> dict[NodeId, PeerStatus]:
             progress.inflight_messages,
             progress.state.value,
         )
-        for peer, progress in sorted(raft.progress.items())
+        for peer, progress in sorted(raft.leadership.progress.items() if raft.leadership else ())
     }

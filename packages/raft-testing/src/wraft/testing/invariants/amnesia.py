@@ -39,8 +39,10 @@ class RecoveringMembers(Invariant):
         self._durable[node_id] = durable
         self._recovering.pop(node_id, None)
         if member.recovering:
-            self._recovering[node_id] = (member.memory_epoch, member.cloned)
-            self._needed.setdefault((node_id, member.memory_epoch), self._last_committed(member))
+            self._recovering[node_id] = (member.amnesia.memory_epoch, member.amnesia.cloned)
+            self._needed.setdefault(
+                (node_id, member.amnesia.memory_epoch), self._last_committed(member)
+            )
 
     def stepped(self, member: MemberView, output: Output) -> None:
         node_id = member.node_id
@@ -53,9 +55,9 @@ class RecoveringMembers(Invariant):
             return
         if member.role is not Role.FOLLOWER:
             raise self.fail(f"{node_id} is recovering, and is {member.role}")
-        if known != (member.memory_epoch, member.cloned):
-            self._recovering[node_id] = (member.memory_epoch, member.cloned)
-            self._needed[node_id, member.memory_epoch] = self._last_committed(member)
+        if known != (member.amnesia.memory_epoch, member.amnesia.cloned):
+            self._recovering[node_id] = (member.amnesia.memory_epoch, member.amnesia.cloned)
+            self._needed[node_id, member.amnesia.memory_epoch] = self._last_committed(member)
 
     def _last_committed(self, member: MemberView) -> Index:
         return self._committed.last_index(generation_of(member.term))

@@ -9,7 +9,8 @@ from typing import ClassVar, Protocol
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output
-from wraft.core.consensus.progress import PeerProgress
+from wraft.core.consensus.leadership import Leadership
+from wraft.core.consensus.state import Amnesia
 from wraft.core.types import Index, NodeId, Role, Term
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import Message
@@ -61,13 +62,11 @@ class MemberView(Protocol):
     @property
     def config(self) -> Config: ...
     @property
-    def progress(self) -> Mapping[NodeId, PeerProgress]: ...
+    def leadership(self) -> Leadership | None: ...
     @property
     def recovering(self) -> bool: ...
     @property
-    def memory_epoch(self) -> int: ...
-    @property
-    def cloned(self) -> bool: ...
+    def amnesia(self) -> Amnesia: ...
 
 
 Members = Mapping[NodeId, MemberView]

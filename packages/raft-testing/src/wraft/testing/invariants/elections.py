@@ -58,7 +58,7 @@ class VoteStability(Invariant):
     def started(self, member: MemberView, durable: Durable) -> None:
         self._memory[member.node_id] = (member.term, member.voted_for)
         if member.node_id in self._clones:
-            self._clones[member.node_id] = member.cloned
+            self._clones[member.node_id] = member.amnesia.cloned
 
     def cloned(self, durable: Durable) -> None:
         node_id = durable.node_id
@@ -85,7 +85,7 @@ class VoteStability(Invariant):
 
     def _follow_clone(self, clone: MemberView) -> None:
         node_id = clone.node_id
-        if clone.cloned:
+        if clone.amnesia.cloned:
             self._clones[node_id] = True
         elif self._clones[node_id]:
             del self._clones[node_id]

@@ -41,7 +41,7 @@ class _Leadership:
             appended.append((last, leader.now))
         while len(appended) > 2 and leader.now - appended[1][1] > 1.0:
             appended.popleft()
-        for peer, progress in leader.progress.items():
+        for peer, progress in _progress(leader).items():
             sent = self.sent.setdefault(peer, deque())
             if progress.state is not REPLICATE:
                 sent.clear()
@@ -73,7 +73,7 @@ class Promptness(Invariant):
         if leadership is None or leadership.term != member.term:
             leadership = self._leaders[member.node_id] = _Leadership(member.term)
         leadership.follow(member)
-        waiting = [peer for peer in member.progress if _waits(member, member.progress[peer])]
+        waiting = [peer for peer in _progress(member) if _waits(member, _progress(member)[peer])]
         if waiting:
             self._check_delay(leadership, member, waiting)
             self._check_quorum(leadership, member, waiting)
@@ -84,7 +84,7 @@ class Promptness(Invariant):
         limit = leader.config.thrifty_delay if leader.config.thrifty else 0.0
         appended = leadership.appended
         for peer in waiting:
-            index = leader.progress[peer].next_index
+            index = _progress(leader)[peer].next_index
             since = next((time for last, time in appended if last >= index), leader.now)
             if index <= appended[0][0] or leader.now - since > limit - _EPSILON:
                 raise self.fail(
@@ -98,7 +98,7 @@ class Promptness(Invariant):
         last = leader.log.last_index
         served = {
             peer
-            for peer, progress in leader.progress.items()
+            for peer, progress in _progress(leader).items()
             if progress.state is REPLICATE and progress.next_index > last
         }
         limit = leader.now - 2 * leader.config.heartbeat_interval
@@ -114,6 +114,10 @@ class Promptness(Invariant):
 
 def _names(members: Collection[NodeId]) -> str:
     return ", ".join(sorted(members)) or "none"
+
+
+def _progress(member: MemberView) -> dict[NodeId, PeerProgress]:
+    return {} if member.leadership is None else member.leadership.progress
 
 
 def _waits(leader: MemberView, progress: PeerProgress) -> bool:

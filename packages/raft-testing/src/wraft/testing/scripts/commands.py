@@ -12,7 +12,7 @@ import msgspec
 
 from wraft.core.config import Config
 from wraft.core.consensus.effects import CloneDetected, Received
-from wraft.core.types import NodeId, Role
+from wraft.core.types import NodeId
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.messages import Message
 from wraft.testing.scripts import notation
@@ -399,7 +399,8 @@ def applied(script: ScriptContext, arguments: Arguments) -> Lines:
 def progress(script: ScriptContext, arguments: Arguments) -> Lines:
     """``progress a``: what a leader knows about its peers."""
     (member,) = arguments
-    peers = script.cluster.raft(member).progress
+    leadership = script.cluster.raft(member).leadership
+    peers = {} if leadership is None else leadership.progress
     return [f"{peer} {notation.progress(peers[peer])}" for peer in sorted(peers)] or ("nothing",)
 
 
@@ -410,10 +411,9 @@ def timers(script: ScriptContext, arguments: Arguments) -> Lines:
 
 def _timer(script: ScriptContext, member: NodeId) -> str:
     raft = script.cluster.raft(member)
-    leads = raft.role is Role.LEADER
-    deadline = raft.heartbeat_deadline if leads else raft.election_deadline
+    deadline = raft.leadership.heartbeat_deadline if raft.leadership else raft.election_deadline
     left = "never" if deadline == inf else f"in {(deadline - script.cluster.now) * 1000:.0f}ms"
-    return f"{'heartbeat' if leads else 'campaigns'} {left}"
+    return f"{'heartbeat' if raft.leadership else 'campaigns'} {left}"
 
 
 COMMANDS: Final[dict[str, Command]] = {

@@ -81,7 +81,7 @@ class CloneDetection:
         """A member has started; its transport has no peers yet."""
         name = raft.node_id
         self._known_nonces[name] = {}
-        if name in self._detected and not raft.cloned:
+        if name in self._detected and not raft.amnesia.cloned:
             # It crashed before it had stored that it is a clone.
             self._detected.discard(name)
             self._members[name].undetected_clone = True
@@ -92,8 +92,8 @@ class CloneDetection:
     def stepped(self, raft: Raft) -> None:
         """A member has taken a step."""
         name = raft.node_id
-        if raft.cloned:
-            if raft.clone_detected and self._members[name].undetected_clone:
+        if raft.amnesia.cloned:
+            if raft.amnesia.clone_detected and self._members[name].undetected_clone:
                 self._members[name].undetected_clone = False
                 self._record("clone detected by the leader", name)
             self._detected.add(name)
@@ -122,9 +122,9 @@ class CloneDetection:
         """Detect the peer as a clone if it lacks the start that the member was connected to."""
         raft = self._members[peer].raft
         if raft is not None and name in self._known_nonces:
-            known = self._known_nonces[name].get(peer, raft.nonces[-1])
-            self._known_nonces[name][peer] = raft.nonces[-1]
-            if known not in raft.nonces:
+            known = self._known_nonces[name].get(peer, raft.amnesia.nonces[-1])
+            self._known_nonces[name][peer] = raft.amnesia.nonces[-1]
+            if known not in raft.amnesia.nonces:
                 self._detect(peer, "by a peer")
 
     def _is_dangerous(self, name: NodeId, message: Message) -> bool:

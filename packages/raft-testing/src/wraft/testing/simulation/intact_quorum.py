@@ -13,6 +13,7 @@ from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
 
 from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.election import campaigns
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import Index, NodeId, Role, Term
@@ -71,7 +72,7 @@ class IntactQuorum:
             if (voter := self._members[name].raft) is not None
             and voter.log.is_up_to_date(raft.log.last_index, raft.log.last_term)
         ]
-        return raft.campaigns() and is_quorum(raft.configuration, voters)
+        return campaigns(raft) and is_quorum(raft.configuration, voters)
 
     def _intact(self) -> set[NodeId]:
         intact = {

@@ -17,10 +17,70 @@ the new epoch counts normally, because all entries up to the goal are committed.
 """
 
 from wraft.core.consensus.faults import clones
+from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendReply, Recovered, SnapshotReply
+from wraft.core.wire.records import Incarnation
+
+
+def on_start(raft: RaftState, incarnation: Incarnation) -> None:
+    """Start with what the journal says about its own completeness.
+
+    A cluster's only member recovers at once, because nobody else has its lost entries. Its
+    journal must prove that it is the only one: a lost entry could have added members. A member
+    that never had a configuration has acknowledged nothing, so it has lost nothing.
+    """
+    raft.amnesia.memory_epoch = incarnation.memory_epoch
+    raft.amnesia.start = incarnation.start
+    raft.amnesia.nonces = incarnation.nonces
+    raft.amnesia.cloned = incarnation.cloned
+    raft.amnesia.newest_configuration = incarnation.configuration_index
+    is_latest = raft.configuration_index == incarnation.configuration_index
+    knows_all = is_latest and not incarnation.cloned
+    is_alone = knows_all and raft.configuration.members == {raft.node_id}
+    is_new = knows_all and raft.configuration_index == 0
+    raft.amnesia.recovered_alone = incarnation.recovering and is_alone
+    raft.recovering = incarnation.recovering and not (is_alone or is_new)
+    raft.pending_writes.configuration_index = raft.configuration_index
+    raft.skips.exhausted_before = incarnation.exhausted_at
+    raft.pending_writes.hard_state = incarnation.recovering or incarnation.exhausted_at > 0
+
+
+def own_incarnation(raft: RaftState) -> Incarnation:
+    """Return the incarnation for the journal.
+
+    A recovering member keeps the highest configuration index that it ever had, because the
+    entry itself may be lost.
+    """
+    index = raft.configuration_index
+    if raft.recovering:
+        index = max(index, raft.amnesia.newest_configuration)
+    return Incarnation(
+        raft.amnesia.memory_epoch,
+        raft.recovering,
+        index,
+        raft.amnesia.start,
+        nonces=raft.amnesia.nonces,
+        cloned=raft.amnesia.cloned,
+        exhausted_at=raft.skips.exhausted_at,
+    )
+
+
+def reply_fields(raft: RaftState) -> tuple[int, bool, bool]:
+    """Return the last fields of each reply to a leader."""
+    return raft.amnesia.memory_epoch, raft.recovering, raft.amnesia.cloned
+
+
+def recovery_warning(raft: RaftState) -> str:
+    """Return what to log about a member whose storage may have lost records, after its id."""
+    effect = (
+        "it is the only member, so it continues with what is stored"
+        if raft.amnesia.recovered_alone
+        else "it does not vote until a leader has sent it what is missing"
+    )
+    return f"was not shut down cleanly and may have lost its newest records: {effect}"
 
 
 def on_recovered(raft: RaftState, leader: NodeId, message: Recovered) -> None:
@@ -28,12 +88,31 @@ def on_recovered(raft: RaftState, leader: NodeId, message: Recovered) -> None:
 
     A clone may have voted for this leader before, so it counts as its vote in this term.
     """
-    if raft.recovering and message.memory_epoch == raft.memory_epoch:
-        if raft.cloned and raft.voted_for is None:
+    if raft.recovering and message.memory_epoch == raft.amnesia.memory_epoch:
+        if raft.amnesia.cloned and raft.voted_for is None:
             raft.voted_for = leader
-        raft.recovering = raft.cloned = False
-        raft.known_index = raft.log.last_index
+        raft.recovering = raft.amnesia.cloned = False
+        raft.skips.known_index = raft.log.last_index
         raft.pending_writes.hard_state = True
+
+
+# --- peers that recover ---------------------------------------------------------------------------
+
+
+def note_recovering(raft: RaftState, peer: NodeId, *, recovering: bool) -> None:
+    """Store what ``peer`` said about itself."""
+    if recovering:
+        raft.amnesia.recovering_members.add(peer)
+    else:
+        raft.amnesia.recovering_members.discard(peer)
+        raft.amnesia.clones.discard(peer)
+
+
+def known_recovering(raft: RaftState) -> frozenset[NodeId]:
+    """Return the members that are known to recover. A follower knows only of itself."""
+    peers = raft.amnesia.recovering_members if raft.leader in (None, raft.node_id) else ()
+    own = (raft.node_id,) if raft.recovering else ()
+    return raft.configuration.members.intersection(peers).union(own)
 
 
 # --- the leader's part --------------------------------------------------------------------------
@@ -43,7 +122,7 @@ def was_alone(raft: RaftState) -> bool:
     """Whether the entry that adds members to a cluster of one is not durable yet.
 
     Messages to the new members wait for it. After a crash the journal must show that there are
-    others, or this member would recover alone (``RecoveryState.restore_incarnation``).
+    others, or this member would recover alone (``on_start``).
     """
     return (
         raft.configuration_index > raft.pending_writes.durable_index
@@ -52,14 +131,18 @@ def was_alone(raft: RaftState) -> bool:
     )
 
 
-def set_goal(raft: RaftState, peer: NodeId, progress: PeerProgress) -> None:
+def set_goal(raft: RaftState, leadership: Leadership, peer: NodeId, progress: PeerProgress) -> None:
     """Set what ``peer`` must have before it votes, if it turns out to recover."""
-    progress.memory_epoch = raft.memory_epochs.get(peer, 0)
-    progress.goal = max(raft.commit_index, raft.term_start)
+    progress.memory_epoch = raft.amnesia.memory_epochs.get(peer, 0)
+    progress.goal = max(raft.commit_index, leadership.term_start)
 
 
 def check_epoch(
-    raft: RaftState, peer: NodeId, progress: PeerProgress, message: AppendReply | SnapshotReply
+    raft: RaftState,
+    leadership: Leadership,
+    peer: NodeId,
+    progress: PeerProgress,
+    message: AppendReply | SnapshotReply,
 ) -> bool:
     """Note the memory epoch of a peer. Returns False if the reply is of an earlier one.
 
@@ -68,16 +151,17 @@ def check_epoch(
     if message.memory_epoch < progress.memory_epoch:
         clones.send_epoch(raft, peer, progress)
         return False
-    if message.memory_epoch > progress.memory_epoch or (message.cloned and peer not in raft.clones):
-        raft.memory_epochs[peer] = message.memory_epoch
+    is_new_clone = message.cloned and peer not in raft.amnesia.clones
+    if message.memory_epoch > progress.memory_epoch or is_new_clone:
+        raft.amnesia.memory_epochs[peer] = message.memory_epoch
         last = max(raft.log.last_index, raft.log.first_index)
         progress.reset(min(progress.next_index, last))
-        set_goal(raft, peer, progress)
+        set_goal(raft, leadership, peer, progress)
         if message.cloned:
             clones.append_goal(raft, progress)
-    raft.note_recovering(peer, recovering=message.recovering)
+    note_recovering(raft, peer, recovering=message.recovering)
     if message.cloned:
-        raft.clones.add(peer)
+        raft.amnesia.clones.add(peer)
     return True
 
 

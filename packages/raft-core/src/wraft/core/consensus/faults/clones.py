@@ -37,22 +37,24 @@ def on_clone_detected(raft: RaftState, *, known_epoch: int = -1) -> None:
 
     :param known_epoch: a memory epoch of this member that a leader knows
     """
-    if raft.cloned and raft.clone_detected and known_epoch < raft.memory_epoch:
+    amnesia = raft.amnesia
+    if amnesia.cloned and amnesia.clone_detected and known_epoch < amnesia.memory_epoch:
         return
     raft.sends.clear()  # These messages ignore what is lost.
-    raft.cloned = raft.clone_detected = raft.recovering = True
-    raft.recovered_alone = False
-    raft.exhausted_at = raft.exhausted_before = 0  # The original may have applied that entry.
+    amnesia.cloned = amnesia.clone_detected = raft.recovering = True
+    amnesia.recovered_alone = False
+    # The original may have applied that entry.
+    raft.skips.exhausted_at = raft.skips.exhausted_before = 0
     # The epoch must be higher than the original's, or its messages would be ignored. And it must
     # differ from that of another clone, or a leader would count entries that only that one has.
-    random = int(raft.nonces[-1][:_NONCE_DIGITS], 16) if raft.nonces else 0
-    raft.memory_epoch = max(raft.memory_epoch, raft.start, known_epoch) + 1 + random
+    random = int(amnesia.nonces[-1][:_NONCE_DIGITS], 16) if amnesia.nonces else 0
+    amnesia.memory_epoch = max(amnesia.memory_epoch, amnesia.start, known_epoch) + 1 + random
     raft.pending_writes.hard_state = True
     if raft.role is not FOLLOWER:
         raft.become_follower(raft.term, None)
 
 
-def on_acknowledged(raft: RaftState, message: Acknowledged) -> None:
+def on_acknowledged(raft: RaftState, _leader: NodeId, message: Acknowledged) -> None:
     """Check whether this member has what it acknowledged to the leader in this term.
 
     No leader removes an entry of its own term, so a missing one means that this journal is an older
@@ -60,7 +62,7 @@ def on_acknowledged(raft: RaftState, message: Acknowledged) -> None:
     the leader ask, the entry is present.
     """
     log = raft.log
-    if message.memory_epoch > raft.memory_epoch:
+    if message.memory_epoch > raft.amnesia.memory_epoch:
         on_clone_detected(raft, known_epoch=message.memory_epoch)
     elif message.index > log.base_index and log.term_at(message.index) != message.entry_term:
         on_clone_detected(raft)
@@ -77,7 +79,7 @@ def append_goal(raft: RaftState, progress: PeerProgress) -> None:
 
 def is_goal_committed(raft: RaftState, peer: NodeId, progress: PeerProgress) -> bool:
     """Whether a majority of others has the goal of a clone. Always True for other peers."""
-    return peer not in raft.clones or raft.commit_index >= progress.goal
+    return peer not in raft.amnesia.clones or raft.commit_index >= progress.goal
 
 
 def check_refusal(

@@ -53,6 +53,8 @@ receives the SKIP. It also returns to its last snapshot, or stops applying if th
 from collections.abc import Collection
 
 from wraft.core.consensus.effects import ApplyFailed
+from wraft.core.consensus.leadership import Leadership
+from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import Index, NodeId, RequestId
 from wraft.core.wire.entries import HOLD, SKIP, Entry, EntryKind, name_entry, named_entry
@@ -72,11 +74,45 @@ def on_apply_failed(raft: RaftState, item: ApplyFailed) -> None:
     raft.applied_index = item.applied_index
     # It says that it is exhausted only if it has never applied the entry.
     index = item.applied_index + 1
-    is_new = index > raft.known_index and not raft.recovering
-    if item.exhausted and (is_new or index == raft.exhausted_before):
-        raft.exhausted_at = index
+    is_new = index > raft.skips.known_index and not raft.recovering
+    if item.exhausted and (is_new or index == raft.skips.exhausted_before):
+        raft.skips.exhausted_at = index
         raft.pending_writes.hard_state = True
-    raft.reconsider = True
+    raft.reconsider_members()
+
+
+def may_lead(raft: RaftState, peer: NodeId) -> bool:
+    """Whether a peer can apply all entries, as far as this member knows."""
+    header = raft.headers.get(peer)
+    if header is None:
+        return True
+    return header.can_apply and header.state_version >= raft.configuration.state_version
+
+
+def sees_able_voter(raft: RaftState) -> bool:
+    """Whether another voter is connected that can apply all entries."""
+    return any(may_lead(raft, peer) for peer in raft.configuration.all_voters & raft.connected)
+
+
+def may_campaign(raft: RaftState) -> bool:
+    """Whether a voter that cannot apply the log may start an election.
+
+    It may if another one that can is connected, or if all can skip an entry together.
+    """
+    return sees_able_voter(raft) or bool(exhausted_voters(raft))
+
+
+def lets_others_campaign(raft: RaftState) -> bool:
+    """At an election timeout: return whether this voter waits for another one.
+
+    One that cannot apply the log does so once, because one that can may win meanwhile.
+    """
+    if raft.can_apply or raft.has_waited:
+        return False
+    raft.become_follower(raft.term, None)
+    raft.has_waited = True
+    raft.reset_election_timer()
+    return True
 
 
 def outdated_members(raft: RaftState) -> frozenset[NodeId]:
@@ -84,7 +120,7 @@ def outdated_members(raft: RaftState) -> frozenset[NodeId]:
     return frozenset(
         member
         for member in raft.configuration.members
-        if not (raft.can_apply if member == raft.node_id else raft.may_lead(member))
+        if not (raft.can_apply if member == raft.node_id else may_lead(raft, member))
     )
 
 
@@ -124,7 +160,29 @@ def refuse_too_new(raft: RaftState, request: RequestId) -> Answer:
 # --- skipped entries: the leader's part -----------------------------------------------------------
 
 
-def advance_skip(raft: RaftState, exhausted: dict[NodeId, Index]) -> None:
+def exhausted_voters(raft: RaftState) -> dict[NodeId, Index]:
+    """Return where each voter is exhausted.
+
+    Those are all voters since this member's entry. Empty if one is away or not exhausted.
+    """
+    if not raft.skips.exhausted_at:
+        return {}
+    found = {raft.node_id: raft.skips.exhausted_at}
+    for peer in voters_since(raft, raft.skips.exhausted_at) - {raft.node_id}:
+        found[peer] = raft.headers.get(peer, NO_HEADER).exhausted_at
+        if peer not in raft.connected or not found[peer]:
+            return {}
+    return found
+
+
+def voters_since(raft: RaftState, index: Index) -> frozenset[NodeId]:
+    """Return all that were voters at entry ``index`` or later. It must not be compacted."""
+    first = max(start for start, _ in raft.configurations if start <= index)
+    since = [each.all_voters for start, each in raft.configurations if start >= first]
+    return frozenset().union(*since)
+
+
+def advance_skip(raft: RaftState, leadership: Leadership, exhausted: dict[NodeId, Index]) -> None:
     """Take the next step to skip the last entry at which a voter is exhausted.
 
     If others are exhausted at earlier entries, they may not know yet that these are skipped, and
@@ -132,40 +190,40 @@ def advance_skip(raft: RaftState, exhausted: dict[NodeId, Index]) -> None:
 
     :param exhausted: where each voter is exhausted
     """
-    if exhausted != raft.exhausted:
-        raft.exhausted, raft.exhausted_since = exhausted, raft.now
+    if exhausted != leadership.exhausted:
+        leadership.exhausted, leadership.exhausted_since = exhausted, raft.now
     index = max(exhausted.values())
-    waits = raft.now < raft.exhausted_since + raft.config.election_timeout
+    waits = raft.now < leadership.exhausted_since + raft.config.election_timeout
     if waits and min(exhausted.values()) < index:
         return
-    last = raft.skip_entries[-1] if raft.skip_entries else None
-    if last is None or last.term != raft.term or last.index <= raft.last_skip:
-        _hold(raft, index)
+    last = raft.skips.entries[-1] if raft.skips.entries else None
+    if last is None or last.term != raft.term or last.index <= raft.skips.last_skip:
+        _hold(raft, leadership, index)
     elif last.kind == SKIP:
         return  # It is not committed yet.
     elif named_entry(last) != index:
-        _hold(raft, index)
+        _hold(raft, leadership, index)
     elif (
-        raft.holders >= raft.voters_since(index) - {raft.node_id}
+        leadership.holders >= voters_since(raft, index) - {raft.node_id}
         and raft.pending_writes.durable_index >= last.index
     ):
-        _append(raft, SKIP, index)
+        _append(raft, leadership, SKIP, index)
 
 
-def _hold(raft: RaftState, index: Index) -> None:
-    raft.holders.clear()
-    _append(raft, HOLD, index)
+def _hold(raft: RaftState, leadership: Leadership, index: Index) -> None:
+    leadership.holders.clear()
+    _append(raft, leadership, HOLD, index)
 
 
-def _append(raft: RaftState, kind: EntryKind, index: Index) -> None:
+def _append(raft: RaftState, leadership: Leadership, kind: EntryKind, index: Index) -> None:
     data = name_entry(index)
-    raft.uncommitted_bytes += len(data)
+    leadership.uncommitted_bytes += len(data)
     raft.append((Entry(raft.log.last_index + 1, raft.term, kind, data),))
 
 
-def on_held(raft: RaftState, sender: NodeId, message: AppendReply) -> None:
+def on_held(raft: RaftState, leadership: Leadership, sender: NodeId, message: AppendReply) -> None:
     """Note that an exhausted voter has the HOLD, if this reply shows it."""
-    last = raft.skip_entries[-1] if raft.skip_entries else None
+    last = raft.skips.entries[-1] if raft.skips.entries else None
     if (
         last is not None
         and last.term == raft.term
@@ -173,8 +231,8 @@ def on_held(raft: RaftState, sender: NodeId, message: AppendReply) -> None:
         and message.match_index >= last.index
         and message.exhausted_at <= named_entry(last)
     ):
-        raft.holders.add(sender)
-        raft.reconsider = True
+        leadership.holders.add(sender)
+        leadership.reconsider = True
 
 
 # --- skipped entries: every member's part ---------------------------------------------------------
@@ -188,28 +246,29 @@ def next_to_apply(raft: RaftState, limit: Index) -> tuple[Index, Collection[Inde
     :param limit: all entries up to here are committed and durable
     """
     start = 0 if raft.snapshot is None else raft.snapshot.index
-    entries = [entry for entry in raft.skip_entries if entry.index > start]
+    entries = [entry for entry in raft.skips.entries if entry.index > start]
     skips = [entry for entry in entries if entry.kind == SKIP and entry.index <= limit]
     skipped = {named_entry(entry) for entry in skips}
-    new = [named_entry(entry) for entry in skips if entry.index > raft.last_skip]
+    new = [named_entry(entry) for entry in skips if entry.index > raft.skips.last_skip]
     if new:
-        raft.last_skip = skips[-1].index
+        raft.skips.last_skip = skips[-1].index
         if not raft.can_apply or min(new) <= raft.applied_index:
             raft.can_apply = True
-            raft.known_index = max(raft.known_index, raft.applied_index)
-            raft.exhausted_at = raft.exhausted_before = raft.applied_index = 0
-            raft.count_uncommitted()
+            raft.skips.known_index = max(raft.skips.known_index, raft.applied_index)
+            raft.skips.exhausted_at = raft.skips.exhausted_before = raft.applied_index = 0
+            if raft.leadership is not None:
+                raft.leadership.uncommitted_bytes = raft.unapplied_bytes()
     term = raft.log.term_at(limit) or 0
     holds = [entry for entry in entries if entry.kind == HOLD]
     newest = max((entry.index for entry in holds if entry.index <= limit), default=0)
     held = {named_entry(hold) for hold in holds if hold.index >= newest and hold.term >= term}
     if not raft.pending_writes.durable_write:
-        held.add(raft.exhausted_before)  # The journal still says that it was never applied.
+        held.add(raft.skips.exhausted_before)  # The journal still says that it was never applied.
     start = max(start, raft.applied_index)
     return min([limit, *(index - 1 for index in held - skipped if index > start)]), skipped
 
 
-def commit_index_for(raft: RaftState, peer: NodeId) -> Index:
+def commit_index_for(raft: RaftState, peer: NodeId, progress: PeerProgress) -> Index:
     """Return the commit index that a leader tells a peer.
 
     A learner may apply only what the leader has applied. And it must have a HOLD or SKIP before it
@@ -217,10 +276,10 @@ def commit_index_for(raft: RaftState, peer: NodeId) -> Index:
     """
     if peer not in raft.configuration.learners:
         return raft.commit_index
-    match_index = raft.progress[peer].match_index
+    match_index = progress.match_index
     if match_index < raft.log.base_index:
         return 0
-    missing = [named_entry(entry) for entry in raft.skip_entries if entry.index > match_index]
+    missing = [named_entry(entry) for entry in raft.skips.entries if entry.index > match_index]
     return min([raft.commit_index, raft.applied_index, *(index - 1 for index in missing)])
 
 
@@ -229,4 +288,11 @@ def last_skip_until(raft: RaftState, index: Index) -> Index:
 
     A snapshot replaces the log up to there.
     """
-    return max((entry.index for entry in raft.skip_entries if entry.index <= index), default=0)
+    return max((entry.index for entry in raft.skips.entries if entry.index <= index), default=0)
+
+
+def on_compacted(raft: RaftState) -> None:
+    """Forget each HOLD and SKIP that is no longer in the log."""
+    raft.skips.entries = [
+        entry for entry in raft.skips.entries if entry.index > raft.log.base_index
+    ]

@@ -33,6 +33,7 @@ from msgspec.structs import replace
 from wraft.core.config import PROCESS
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.faults.state_versions import outdated_members
+from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.membership.other_clusters import is_welcome, own_header
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId, name_of
@@ -41,7 +42,9 @@ from wraft.core.wire.messages import NO_HEADER, Header
 # --- what the leader observes of its peers --------------------------------------------------------
 
 
-def next_configuration(raft: RaftState, caught_up: Sequence[NodeId]) -> Configuration | None:
+def next_configuration(
+    raft: RaftState, leadership: Leadership, caught_up: Sequence[NodeId]
+) -> Configuration | None:
     """Return the configuration that this leader should append now by itself, or None.
 
     :param caught_up: the learners that can become voters
@@ -51,14 +54,20 @@ def next_configuration(raft: RaftState, caught_up: Sequence[NodeId]) -> Configur
     # One that cannot apply the log could not lead.
     ready = raft.connected.intersection(caught_up) - outdated_members(raft)
     disconnected = configuration.all_voters - raft.connected - {raft.node_id}
-    lost = [voter for voter in disconnected if _is_silent(raft, voter, config.replacement_timeout)]
+    lost = [
+        voter
+        for voter in disconnected
+        if _is_silent(raft, leadership, voter, config.replacement_timeout)
+    ]
     gone = [voter for voter in disconnected if voter in lost or _is_closed(raft, voter)]
     if gone:
         successors = _with_own_names(raft, ready)
         present = set(configuration.voters) - disconnected
         changed = (
             next_replacement(configuration, caught_up=successors, lost=lost)
-            or next_substitution(configuration, caught_up=_candidates(raft, ready), lost=gone)
+            or next_substitution(
+                configuration, caught_up=_candidates(raft, leadership, ready), lost=gone
+            )
             or next_reduction(
                 configuration,
                 present=present,
@@ -73,15 +82,21 @@ def next_configuration(raft: RaftState, caught_up: Sequence[NodeId]) -> Configur
     return next_growth(
         configuration,
         connected=[peer for peer in new if is_welcome(raft, peer, own)],
-        caught_up=_candidates(raft, may_vote),
-        absent=[learner for learner in configuration.learners if _is_absent(raft, learner, own)],
+        caught_up=_candidates(raft, leadership, may_vote),
+        absent=[
+            learner
+            for learner in configuration.learners
+            if _is_absent(raft, leadership, learner, own)
+        ],
         target_size=target_size,
         max_members=config.max_members,
         disconnected=disconnected,
-    ) or _next_exchange(raft, ready)
+    ) or _next_exchange(raft, leadership, ready)
 
 
-def _next_exchange(raft: RaftState, ready: Iterable[NodeId]) -> Configuration | None:
+def _next_exchange(
+    raft: RaftState, leadership: Leadership, ready: Iterable[NodeId]
+) -> Configuration | None:
     """Return the configuration with a more suitable voter, or None."""
     voters = raft.configuration.voters
     lowest = min(_priority(raft, voter) for voter in voters)
@@ -91,9 +106,9 @@ def _next_exchange(raft: RaftState, ready: Iterable[NodeId]) -> Configuration | 
         for learner in ready
         if _priority(raft, learner) > lowest and raft.connected_since[learner] <= limit
     ]
-    if not better or not _all_are_here(raft):
+    if not better or not _all_are_here(raft, leadership):
         return None
-    stable = [*_best_first(raft, voters), *_candidates(raft, better)]
+    stable = [*_best_first(raft, voters), *_candidates(raft, leadership, better)]
     priorities = {member: _priority(raft, member) for member in stable}
     return next_exchange(raft.configuration, stable=stable, priorities=priorities)
 
@@ -107,19 +122,21 @@ def _is_closed(raft: RaftState, voter: NodeId) -> bool:
     return _priority(raft, voter) < PROCESS and voter not in raft.configuration.chosen
 
 
-def _all_are_here(raft: RaftState) -> bool:
+def _all_are_here(raft: RaftState, leadership: Leadership) -> bool:
     """Whether each voter could vote now: it was heard lately, and does not recover."""
     others = set(raft.configuration.voters) - {raft.node_id}
     return (
         others <= raft.connected
-        and not others.intersection(raft.recovering_members)
-        and not any(_is_silent(raft, voter, raft.config.election_timeout) for voter in others)
+        and not others.intersection(raft.amnesia.recovering_members)
+        and not any(
+            _is_silent(raft, leadership, voter, raft.config.election_timeout) for voter in others
+        )
     )
 
 
-def _candidates(raft: RaftState, ready: Iterable[NodeId]) -> list[NodeId]:
+def _candidates(raft: RaftState, leadership: Leadership, ready: Iterable[NodeId]) -> list[NodeId]:
     """Return the learners that the leader may make voters, the best first."""
-    return [one for one in _best_first(raft, ready) if not _may_be_successor(raft, one)]
+    return [one for one in _best_first(raft, ready) if not _may_be_successor(raft, leadership, one)]
 
 
 def _best_first(raft: RaftState, members: Iterable[NodeId]) -> list[NodeId]:
@@ -148,11 +165,11 @@ def _with_own_names(raft: RaftState, learners: Iterable[NodeId]) -> list[NodeId]
     return [learner for learner in learners if name_of(learner) not in names]
 
 
-def _is_silent(raft: RaftState, member: NodeId, seconds: float) -> bool:
-    return raft.now - raft.progress[member].last_heard > seconds
+def _is_silent(raft: RaftState, leadership: Leadership, member: NodeId, seconds: float) -> bool:
+    return raft.now - leadership.progress[member].last_heard > seconds
 
 
-def _may_be_successor(raft: RaftState, learner: NodeId) -> bool:
+def _may_be_successor(raft: RaftState, leadership: Leadership, learner: NodeId) -> bool:
     """Whether another member may have lost its storage and returned as this learner.
 
     Then the learner waits for its place: as a further voter it could not replace the lost one. If
@@ -165,20 +182,20 @@ def _may_be_successor(raft: RaftState, learner: NodeId) -> bool:
     joined = next(index for index, known in raft.configurations if learner in known.members)
     others = {
         peer: progress.match_index < joined
-        for peer, progress in raft.progress.items()
+        for peer, progress in leadership.progress.items()
         if peer != learner and name_of(peer) == name
     }
     running = {peer for peer, may_be_gone in others.items() if not may_be_gone}
     return any(others.values()) and not running & raft.configuration.all_voters
 
 
-def _is_absent(raft: RaftState, learner: NodeId, own: Header) -> bool:
+def _is_absent(raft: RaftState, leadership: Leadership, learner: NodeId, own: Header) -> bool:
     """Whether to drop a learner: it is gone, or of another cluster."""
     if learner in raft.connected:
         return not is_welcome(raft, learner, own)
     returned = name_of(learner) and name_of(learner) in map(name_of, raft.connected)
     timeout = raft.config.replacement_timeout if returned else raft.config.learner_timeout
-    return _is_silent(raft, learner, timeout)
+    return _is_silent(raft, leadership, learner, timeout)
 
 
 # --- the next configuration, by each rule ---------------------------------------------------------

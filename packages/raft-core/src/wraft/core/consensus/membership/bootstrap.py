@@ -32,6 +32,8 @@ be started with this option. A leader adds all others by itself. It also adds se
 started with this option later, if they can reach any member of the cluster.
 """
 
+from collections.abc import Mapping
+
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.faults.state_versions import version_of
 from wraft.core.consensus.quorum import Vote
@@ -41,12 +43,25 @@ from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import RequestVote
 
 
+def pending_bootstrap(raft: RaftState) -> ExpectedBootstrap | None:
+    """Return the cluster that this member may start with others, or None.
+
+    It may start none if it has a cluster, or is connected to a member of one: the leader there
+    will add it.
+    """
+    expected = raft.expected_bootstrap
+    if expected is None or raft.leader is not None or raft.log.last_index > 0:
+        return None
+    peers = raft.headers.keys() & raft.connected
+    return None if any(raft.headers[peer].cluster for peer in peers) else expected
+
+
 def may_vote(raft: RaftState, sender: NodeId, message: RequestVote) -> bool:
     """Whether this member may vote for a candidate that starts a cluster.
 
     Only if it expects the same number of servers. The comparison of the logs does the rest.
     """
-    expected = raft.pending_bootstrap()
+    expected = pending_bootstrap(raft)
     if expected is None:
         return False
     if message.bootstrap_expect == expected.count:
@@ -60,12 +75,13 @@ def may_vote(raft: RaftState, sender: NodeId, message: RequestVote) -> bool:
     return False
 
 
-def election_result(raft: RaftState, expected: ExpectedBootstrap) -> Vote:
+def election_result(
+    raft: RaftState, expected: ExpectedBootstrap, votes: Mapping[NodeId, bool]
+) -> Vote:
     """Return the result of an election without a configuration. All voters must agree.
 
     The voters are chosen when enough have granted a pre-vote.
     """
-    votes = raft.votes
     if raft.role is Role.CANDIDATE:
         if any(votes.get(voter) is False for voter in expected.voters):
             return Vote.LOST
@@ -81,14 +97,14 @@ def election_result(raft: RaftState, expected: ExpectedBootstrap) -> Vote:
 
 def missing_members(raft: RaftState) -> int | None:
     """Return for how many more members this one waits to start a cluster; None if it does not."""
-    expected = raft.pending_bootstrap()
+    expected = pending_bootstrap(raft)
     if expected is None:
         return None
     return max(expected.count - 1 - len(expected.waiting & raft.connected), 0)
 
 
 def start_cluster(raft: RaftState, expected: ExpectedBootstrap) -> None:
-    """Append the first configuration. Only the new leader may call this."""
+    """Append the first configuration. Only the winner of the election may call this."""
     version = min(version_of(raft, voter) for voter in expected.voters)
     voters = tuple(sorted(expected.voters))
     first = Configuration(voters, cluster=expected.cluster, state_version=version)

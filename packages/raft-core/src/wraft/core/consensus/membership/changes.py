@@ -13,7 +13,7 @@ from wraft.core.consensus import transfer
 from wraft.core.consensus.configuration import MAX_CHOSEN, Configuration, encode_configuration
 from wraft.core.consensus.faults import amnesia, state_versions
 from wraft.core.consensus.faults.state_versions import common_version, why_no_upgrade
-from wraft.core.consensus.leadership import CatchUpRound, PendingChange
+from wraft.core.consensus.leadership import CatchUpRound, Leadership, PendingChange
 from wraft.core.consensus.membership.automatic import next_configuration
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.quorum import majority_value
@@ -34,12 +34,14 @@ from wraft.core.wire.messages import (
 # --- changes that a client requests -------------------------------------------------------------
 
 
-def on_change(raft: RaftState, origin: NodeId, request: ForwardedChange) -> None:
-    """Start the change, or reply why not. Only a leader may call this.
+def on_change(
+    raft: RaftState, leadership: Leadership, origin: NodeId, request: ForwardedChange
+) -> None:
+    """Start the change, or reply why not.
 
     :param origin: the member that forwards the request; "" is this member
     """
-    change = raft.change
+    change = leadership.change
     if change is not None and change.request.name == request.name:
         change.origin, change.request = origin, request
         return
@@ -50,8 +52,13 @@ def on_change(raft: RaftState, origin: NodeId, request: ForwardedChange) -> None
     ):
         _reply(raft, origin, request, STALE, _why_stale(raft, request))
         return
-    settled = raft.commit_index >= max(raft.term_start, raft.configuration_index)
-    if change is not None or not settled or configuration.is_joint or raft.transfer is not None:
+    settled = raft.commit_index >= max(leadership.term_start, raft.configuration_index)
+    if (
+        change is not None
+        or not settled
+        or configuration.is_joint
+        or leadership.transfer is not None
+    ):
         reason = "another change or a transfer is in progress, or the term has just started"
         _reply(raft, origin, request, TRY_AGAIN, reason)
         return
@@ -61,8 +68,8 @@ def on_change(raft: RaftState, origin: NodeId, request: ForwardedChange) -> None
     if impossible is not None:
         _reply(raft, origin, request, REFUSED, impossible)
         return
-    raft.change = PendingChange(origin, request, raft.now + raft.config.catch_up_timeout)
-    _advance_change(raft, raft.change)
+    leadership.change = PendingChange(origin, request, raft.now + raft.config.catch_up_timeout)
+    _advance_change(raft, leadership, leadership.change)
 
 
 def _why_stale(raft: RaftState, request: ForwardedChange) -> str:
@@ -94,13 +101,17 @@ def _reply(
 
 
 def _finish_change(
-    raft: RaftState, change: PendingChange, status: OperationStatus, reason: str = ""
+    raft: RaftState,
+    leadership: Leadership,
+    change: PendingChange,
+    status: OperationStatus,
+    reason: str = "",
 ) -> None:
-    raft.change = None
+    leadership.change = None
     _reply(raft, change.origin, change.request, status, reason)
 
 
-def _advance_change(raft: RaftState, change: PendingChange) -> None:
+def _advance_change(raft: RaftState, leadership: Leadership, change: PendingChange) -> None:
     """Take the next step of a change. All configurations in the log must be committed."""
     name = change.request.name
     configuration = raft.configuration
@@ -109,30 +120,30 @@ def _advance_change(raft: RaftState, change: PendingChange) -> None:
         version = max(configuration.state_version, common_version(raft))
         target = replace(target, state_version=version)
     if replace(target, change=configuration.change) == configuration:
-        _finish_change(raft, change, DONE)
+        _finish_change(raft, leadership, change, DONE)
         return
-    ready = {*configuration.voters, *caught_up(raft)}
+    ready = {*configuration.voters, *caught_up(raft, leadership)}
     behind = sorted(set(target.voters) - ready)
     if not behind:
-        silent = _missing_voters(raft, target)
+        silent = _missing_voters(raft, leadership, target)
         if silent:
             reason = f"the new voters would have no majority: {silent} cannot be reached"
-            _finish_change(raft, change, REFUSED, reason)
+            _finish_change(raft, leadership, change, REFUSED, reason)
         else:
-            append(raft, configuration.first_step_to(target))
+            append(raft, leadership, configuration.first_step_to(target))
     elif raft.now >= change.deadline:
         reason = (
             f"{', '.join(behind)} did not catch up within {raft.config.catch_up_timeout:g} s; "
             "the voters are unchanged"
         )
-        _finish_change(raft, change, REFUSED, reason)
+        _finish_change(raft, leadership, change, REFUSED, reason)
     elif not configuration.members.issuperset(behind):
         learners = {*configuration.learners, *behind}
         target = configuration.with_members(configuration.voters, learners)
-        append(raft, replace(target, change=name))
+        append(raft, leadership, replace(target, change=name))
 
 
-def _missing_voters(raft: RaftState, target: Configuration) -> str:
+def _missing_voters(raft: RaftState, leadership: Leadership, target: Configuration) -> str:
     """Return the new voters that were not heard lately, or "" if the others are a majority.
 
     A recovering member counts as missing: if this leader failed, it could not vote.
@@ -140,9 +151,9 @@ def _missing_voters(raft: RaftState, target: Configuration) -> str:
     limit = raft.now - raft.config.election_timeout - raft.idle_extension()
 
     def heard(member: NodeId) -> float:
-        if member in raft.recovering_members:
+        if member in raft.amnesia.recovering_members:
             return limit
-        return raft.now if member == raft.node_id else raft.progress[member].last_heard
+        return raft.now if member == raft.node_id else leadership.progress[member].last_heard
 
     if majority_value(target.voters, heard) > limit:
         return ""
@@ -152,37 +163,37 @@ def _missing_voters(raft: RaftState, target: Configuration) -> str:
 # --- changes that the leader makes itself -------------------------------------------------------
 
 
-def reconfigure(raft: RaftState) -> None:
+def reconfigure(raft: RaftState, leadership: Leadership) -> None:
     """Take the next step of a change, if the last one is committed.
 
     In this order: leave a joint configuration, advance a requested change, hand over if this member
     should not lead, replace lost voters, grow, or raise the version of the state.
     """
-    _update_rounds(raft)
-    if raft.commit_index < max(raft.term_start, raft.configuration_index):
+    _update_rounds(raft, leadership)
+    if raft.commit_index < max(leadership.term_start, raft.configuration_index):
         return
     configuration = raft.configuration
     if configuration.is_joint:
-        append(raft, configuration.leave_joint())
+        append(raft, leadership, configuration.leave_joint())
         return
-    if raft.change is not None and raft.can_apply:
-        _advance_change(raft, raft.change)
-        if raft.change is not None:
+    if leadership.change is not None and raft.can_apply:
+        _advance_change(raft, leadership, leadership.change)
+        if leadership.change is not None:
             return
     if transfer.should_hand_over(raft):
-        exhausted = raft.exhausted_voters()
+        exhausted = state_versions.exhausted_voters(raft)
         if exhausted:
-            state_versions.advance_skip(raft, exhausted)
+            state_versions.advance_skip(raft, leadership, exhausted)
         else:
-            transfer.hand_over(raft)
-    elif raft.transfer is None:
-        grown = next_configuration(raft, caught_up(raft))
+            transfer.hand_over(raft, leadership)
+    elif leadership.transfer is None:
+        grown = next_configuration(raft, leadership, caught_up(raft, leadership))
         if grown is not None:
-            append(raft, grown)
-        _raise_state_version(raft)
+            append(raft, leadership, grown)
+        _raise_state_version(raft, leadership)
 
 
-def _raise_state_version(raft: RaftState) -> None:
+def _raise_state_version(raft: RaftState, leadership: Leadership) -> None:
     configuration = raft.configuration
     if (
         configuration.state_version < raft.state_version
@@ -191,31 +202,31 @@ def _raise_state_version(raft: RaftState) -> None:
     ):
         version = common_version(raft)
         if version > configuration.state_version:
-            append(raft, replace(configuration, state_version=version))
+            append(raft, leadership, replace(configuration, state_version=version))
 
 
-def append(raft: RaftState, configuration: Configuration) -> None:
+def append(raft: RaftState, leadership: Leadership, configuration: Configuration) -> None:
     """Append a configuration. It is in force at once."""
     index = raft.log.last_index + 1
     data = encode_configuration(configuration)
-    raft.uncommitted_bytes += len(data)
+    leadership.uncommitted_bytes += len(data)
     raft.append((Entry(index, raft.term, CONFIGURATION, data),))
-    update_progress(raft)
+    update_progress(raft, leadership)
 
 
-def update_progress(raft: RaftState) -> None:
+def update_progress(raft: RaftState, leadership: Leadership) -> None:
     """Track the progress of all other members of the configuration in force, and of nobody else.
 
     The first message to a new member contains the last entry of the log, and so asks whether it has
     all before that.
     """
     others = raft.configuration.members - {raft.node_id}
-    for gone in raft.progress.keys() - others:
-        del raft.progress[gone]
-    for peer in sorted(others - raft.progress.keys()):
+    for gone in leadership.progress.keys() - others:
+        del leadership.progress[gone]
+    for peer in sorted(others - leadership.progress.keys()):
         next_index = max(raft.log.last_index, raft.log.first_index)
-        raft.progress[peer] = PeerProgress(next_index, raft.now)
-        amnesia.set_goal(raft, peer, raft.progress[peer])
+        leadership.progress[peer] = PeerProgress(next_index, raft.now)
+        amnesia.set_goal(raft, leadership, peer, leadership.progress[peer])
 
 
 # --- learners that catch up ---------------------------------------------------------------------
@@ -226,21 +237,21 @@ def _learners(raft: RaftState) -> list[NodeId]:
     return [learner for learner in raft.configuration.learners if learner != raft.node_id]
 
 
-def _update_rounds(raft: RaftState) -> None:
+def _update_rounds(raft: RaftState, leadership: Leadership) -> None:
     limit = raft.config.election_timeout
-    rounds = raft.rounds
+    rounds = leadership.rounds
     for learner in _learners(raft):
         current = rounds.get(learner)
         if current is None:
             rounds[learner] = CatchUpRound(raft.log.last_index, raft.now, keeps_up=False)
-        elif raft.progress[learner].match_index >= current.goal:
+        elif leadership.progress[learner].match_index >= current.goal:
             in_time = raft.now - current.started < limit
             rounds[learner] = CatchUpRound(raft.log.last_index, raft.now, keeps_up=in_time)
         elif raft.now - current.started >= limit:
             current.keeps_up = False
 
 
-def caught_up(raft: RaftState) -> list[NodeId]:
+def caught_up(raft: RaftState, leadership: Leadership) -> list[NodeId]:
     """Return the learners that can become voters.
 
     They were heard lately, do not recover, and have all committed entries or keep up.
@@ -248,11 +259,11 @@ def caught_up(raft: RaftState) -> list[NodeId]:
     return [
         learner
         for learner in _learners(raft)
-        if learner not in raft.recovering_members
-        and raft.now - raft.progress[learner].last_heard < raft.config.election_timeout
+        if learner not in raft.amnesia.recovering_members
+        and raft.now - leadership.progress[learner].last_heard < raft.config.election_timeout
         and (
-            raft.progress[learner].match_index >= raft.commit_index
-            or (learner in raft.rounds and raft.rounds[learner].keeps_up)
+            leadership.progress[learner].match_index >= raft.commit_index
+            or (learner in leadership.rounds and leadership.rounds[learner].keeps_up)
         )
     ]
 

@@ -8,6 +8,7 @@ none.
 The survivor then starts a new *generation* of terms (``types.generation_of``).
 """
 
+from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.membership.removal import notify_removed
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId
@@ -29,7 +30,7 @@ def start_survey(raft: RaftState, survey: LogSurvey) -> None:
         raft.send(tuple(sorted(raft.connected)), survey)
 
 
-def on_log_survey(raft: RaftState, sender: NodeId) -> None:
+def on_log_survey(raft: RaftState, sender: NodeId, _survey: LogSurvey) -> None:
     """Reply, in every role, once all that the summary counts is durable."""
     log = raft.log
     summary = LogSummary(log.last_index, log.last_term, raft.commit_index, raft.recovering)
@@ -40,7 +41,7 @@ def on_log_summary(raft: RaftState, sender: NodeId, summary: LogSummary) -> None
     """Store a summary while there is no leader. It is not needed later."""
     if raft.leader is None:
         raft.log_summaries[sender] = summary
-        raft.note_recovering(sender, recovering=summary.recovering)
+        amnesia.note_recovering(raft, sender, recovering=summary.recovering)
 
 
 # --- generations ----------------------------------------------------------------------------------

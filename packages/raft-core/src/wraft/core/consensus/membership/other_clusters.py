@@ -44,7 +44,7 @@ majority. The other cluster still sees it: choose again, with a higher precedenc
 
 from wraft.core.config import MAX_LEASE, Config
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import LEADER, Index, NodeId, generation_of
+from wraft.core.types import Index, NodeId, generation_of
 from wraft.core.wire.entries import COMMAND
 from wraft.core.wire.messages import NO_HEADER, UNNAMED, Header, Removal
 
@@ -71,7 +71,7 @@ def own_header(raft: RaftState) -> Header:
         configuration.precedence,
         raft.can_apply,
         raft.config.voter_priority,
-        raft.exhausted_at,
+        raft.skips.exhausted_at,
     )
 
 
@@ -148,7 +148,8 @@ def has_data(raft: RaftState) -> bool | None:
     """Whether a command was ever committed in this cluster; None if this member does not know."""
     first = _first_command(raft)
     if first is None:
-        is_settled = raft.role is LEADER and raft.commit_index >= raft.term_start
+        leadership = raft.leadership
+        is_settled = leadership is not None and raft.commit_index >= leadership.term_start
         return False if is_settled else None
     return True if first <= raft.commit_index else None
 

@@ -5,6 +5,7 @@ from collections.abc import Callable
 from tests.unit.core.roles import follower, in_every_role, whole_state
 from tests.unit.core.support import Member, append, only
 from wraft.core.consensus.effects import OperationRequested, PeersChanged
+from wraft.core.consensus.faults.amnesia import known_recovering
 from wraft.core.wire.messages import LogSummary, LogSurvey
 
 SUMMARY = LogSummary(7, 2, 6, recovering=True)
@@ -38,9 +39,9 @@ def test_the_latest_summary_of_each_peer_is_kept_until_there_is_a_leader() -> No
     for summary in (LogSummary(1, 1, 1), SUMMARY):
         member.receive("b", summary)
         assert member.raft.log_summaries == {"b": summary}
-    assert member.raft.known_recovering == {"b"}
+    assert known_recovering(member.raft) == {"b"}
     member.follow("c")
-    assert (member.raft.log_summaries, member.raft.known_recovering) == ({}, frozenset())
+    assert (member.raft.log_summaries, known_recovering(member.raft)) == ({}, frozenset())
 
 
 def test_with_a_leader_summaries_are_ignored() -> None:

@@ -1,21 +1,26 @@
 """Which configuration in a log is in force, and which members are removed."""
 
+from random import Random
+
 from msgspec.structs import replace
 
-from tests.unit.core.support import configured, entry
+from tests.unit.core.support import Member, configured, entry
+from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.state import ConfigurationHistory
+from wraft.core.consensus.faults.state_versions import on_compacted, voters_since
+from wraft.core.consensus.log import Restored, Snapshot
+from wraft.core.consensus.raft import Raft
 from wraft.core.wire.entries import HOLD, SKIP, Entry
 
 of = Configuration.of
 WITHOUT_A = replace(of("bc"), tombstones=("a",))
 
 
-def history(*configurations: Configuration) -> ConfigurationHistory:
+def history(*configurations: Configuration) -> Raft:
     """A log with these configurations from entry 1 on."""
-    made = ConfigurationHistory()
+    made = Member(configuration=None).raft
     entries = [configured(index, 1, each) for index, each in enumerate(configurations, 1)]
-    made.start_configurations(0, Configuration(), entries)
+    made.append(entries)
     return made
 
 
@@ -35,27 +40,29 @@ def test_truncating_its_entry_restores_the_previous_configuration() -> None:
 
 
 def test_entries_before_the_snapshot_are_skipped() -> None:
-    made = history()
-    entries = [configured(5, 1, of("abc")), configured(8, 1, of("ab"))]
-    made.start_configurations(5, of("abc"), entries)
+    entries = [configured(5, 1, of("abc")), entry(6, 1), entry(7, 1), configured(8, 1, of("ab"))]
+    restored = Restored("a", 1, None, entries, base_index=4, base_term=1)
+    restored.snapshot = Snapshot(5, 1, 5, of("abc"), b"")
+    made = Raft(Config(), restored, rng=Random(0), now=0.0)
     assert made.configurations == [(5, of("abc")), (8, of("ab"))]
 
 
 def test_removed_voters_are_among_those_since_an_earlier_entry() -> None:
     made = history(of("ab"), of("bc", "", "ab"), of("bc", "d"))
-    assert made.voters_since(4) == made.voters_since(3) == {*"bc"}
-    assert made.voters_since(2) == made.voters_since(1) == {*"abc"}
+    assert voters_since(made, 4) == voters_since(made, 3) == {*"bc"}
+    assert voters_since(made, 2) == voters_since(made, 1) == {*"abc"}
 
 
 def test_holds_and_skips_are_known_while_they_are_in_the_log() -> None:
     made = history(of("ab"))
     hold, skip = Entry(3, 1, HOLD, b"\x02"), Entry(4, 1, SKIP, b"\x02")
-    made.add_configurations([entry(2, 1), hold, skip])
-    assert (made.skip_entries, made.configuration_index) == ([hold, skip], 1)
+    made.append([entry(2, 1), hold, skip])
+    assert (made.skips.entries, made.configuration_index) == ([hold, skip], 1)
     made.truncate_configurations(4)
-    assert made.skip_entries == [hold]
-    made.compact_skip_entries(3)
-    assert made.skip_entries == []
+    assert made.skips.entries == [hold]
+    made.log.compact(3)
+    on_compacted(made)
+    assert made.skips.entries == []
 
 
 def test_a_member_is_removed_by_a_committed_configuration_that_is_not_joint() -> None:

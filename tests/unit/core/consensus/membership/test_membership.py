@@ -16,7 +16,7 @@ from tests.unit.core.changes import (
     settled,
     single_voter,
 )
-from tests.unit.core.support import Member, sent
+from tests.unit.core.support import Member, leadership_of, sent
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import ApplyFailed, OperationRequested, Proposed
@@ -49,7 +49,7 @@ def test_new_voters_need_a_joint_configuration() -> None:
     assert (appended(out), out.replies) == ([of("abd")], ())
     assert reply(member.accept("b")).status == DONE
     assert member.raft.configuration.tombstones == ("c",)
-    assert member.raft.progress.keys() == {"b", "d"}
+    assert leadership_of(member.raft).progress.keys() == {"b", "d"}
 
 
 @pytest.mark.parametrize(
@@ -67,7 +67,7 @@ def test_a_change_can_contain_several_operations(
     change(member, **request_)
     member.settle()
     assert members_of(member.raft.configuration) == after
-    assert member.raft.change is None
+    assert leadership_of(member.raft).change is None
 
 
 def test_a_new_voter_is_a_learner_until_it_has_caught_up() -> None:
@@ -90,7 +90,7 @@ def test_a_learner_that_keeps_up_with_writes_has_caught_up() -> None:
         for peer, match_index in (("b", None), ("c", None), ("d", previous), ("e", previous)):
             member.accept(peer, match_index)
         member.step(after=HEARTBEAT)
-    assert member.raft.progress["d"].match_index < member.raft.commit_index
+    assert leadership_of(member.raft).progress["d"].match_index < member.raft.commit_index
     assert "d" in member.raft.configuration.voters
 
 
@@ -236,4 +236,4 @@ def test_a_leader_that_cannot_apply_an_entry_skips_it_if_all_voters_do() -> None
     member = single_voter()
     member.step(Proposed(1, b"deep"))
     member.step(ApplyFailed(2, exhausted=True))
-    assert [entry.kind for entry in member.raft.skip_entries] == [HOLD]
+    assert [entry.kind for entry in member.raft.skips.entries] == [HOLD]

@@ -1,7 +1,7 @@
 """All voters skip an entry for which ``State.apply`` has no memory or stack."""
 
 from tests.unit.core.changes import HEARTBEAT, connect
-from tests.unit.core.support import ABC, Member, append, entry, indexes, sent
+from tests.unit.core.support import ABC, Member, append, entry, indexes, leadership_of, sent
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
@@ -11,7 +11,7 @@ from wraft.core.consensus.effects import (
     Proposed,
     SnapshotTaken,
 )
-from wraft.core.consensus.faults.state_versions import commit_index_for
+from wraft.core.consensus.faults.state_versions import commit_index_for, exhausted_voters
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.types import NodeId, Role
 from wraft.core.wire.entries import HOLD, NOOP, SKIP, Entry, EntryKind, name_entry, named_entry
@@ -24,7 +24,7 @@ DEEP = 4
 
 def marks(member: Member) -> list[tuple[EntryKind, int]]:
     """Return the HOLDs and SKIPs in the log, with the entries that they name."""
-    return [(each.kind, named_entry(each)) for each in member.raft.skip_entries]
+    return [(each.kind, named_entry(each)) for each in member.raft.skips.entries]
 
 
 def exhausted_leader(configuration: Configuration = ABC) -> Member:
@@ -89,13 +89,13 @@ def test_it_does_not_say_so_if_it_may_have_applied_the_entry_before() -> None:
     member = Member([1, 1])
     member.follow(commit=3)
     member.step(ApplyFailed(2, exhausted=True))
-    assert (member.raft.can_apply, member.raft.exhausted_at) == (False, 0)
+    assert (member.raft.can_apply, member.raft.skips.exhausted_at) == (False, 0)
 
 
 def test_it_does_not_say_so_if_the_entry_was_written_by_a_newer_program() -> None:
     member = follower(entry(3, 1), commit=3)
     member.step(ApplyFailed(2))
-    assert member.raft.exhausted_at == 0
+    assert member.raft.skips.exhausted_at == 0
 
 
 def test_an_entry_is_tried_again_after_a_start_when_the_journal_does_not_name_it() -> None:
@@ -107,7 +107,7 @@ def test_an_entry_is_tried_again_after_a_start_when_the_journal_does_not_name_it
     assert write.incarnation == Incarnation(configuration_index=1)
     assert indexes(member.persist().apply) == [3]
     member.step(ApplyFailed(2, exhausted=True))
-    assert member.raft.exhausted_at == 3, "it still knows that it has never applied it"
+    assert member.raft.skips.exhausted_at == 3, "it still knows that it has never applied it"
 
 
 # --- the leader --------------------------------------------------------------------------------
@@ -130,7 +130,7 @@ def test_the_leader_skips_an_entry_if_all_voters_hold_it() -> None:
     assert indexes(out.apply) == [1, 2, 3, 4, 5, 6]
     assert out.skipped == {DEEP}
     assert member.raft.can_apply
-    assert member.raft.uncommitted_bytes == 0
+    assert leadership_of(member.raft).uncommitted_bytes == 0
 
 
 def test_late_replies_do_not_count() -> None:
@@ -160,9 +160,9 @@ def test_a_voter_that_was_removed_since_counts() -> None:
     member = exhausted_leader()
     member.raft.configurations.append((DEEP + 1, Configuration.of("ab")))
     hear(member, "b")
-    assert member.raft.exhausted_voters() == {}
+    assert exhausted_voters(member.raft) == {}
     hear(member, "c")
-    assert member.raft.exhausted_voters() == {"a": DEEP, "b": DEEP, "c": DEEP}
+    assert exhausted_voters(member.raft) == {"a": DEEP, "b": DEEP, "c": DEEP}
 
 
 def test_a_voter_that_is_away_counts() -> None:
@@ -200,10 +200,10 @@ def test_the_last_of_several_entries_is_skipped_after_a_while() -> None:
 def test_a_later_entry_replaces_the_held_one() -> None:
     member = exhausted_leader()
     hear(member, "b", "c")
-    member.raft.exhausted_at = DEEP + 1
+    member.raft.skips.exhausted_at = DEEP + 1
     hear(member, "b", "c", at=DEEP + 1)
     assert marks(member) == [(HOLD, DEEP), (HOLD, DEEP + 1)]
-    assert member.raft.holders == set()
+    assert leadership_of(member.raft).holders == set()
 
 
 # --- every member ------------------------------------------------------------------------------
@@ -236,7 +236,7 @@ def test_a_member_that_has_applied_the_entry_starts_again_from_its_snapshot() ->
     assert out.install is not None
     assert out.install.data == b"before"
     assert (indexes(out.apply), out.skipped) == ([3, 4], {3})
-    assert member.raft.known_index == 3, "it must not say that it has never applied entry 3"
+    assert member.raft.skips.known_index == 3, "it must not say that it has never applied entry 3"
 
 
 def test_other_members_do_not_start_again() -> None:
@@ -283,5 +283,6 @@ def test_a_learner_that_needs_a_snapshot_hears_of_no_commit_before() -> None:
         hold(member, "b")
         hold(member, "c")
     member.step(SnapshotTaken(6, b"without"))
-    assert commit_index_for(member.raft, "d") == 0
-    assert commit_index_for(member.raft, "b") == 6
+    progress = leadership_of(member.raft).progress
+    assert commit_index_for(member.raft, "d", progress["d"]) == 0
+    assert commit_index_for(member.raft, "b", progress["b"]) == 6

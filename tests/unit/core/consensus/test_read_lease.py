@@ -38,10 +38,6 @@ def test_a_lease_cannot_return_in_the_term_in_which_it_ended() -> None:
     made.end()
     made.start_round(2, 10.1, LENGTH)
     assert not made.holds(10.1, LENGTH, 2)
-    made.start_term()
-    made.start_round(1, 10.2, LENGTH)
-    assert not made.holds(10.2, LENGTH, 0)
-    assert made.holds(10.2, LENGTH, 1)
 
 
 def test_old_rounds_are_forgotten() -> None:

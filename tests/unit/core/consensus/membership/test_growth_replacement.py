@@ -8,7 +8,7 @@ from tests.unit.core.changes import (
     of,
     settled,
 )
-from tests.unit.core.support import Member
+from tests.unit.core.support import Member, leadership_of
 from wraft.core.config import Config
 from wraft.core.types import NodeId
 
@@ -21,7 +21,7 @@ def run(member: Member, seconds: float, *heard: NodeId) -> None:
     for _ in range(round(seconds / HEARTBEAT)):
         member.step(after=HEARTBEAT)
         for peer in heard:
-            if peer in member.raft.progress:
+            if peer in leadership_of(member.raft).progress:
                 member.accept(peer)
 
 

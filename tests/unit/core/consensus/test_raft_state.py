@@ -1,6 +1,5 @@
 """The state of one member: its start, roles, log and messages."""
 
-from math import inf
 from random import Random
 
 import pytest
@@ -10,8 +9,11 @@ from tests.unit.core.support import ABC, Member, configured, entries, entry, ter
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Proposed
+from wraft.core.consensus.election import campaigns
+from wraft.core.consensus.faults.state_versions import exhausted_voters, may_lead
 from wraft.core.consensus.log import Restored, Snapshot
-from wraft.core.consensus.state import ExpectedBootstrap, RaftState
+from wraft.core.consensus.raft import Raft
+from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
@@ -32,7 +34,7 @@ def test_a_member_starts_with_the_contents_of_its_journal() -> None:
     kept = [*entries([3] * 2, 6), configured(8, 3, of("abcde")), *entries([3] * 2, 9)]
     restored = Restored("a", 4, "b", kept, commit_index=10, base_index=5, base_term=3)
     restored.snapshot = SNAPSHOT
-    raft = RaftState(Config(), restored, rng=Random(0), now=0.0)
+    raft = Raft(Config(), restored, rng=Random(0), now=0.0)
     assert (raft.term, raft.voted_for, raft.role, raft.leader) == (4, "b", Role.FOLLOWER, None)
     assert (raft.commit_index, raft.applied_index, raft.log.last_index) == (10, 0, 10)
     assert (raft.configuration, raft.configuration_index) == (of("abcd"), 8)
@@ -47,8 +49,7 @@ def test_a_leader_that_steps_down_does_not_know_the_results_of_its_proposals() -
     raft = member.raft
     raft.become_follower(raft.term, None)
     assert raft.answers == [Answer(7, UNKNOWN)]
-    assert (raft.progress, raft.pending, raft.proposed, raft.votes) == ({}, {}, set(), {})
-    assert raft.heartbeat_deadline == inf
+    assert (raft.leadership, raft.candidacy) == (None, None)
 
 
 def test_a_candidate_that_steps_down_keeps_its_vote() -> None:
@@ -78,7 +79,7 @@ def test_only_a_candidate_can_become_leader() -> None:
 
 
 @pytest.mark.parametrize(
-    "configurations, commit, campaigns",
+    "configurations, commit, expected",
     [
         ([of("ab")], 1, True),
         ([of("bc", "a")], 1, False),
@@ -89,28 +90,28 @@ def test_only_a_candidate_can_become_leader() -> None:
     ids=["a voter", "a learner", "its removal is not committed", "it is removed", "a non-member"],
 )
 def test_voters_campaign_until_their_removal_is_committed(
-    configurations: list[Configuration], commit: int, campaigns: bool
+    configurations: list[Configuration], commit: int, expected: bool
 ) -> None:
     raft = Member(configuration=None).raft
     raft.append([configured(index, 1, each) for index, each in enumerate(configurations, 1)])
     raft.commit_index = commit
-    assert raft.campaigns() is campaigns
+    assert campaigns(raft) is expected
 
 
 def test_a_new_member_campaigns_only_to_start_a_cluster() -> None:
     raft = Member(configuration=None).raft
-    assert not raft.campaigns()
+    assert not campaigns(raft)
     raft.expected_bootstrap = ExpectedBootstrap(3, "c1")
-    assert raft.campaigns()
+    assert campaigns(raft)
     raft.connected, raft.headers = frozenset("b"), {"b": Header("c2"), "c": Header()}
-    assert not raft.campaigns(), "the leader of c2 will add it"
+    assert not campaigns(raft), "the leader of c2 will add it"
 
 
 @pytest.mark.parametrize("attribute", ["removed", "recovering"])
 def test_a_removed_or_recovering_member_does_not_campaign(attribute: str) -> None:
     raft = Member().raft
     setattr(raft, attribute, True)
-    assert not raft.campaigns()
+    assert not campaigns(raft)
 
 
 # --- log ----------------------------------------------------------------------------------------
@@ -158,30 +159,30 @@ def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() ->
     raft.can_apply = False
     raft.connected = frozenset("bx")
     raft.headers = {"b": Header(can_apply=False), "x": Header()}
-    assert not raft.campaigns()
+    assert not campaigns(raft)
     raft.headers["b"] = Header()
-    assert raft.campaigns()
-    assert raft.may_lead("c"), "it has said nothing else"
+    assert campaigns(raft)
+    assert may_lead(raft, "c"), "it has said nothing else"
 
 
 def test_voters_that_are_all_exhausted_campaign() -> None:
     """One of them must lead to skip the entry."""
     raft = Member().raft
     raft.can_apply = False
-    assert raft.exhausted_voters() == {}
-    raft.exhausted_at = 3
+    assert exhausted_voters(raft) == {}
+    raft.skips.exhausted_at = 3
     raft.connected = frozenset("bc")
     raft.headers = {"b": Header(can_apply=False, exhausted_at=2), "c": Header(can_apply=False)}
-    assert not raft.campaigns()
+    assert not campaigns(raft)
     raft.headers["c"] = Header(can_apply=False, exhausted_at=3)
-    assert raft.exhausted_voters() == {"a": 3, "b": 2, "c": 3}
-    assert raft.campaigns()
+    assert exhausted_voters(raft) == {"a": 3, "b": 2, "c": 3}
+    assert campaigns(raft)
     raft.connected = frozenset("b")
-    assert not raft.campaigns()
+    assert not campaigns(raft)
 
 
 def test_a_leaders_snapshot_can_replace_what_a_member_cannot_apply() -> None:
     raft = Member().raft
-    raft.can_apply, raft.exhausted_at = False, 2
+    raft.can_apply, raft.skips.exhausted_at = False, 2
     raft.install(SNAPSHOT)
-    assert (raft.can_apply, raft.exhausted_at) == (True, 0)
+    assert (raft.can_apply, raft.skips.exhausted_at) == (True, 0)

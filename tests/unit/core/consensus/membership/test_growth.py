@@ -12,7 +12,7 @@ from tests.unit.core.changes import (
     settled,
     single_voter,
 )
-from tests.unit.core.support import Member, only
+from tests.unit.core.support import Member, leadership_of, only
 from wraft.core.config import Config
 from wraft.core.consensus.effects import OperationRequested
 from wraft.core.wire.messages import AppendEntries, AppendReply, TransferRequest
@@ -85,7 +85,7 @@ def test_a_learner_that_is_disconnected_for_long_is_dropped() -> None:
     member.step(after=4.9)
     assert member.raft.configuration == of("a", "b")
     assert member.step(after=0.2).configuration == of("a")
-    assert member.raft.progress == {}
+    assert leadership_of(member.raft).progress == {}
     assert connect(member, "b").configuration == of("a", "b")
 
 

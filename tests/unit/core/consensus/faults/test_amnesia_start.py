@@ -4,6 +4,13 @@ import pytest
 
 from tests.unit.core.support import ABC, Member
 from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.faults.amnesia import (
+    known_recovering,
+    note_recovering,
+    own_incarnation,
+    recovery_warning,
+    reply_fields,
+)
 from wraft.core.wire.records import Incarnation
 
 of = Configuration.of
@@ -25,52 +32,52 @@ def test_a_member_recovers_if_others_may_have_its_lost_records(
     configuration: Configuration, incarnation: Incarnation
 ) -> None:
     raft = Member([1], configuration=configuration, incarnation=incarnation).raft
-    assert (raft.recovering, raft.recovered_alone) == (True, False)
-    assert "it does not vote until a leader" in raft.recovery_warning
-    assert raft.incarnation() == incarnation
+    assert (raft.recovering, raft.amnesia.recovered_alone) == (True, False)
+    assert "it does not vote until a leader" in recovery_warning(raft)
+    assert own_incarnation(raft) == incarnation
 
 
 def test_the_only_member_of_a_cluster_recovers_alone() -> None:
     raft = Member([1], configuration=of("a"), incarnation=Incarnation(2, True, 1)).raft
-    assert (raft.recovering, raft.recovered_alone) == (False, True)
-    assert "continues with what is stored" in raft.recovery_warning
-    assert raft.incarnation() == Incarnation(2, False, 1)
+    assert (raft.recovering, raft.amnesia.recovered_alone) == (False, True)
+    assert "continues with what is stored" in recovery_warning(raft)
+    assert own_incarnation(raft) == Incarnation(2, False, 1)
 
 
 def test_a_member_that_never_had_a_cluster_has_lost_nothing() -> None:
     raft = Member(configuration=None, incarnation=Incarnation(1, True)).raft
-    assert (raft.recovering, raft.recovered_alone) == (False, False)
+    assert (raft.recovering, raft.amnesia.recovered_alone) == (False, False)
     assert Member(configuration=None, incarnation=CLONED).raft.recovering
 
 
 def test_a_clone_that_restarts_is_still_a_clone() -> None:
     raft = Member([1], incarnation=CLONED).raft
-    assert raft.recovery_fields == (2, True, True)
+    assert reply_fields(raft) == (2, True, True)
 
 
 def test_a_follower_only_knows_whether_it_recovers_itself() -> None:
     raft = Member([1], incarnation=CLONED).raft
-    raft.note_recovering("b", recovering=True)
-    raft.note_recovering("x", recovering=True)
-    assert raft.known_recovering == {"a", "b"}, "x is not a member"
+    note_recovering(raft, "b", recovering=True)
+    note_recovering(raft, "x", recovering=True)
+    assert known_recovering(raft) == {"a", "b"}, "x is not a member"
     raft.leader = "c"
-    assert raft.known_recovering == {"a"}
+    assert known_recovering(raft) == {"a"}
     raft.leader = None
-    raft.forget_recovering()
-    assert raft.known_recovering == {"a"}
+    raft.amnesia.forget_peers()
+    assert known_recovering(raft) == {"a"}
 
 
 def test_a_reply_without_details_does_not_end_the_recovery_of_a_clone() -> None:
     """Replies to requests for votes do not distinguish clones."""
     raft = Member().raft
-    raft.clones.add("b")
-    raft.note_recovering("b", recovering=True)
-    assert (raft.recovering_members, raft.clones) == ({"b"}, {"b"})
+    raft.amnesia.clones.add("b")
+    note_recovering(raft, "b", recovering=True)
+    assert (raft.amnesia.recovering_members, raft.amnesia.clones) == ({"b"}, {"b"})
 
 
 def test_a_recovered_clone_is_a_normal_member() -> None:
     raft = Member().raft
-    raft.clones.add("b")
-    raft.note_recovering("b", recovering=True)
-    raft.note_recovering("b", recovering=False)
-    assert (raft.recovering_members, raft.clones) == (set(), set())
+    raft.amnesia.clones.add("b")
+    note_recovering(raft, "b", recovering=True)
+    note_recovering(raft, "b", recovering=False)
+    assert (raft.amnesia.recovering_members, raft.amnesia.clones) == (set(), set())

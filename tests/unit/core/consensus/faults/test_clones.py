@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.unit.core.support import Member, sent
+from tests.unit.core.support import Member, leadership_of, sent
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
@@ -12,6 +12,7 @@ from wraft.core.consensus.effects import (
     SnapshotTaken,
     Write,
 )
+from wraft.core.consensus.faults.amnesia import own_incarnation
 from wraft.core.types import Role
 from wraft.core.wire.entries import NOOP
 from wraft.core.wire.messages import (
@@ -56,7 +57,7 @@ def test_a_clone_starts_a_new_memory_epoch_and_stores_it() -> None:
 def test_two_clones_of_one_journal_have_different_memory_epochs() -> None:
     """Otherwise a leader would count what only one of them has."""
     epochs = {
-        clone(Incarnation(0, False, 1, start=5, nonces=(digit * 16,))).raft.memory_epoch
+        clone(Incarnation(0, False, 1, start=5, nonces=(digit * 16,))).raft.amnesia.memory_epoch
         for digit in "0123456789abcdef"
     }
     assert len(epochs) == 16
@@ -65,10 +66,10 @@ def test_two_clones_of_one_journal_have_different_memory_epochs() -> None:
 def test_the_memory_epoch_of_a_clone_is_higher_than_any_that_a_leader_knows() -> None:
     for member in (follower(), clone()):
         member.receive("b", Acknowledged(1, 0, 0, EPOCH + 100))
-        epoch = member.raft.memory_epoch
-        assert (epoch > EPOCH + 100, member.raft.cloned) == (True, True)
+        epoch = member.raft.amnesia.memory_epoch
+        assert (epoch > EPOCH + 100, member.raft.amnesia.cloned) == (True, True)
         member.receive("b", Acknowledged(1, 0, 0, EPOCH + 100), Acknowledged(1, 0, 0, epoch))
-        assert member.raft.memory_epoch == epoch
+        assert member.raft.amnesia.memory_epoch == epoch
 
 
 def test_a_clone_sends_no_message_that_it_prepared_before_its_detection() -> None:
@@ -85,13 +86,13 @@ def test_a_leader_that_is_a_clone_steps_down() -> None:
 def test_repeated_detections_change_nothing() -> None:
     member = clone()
     assert member.step(CloneDetected()).write is None
-    assert member.raft.memory_epoch == EPOCH
+    assert member.raft.amnesia.memory_epoch == EPOCH
 
 
 def test_a_clone_of_a_clone_starts_another_memory_epoch() -> None:
     """Its journal may lack what it wrote as a clone."""
     member = clone(Incarnation(EPOCH, True, 1, 6, cloned=True))
-    assert member.raft.memory_epoch == EPOCH + 1
+    assert member.raft.amnesia.memory_epoch == EPOCH + 1
     assert member.step(CloneDetected()).write is None
 
 
@@ -102,7 +103,7 @@ def test_a_single_member_that_is_a_clone_does_not_recover_alone() -> None:
     assert member.raft.role is Role.LEADER
     member.step(CloneDetected())
     assert (member.raft.role, member.raft.recovering) == (Role.FOLLOWER, True)
-    stored = member.raft.incarnation()
+    stored = own_incarnation(member.raft)
     restarted = Member([1], configuration=Configuration.of("a"), incarnation=stored)
     assert restarted.raft.recovering
 
@@ -113,19 +114,19 @@ def test_a_single_member_that_is_a_clone_does_not_recover_alone() -> None:
 def test_a_member_without_an_entry_that_it_acknowledged_is_a_clone() -> None:
     member = follower()
     member.receive("b", Acknowledged(1, 4, 1))
-    assert (member.raft.cloned, member.raft.memory_epoch) == (True, EPOCH)
+    assert (member.raft.amnesia.cloned, member.raft.amnesia.memory_epoch) == (True, EPOCH)
 
 
 def test_a_member_with_another_entry_there_is_a_clone() -> None:
     member = follower()
     member.receive("b", Acknowledged(1, 3, 2))
-    assert member.raft.cloned
+    assert member.raft.amnesia.cloned
 
 
 def test_a_member_that_has_the_entry_is_no_clone() -> None:
     member = follower(Incarnation(7, False, 1, start=5))
     member.receive("b", Acknowledged(1, 3, 1), Acknowledged(1, 1, 1), Acknowledged(1, 0, 0, 7))
-    assert not member.raft.cloned
+    assert not member.raft.amnesia.cloned
 
 
 def test_a_member_that_has_compacted_the_entry_is_no_clone() -> None:
@@ -133,14 +134,14 @@ def test_a_member_that_has_compacted_the_entry_is_no_clone() -> None:
     member.follow(commit=3)
     member.step(SnapshotTaken(3, b""))
     member.receive("b", Acknowledged(1, 2, 1))
-    assert not member.raft.cloned
+    assert not member.raft.amnesia.cloned
 
 
 def test_entries_of_earlier_leaders_may_be_truncated() -> None:
     member = follower()
     member.follow("b", term=3)
     member.receive("c", Acknowledged(2, 9, 2))
-    assert not member.raft.cloned
+    assert not member.raft.amnesia.cloned
 
 
 # --- the leader ---------------------------------------------------------------------------------
@@ -160,7 +161,10 @@ def test_a_leader_appends_an_entry_that_a_new_clone_must_have() -> None:
     member = leader()
     for _ in range(2):
         member.receive("b", reply(4, accepted=False))
-        assert (member.raft.progress["b"].match_index, member.raft.progress["b"].goal) == (0, 5)
+        assert (
+            leadership_of(member.raft).progress["b"].match_index,
+            leadership_of(member.raft).progress["b"].goal,
+        ) == (0, 5)
         assert member.raft.log.last_index == 5
     assert member.raft.log.entry(5).kind == NOOP
 
@@ -189,7 +193,10 @@ def test_a_recovered_clone_that_is_cloned_again_is_another_clone() -> None:
     member.accept("c", 5)
     member.receive("b", AppendReply(2, True, 5, memory_epoch=EPOCH))
     member.receive("b", reply(5, accepted=False))
-    assert (member.raft.progress["b"].match_index, member.raft.progress["b"].goal) == (0, 6)
+    assert (
+        leadership_of(member.raft).progress["b"].match_index,
+        leadership_of(member.raft).progress["b"].goal,
+    ) == (0, 6)
 
 
 def test_a_clone_confirms_no_read() -> None:

@@ -5,10 +5,15 @@
 
 import pytest
 
-from tests.unit.core.support import Member, append, sent
+from tests.unit.core.support import Member, append, leadership_of, sent
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged, Proposed, Write
-from wraft.core.consensus.faults.amnesia import set_goal, was_alone
+from wraft.core.consensus.faults.amnesia import (
+    known_recovering,
+    own_incarnation,
+    set_goal,
+    was_alone,
+)
 from wraft.core.consensus.progress import PROBE, REPLICATE, PeerProgress
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendReply, Recovered
@@ -54,7 +59,7 @@ def test_a_recovered_clone_has_voted_for_the_leader() -> None:
         member = Member([1, 1], term=3, voted_for=voted_for, incarnation=incarnation)
         member.follow("b")
         member.receive("b", Recovered(3, 2))
-        assert member.raft.incarnation() == Incarnation(2, False, 1)
+        assert own_incarnation(member.raft) == Incarnation(2, False, 1)
         assert member.raft.voted_for == vote
 
 
@@ -83,22 +88,22 @@ def reply(
 
 def test_a_new_memory_epoch_invalidates_what_was_acknowledged_before() -> None:
     member = leader()
-    progress = member.raft.progress["b"]
+    progress = leadership_of(member.raft).progress["b"]
     assert (progress.match_index, progress.state) == (4, REPLICATE)
     reply(member, 4, accepted=False)
     assert (progress.memory_epoch, progress.match_index, progress.state) == (1, 0, PROBE)
-    assert member.raft.known_recovering == {"b"}
+    assert known_recovering(member.raft) == {"b"}
 
 
 def test_replies_of_an_earlier_memory_epoch_are_ignored() -> None:
     member = leader()
     reply(member, 4, epoch=2, accepted=False)
-    progress = member.raft.progress["b"]
+    progress = leadership_of(member.raft).progress["b"]
     heard = progress.last_heard
     member.now += 0.01
     reply(member, 4, epoch=1, recovering=False)
     assert (progress.memory_epoch, progress.match_index, progress.last_heard) == (2, 0, heard)
-    assert member.raft.recovering_members == {"b"}
+    assert member.raft.amnesia.recovering_members == {"b"}
 
 
 def test_a_peer_recovers_when_it_has_all_that_was_committed() -> None:
@@ -111,12 +116,12 @@ def test_a_peer_recovers_when_it_has_all_that_was_committed() -> None:
     assert reply(member, 5) == recovered
     assert reply(member, 5) == recovered, "the first message may be lost"
     assert reply(member, 5, recovering=False) == []
-    assert member.raft.recovering_members == set()
+    assert member.raft.amnesia.recovering_members == set()
 
 
 def test_a_peer_recovers_after_the_first_entry_of_the_leaders_term() -> None:
     member = Member([1, 1]).lead()
-    assert (member.raft.commit_index, member.raft.term_start) == (0, 4)
+    assert (member.raft.commit_index, leadership_of(member.raft).term_start) == (0, 4)
     assert reply(member, 3) == []
     assert reply(member, 4) != []
     assert member.raft.commit_index == 4, "what a recovering peer acknowledges counts"
@@ -125,8 +130,8 @@ def test_a_peer_recovers_after_the_first_entry_of_the_leaders_term() -> None:
 def test_the_memory_epoch_of_a_peer_is_known_when_it_joins_again() -> None:
     member = leader()
     reply(member, 4, epoch=3)
-    progress = member.raft.progress["b"] = PeerProgress(5, member.now)
-    set_goal(member.raft, "b", progress)
+    progress = leadership_of(member.raft).progress["b"] = PeerProgress(5, member.now)
+    set_goal(member.raft, leadership_of(member.raft), "b", progress)
     reply(member, 4, epoch=2, recovering=False)
     assert (progress.memory_epoch, progress.match_index) == (3, 0)
 
@@ -135,7 +140,7 @@ def test_a_clone_recovers_after_a_new_entry() -> None:
     member = leader()
     message = AppendReply(member.raft.term, True, 4, memory_epoch=1, recovering=True, cloned=True)
     assert sent(member.receive("b", message), Recovered) == []
-    assert (member.raft.clones, member.raft.progress["b"].goal) == ({"b"}, 5)
+    assert (member.raft.amnesia.clones, leadership_of(member.raft).progress["b"].goal) == ({"b"}, 5)
 
 
 def test_a_single_member_stores_that_there_are_others_before_it_replicates() -> None:

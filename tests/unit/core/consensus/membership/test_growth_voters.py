@@ -11,7 +11,7 @@ from tests.unit.core.changes import (
     settled,
     single_voter,
 )
-from tests.unit.core.support import Member
+from tests.unit.core.support import Member, leadership_of
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import HeaderReceived
@@ -35,7 +35,7 @@ def run(member: Member, seconds: float, heard: Iterable[NodeId]) -> Configuratio
     """Let the time pass while these peers acknowledge everything. Return the members then."""
     for _ in range(round(seconds / HEARTBEAT)):
         for peer in heard:
-            if member.raft.role is Role.LEADER and peer in member.raft.progress:
+            if member.raft.role is Role.LEADER and peer in leadership_of(member.raft).progress:
                 member.accept(peer)
         if member.raft.role is Role.LEADER:
             member.step(after=HEARTBEAT)

@@ -4,7 +4,16 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.changes import HEARTBEAT, connect
-from tests.unit.core.support import ABC, Member, append, entry, only, request_vote, sent
+from tests.unit.core.support import (
+    ABC,
+    Member,
+    append,
+    entry,
+    leadership_of,
+    only,
+    request_vote,
+    sent,
+)
 from wraft.core.config import Config
 from wraft.core.consensus.effects import (
     ApplyFailed,
@@ -111,7 +120,7 @@ def test_a_blocked_member_campaigns_for_another_one_that_does_not_win() -> None:
 def test_a_blocked_leader_hands_over_to_a_member_that_can_apply_the_log() -> None:
     member = leader()
     member.step(HeaderReceived("c", BLOCKED), HeaderReceived("b", Header(state_version=1)))
-    assert member.raft.transfer is None
+    assert leadership_of(member.raft).transfer is None
     out = member.step(ApplyFailed(1))
     assert [send.to for send in out.sends if isinstance(send.message, TimeoutNow)] == [("b",)]
 
@@ -130,7 +139,7 @@ def test_a_blocked_leader_steps_down_if_its_successor_is_not_elected() -> None:
     for _ in range(9):
         member.accept("b")
         member.step(after=HEARTBEAT)
-    assert member.raft.transfer is not None
+    assert leadership_of(member.raft).transfer is not None
     member.accept("b")
     assert member.step(after=2 * HEARTBEAT).role is Role.FOLLOWER
 
