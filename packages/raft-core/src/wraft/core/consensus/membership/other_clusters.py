@@ -4,7 +4,7 @@
 
 Each message has a header (``Header``). A member ignores the message, its term included, if
 
-- both members have a cluster, and not the same one. Under one session there can be two: two
+- both members have a cluster, and not the same one. With one key there can be two: two
   members may have bootstrapped one each, or a cluster may have been recovered from two survivors.
   Terms and logs of the two have nothing to do with each other;
 - one member could break the other's read lease (``ReadLease``): it votes earlier
