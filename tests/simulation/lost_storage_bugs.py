@@ -31,7 +31,7 @@ LOST_STORAGE_BUGS = (
     ),
     Bug(
         "a returned member becomes a further voter, and the lost one stays",
-        "_may_be_successor",
+        "may_be_successor",
         "any(others.values())",
         "False",
         (),
@@ -48,7 +48,7 @@ LOST_STORAGE_BUGS = (
     Bug(
         "one of several members with the same name replaces another one",
         "next_configuration",
-        "_with_own_names(raft, ready)",
+        "with_own_names(raft, ready)",
         "ready",
         (),
         shown_by="test_a_member_whose_name_is_not_unique_removes_nobody",
