@@ -60,7 +60,7 @@ def test_a_documented_command_takes_only_ours(
 ) -> None:
     folder = ROOT if source == "folder" else archives
     if source == "archives":
-        line = line.replace(" ./apps/todo", "")  # apps have no archives
+        line = line.replace(" wraft-todo", "")  # apps have no archives
     places = would_install(line, folder, index, installer_for(THIS))
     assert places
     assert all(url.startswith("file:") for url in places.values()), places

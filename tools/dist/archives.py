@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import fcntl
 import hashlib
+import re
 import shutil
 import subprocess
 import sys
@@ -30,6 +31,7 @@ def build(say: Callable[[str], None] = print) -> Path:
     with (ROOT / "build/dist.lock").open("w") as lock, tempfile.TemporaryDirectory() as scratch:
         fcntl.flock(lock, fcntl.LOCK_EX)
         staged = [stage(package, Path(scratch), repository()) for package in PACKAGES]
+        shutil.copy(ROOT / CONSTRAINTS, scratch)
         digest = _digest(Path(scratch))
         if _STAMP.is_file() and _STAMP.read_text() == digest and OUT.is_dir():
             return OUT
@@ -49,11 +51,15 @@ def build(say: Callable[[str], None] = print) -> Path:
 
 
 def _constraints() -> str:
-    """Return the file that tells pip where each wheel is, with the comments of the root's one."""
-    lines = [line for line in (ROOT / CONSTRAINTS).read_text().splitlines() if line.startswith("#")]
-    for wheel in sorted(OUT.glob("*.whl")):
-        lines.append(f"{wheel.name.partition('-')[0].replace('_', '-')} @ file:{wheel.name}")
-    return "\n".join(lines) + "\n"
+    """Return the root's file that tells pip where each package is, with wheels for the folders.
+
+    Apps have no wheels. Their lines stay, so that pip fails and does not ask an index for them.
+    """
+    text = (ROOT / CONSTRAINTS).read_text()
+    for wheel in OUT.glob("*.whl"):
+        name = wheel.name.partition("-")[0].replace("_", "-")
+        text = re.sub(rf"^{name} @ .*", f"{name} @ file:{wheel.name}", text, flags=re.MULTILINE)
+    return text
 
 
 def _digest(folder: Path) -> str:
