@@ -22,7 +22,7 @@ MISSING_FEATURES = {
     "does not let the page store anything": (
         "Object.defineProperty(window, 'indexedDB', {get: () => undefined})"
     ),
-    "refused access to this site's database (InvalidStateError: private)": (
+    "refused access to this site's storage (InvalidStateError: private)": (
         "IDBFactory.prototype.databases = "
         "() => Promise.reject(new DOMException('private', 'InvalidStateError'))"
     ),
