@@ -16,11 +16,13 @@ from wraft.core.journal import records
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.wire.codec import encode_message
+from wraft.core.wire.codec import encode_header, encode_message
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
-from wraft.core.wire.messages import AppendEntries
+from wraft.core.wire.messages import AppendEntries, Header
 
 LEADER, FOLLOWER, OTHER = "leader", "follower", "other"
+CLUSTER = "cluster"
+_HEADER = encode_header(Header(CLUSTER))
 
 _Done = Callable[[Exception | None], None]
 
@@ -47,7 +49,7 @@ class Follower:
             clock=lambda: 0.0,
             pumped=lambda: None,
         )
-        configuration = Configuration.of([LEADER, FOLLOWER, OTHER])
+        configuration = Configuration((FOLLOWER, LEADER, OTHER), cluster=CLUSTER)
         self._entries = [Entry(1, 1, CONFIGURATION, encode_configuration(configuration))]
         self.follow([self._message(0)])
 
@@ -78,7 +80,7 @@ class Follower:
 
     def _message(self, prev: int) -> bytes:
         message = AppendEntries(1, prev, 1 if prev else 0, prev, (self._entries[prev],))
-        return encode_message(message)
+        return encode_message(message, _HEADER)
 
     def follow(self, messages: list[bytes]) -> None:
         """Handle messages one by one.

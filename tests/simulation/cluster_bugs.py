@@ -34,22 +34,6 @@ RARE_BUGS = (
         (),
         shown_by="test_a_new_member_without_a_configuration_removes_nobody",
     ),
-    Bug(
-        "a member of a cluster without an id follows the leader of another one",
-        "own_header",
-        '(UNNAMED if configuration.voters else "")',
-        '""',
-        (),
-        shown_by="test_a_cluster_without_an_id_ignores_the_leader_of_another_one",
-    ),
-    Bug(
-        "a member follows the leader of a cluster without an id",
-        "_read_header",
-        "_is_from_cluster(decode_any_message(payload))",
-        "False",
-        (),
-        shown_by="test_a_member_follows_no_leader_of_a_cluster_without_an_id",
-    ),
 )
 """Random histories hardly ever show them."""
 

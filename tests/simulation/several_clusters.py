@@ -29,7 +29,6 @@ from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import LEADER, NodeId
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
-from wraft.core.wire.messages import UNNAMED
 from wraft.core.wire.records import Step, encode_record
 from wraft.testing.simulation.schedule import Schedule
 
@@ -42,12 +41,9 @@ FAULTS_END = 6.0
 
 
 class World:
-    """One history. ``counts`` says what has happened.
+    """One history. ``counts`` says what has happened."""
 
-    :param has_unnamed: one of the clusters is older than cluster ids
-    """
-
-    def __init__(self, seed: int, *, has_unnamed: bool = False) -> None:
+    def __init__(self, seed: int) -> None:
         self.rng = Random(seed)
         self.schedule = Schedule()
         self.counts: Counter[str] = Counter()
@@ -59,8 +55,6 @@ class World:
         self.with_data: set[str] = set()
         """The clusters that have committed a command."""
         names = [f"c{number}" for number in range(self.rng.choice((2, 2, 3)))]
-        if has_unnamed:
-            names[0] = UNNAMED
         for cluster in names:
             self.add_cluster(cluster, self.rng.choice((1, 2, 3, 3)))
         if self.rng.random() < 0.7:
@@ -76,8 +70,7 @@ class World:
 
     def add_cluster(self, cluster: str, size: int) -> None:
         members = [self.new_name() for _ in range(size)]
-        named = "" if cluster == UNNAMED else cluster
-        configuration = replace(Configuration.of(members), cluster=named)
+        configuration = replace(Configuration.of(members), cluster=cluster)
         entries = [Entry(1, 1, CONFIGURATION, encode_configuration(configuration))]
         if self.rng.random() < 0.7:
             entries.append(Entry(2, 1, COMMAND, command("client", 1, "key")))
@@ -246,12 +239,12 @@ class _Storage:
         raise AssertionError("a short history needs no checkpoint")
 
 
-def simulate_choice(seed: int, *, has_unnamed: bool = False) -> Counter[str]:
+def simulate_choice(seed: int) -> Counter[str]:
     """Run a history, and return what has happened.
 
     :raises AssertionError: no cluster goes on, or choosing again does not leave exactly one
     """
-    world = World(seed, has_unnamed=has_unnamed)
+    world = World(seed)
     world.run(FAULTS_END)
     world.broken.clear()
     world.connect()

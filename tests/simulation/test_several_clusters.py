@@ -31,12 +31,6 @@ def test_one_cluster_goes_on(first: int) -> None:
         assert counts[event], event
 
 
-@pytest.mark.parametrize("first", [0, pytest.param(CHUNK, marks=pytest.mark.slow)])
-def test_a_cluster_that_is_older_than_cluster_ids_mixes_with_no_other(first: int) -> None:
-    for seed in range(first, first + CHUNK):
-        simulate_choice(seed, has_unnamed=True)
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("bug", CLUSTER_BUGS, ids=lambda bug: bug.name)
 def test_a_history_shows_each_bug(bug: Bug) -> None:

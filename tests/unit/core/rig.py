@@ -3,6 +3,8 @@
 from collections.abc import Callable
 from random import Random
 
+from msgspec.structs import replace
+
 from tests.unit.core.support import append, configured
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
@@ -67,6 +69,7 @@ class Rig:
         configuration = configuration or Configuration.of(voters)
         restored = Restored(node_id, sequence=1)
         if configuration.voters:
+            configuration = replace(configuration, cluster=configuration.cluster or "c1")
             restored = Restored(node_id, 1, None, [configured(1, 1, configuration)], 2)
         restored.incarnation = incarnation or restored.incarnation
         self.raft = Raft(self.config, restored, rng=Random(1), now=self.now)

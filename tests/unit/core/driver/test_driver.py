@@ -246,7 +246,7 @@ def test_a_removed_member_raises_removed() -> None:
 def test_an_unreadable_message_is_dropped() -> None:
     rig = Rig("abc").follow()
     pumped = rig.pumped
-    rig.driver.deliver("b", b"\x01rubbish")
+    rig.driver.deliver("b", b"\x02\x01\x90rubbish")
     assert (rig.driver.dropped.count, rig.pumped) == (1, pumped)
 
 

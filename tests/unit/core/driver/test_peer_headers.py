@@ -12,7 +12,6 @@ from wraft.core.driver.peer_headers import OtherCluster
 from wraft.core.errors import Removed
 from wraft.core.wire.codec import decode_header, encode_message
 from wraft.core.wire.messages import (
-    UNNAMED,
     AppendEntries,
     Greeting,
     Header,
@@ -65,11 +64,10 @@ def test_another_cluster_is_told_what_this_one_has_but_not_all_the_time() -> Non
 
 def test_all_peers_are_told_a_new_header() -> None:
     """They may have taken this member for one of another cluster, and ignored it."""
-    rig = Rig("abc").follow()
+    rig = Rig("")
     rig.driver.put(PeersChanged(frozenset("bc")))
-    rig.to("c")
-    entry = configured(2, 1, replace(Configuration.of("abc"), cluster="c1"))
-    rig.deliver("b", AppendEntries(1, 1, 1, 0, (entry,)))
+    entry = configured(1, 1, replace(Configuration.of("abc"), cluster="c1"))
+    rig.deliver("b", AppendEntries(1, 0, 0, 0, (entry,)), Header("c1"))
     assert rig.to("c") == [Greeting(3, 0)]
     assert decode_header(rig.payloads[-1]) == Header("c1")
 
@@ -161,36 +159,13 @@ def test_a_message_without_a_readable_header_is_dropped() -> None:
     assert rig.driver.dropped.count == 2
 
 
-# --- clusters that are older than cluster ids -----------------------------------------------------
-
-
-def test_a_cluster_without_an_id_ignores_the_leader_of_another_one() -> None:
-    """Its followers would truncate their logs."""
-    rig = Rig("abc").follow()
-    rig.deliver("x", append(9, 1, 1), Header("c2"))
-    assert (rig.raft.term, rig.raft.leader) == (1, "b")
-    assert rig.to("x") == [Greeting(3, 0)]
-    assert decode_header(rig.payloads[-1]) == Header(), "older programs can read it"
-
-
-def test_a_member_follows_no_leader_of_a_cluster_without_an_id() -> None:
-    for first in (Greeting(3, 9), append(9, 1, 1)):
-        rig = clustered()
-        rig.deliver("x", first, Header())
-        rig.deliver("x", append(9, 1, 1), Header())
-        rig.deliver("x", VoteReply(9, granted=False, pre=False), Header())
-        assert rig.raft.term == 1
-        assert rig.raft.headers == {"x": Header(UNNAMED)}
-
-
-def test_a_member_of_a_cluster_without_an_id_leaves_those_that_it_heard_before() -> None:
-    rig = Rig("")
-    rig.driver.put(PeersChanged(frozenset("bx")))
-    rig.deliver("x", Greeting(3, 9), Header("c2"))
-    rig.deliver("b", AppendEntries(2, 0, 0, 0, (configured(1, 1),)), Header())
-    assert rig.to("x")[-1] == Greeting(3, 0)
-    rig.deliver("x", append(9, 0, 0), Header("c2"))
-    assert rig.raft.leader == "b"
+def test_a_new_member_that_has_left_another_cluster_is_new_again() -> None:
+    """It names the cluster of its leader only while it has one."""
+    rig = clustered()
+    for header in (Header(), Header("c2"), Header()):
+        rig.deliver("x", Greeting(0, 0), header)
+    assert rig.driver.peer_headers.other_clusters == {}
+    assert rig.raft.headers["x"] == Header()
 
 
 def test_the_last_of_several_headers_before_a_step_counts() -> None:

@@ -124,7 +124,7 @@ def test_a_tick_before_the_deadline_does_nothing() -> None:
 def test_the_connected_peers_are_an_input() -> None:
     rig = alone()
     rig.driver.put(PeersChanged(frozenset("b")))
-    assert rig.raft.configuration == Configuration.of("a", "b")
+    assert rig.raft.configuration == Configuration(("a",), ("b",), cluster="c1")
 
 
 def test_entries_that_were_not_sent_are_sent_again() -> None:

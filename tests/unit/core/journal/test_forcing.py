@@ -27,9 +27,9 @@ async def recover(storage: MemoryStorage, node_id: NodeId) -> NewCluster:
 
 def journal(configuration: Configuration, **incarnation: object) -> list[bytes]:
     """Return the records of member A, which knows this configuration."""
-    entry = configured(2, 1, configuration)
+    entry = configured(2, 1, replace(configuration, cluster="c1"))
     step = Step(3, 1, None, 0, (entry,), incarnation=Incarnation(**incarnation))  # type: ignore[arg-type]
-    return [first_record(A), bootstrap_record(A), encode_record(step)]
+    return [first_record(A), bootstrap_record(A, "c1"), encode_record(step)]
 
 
 def stored(records: list[bytes]) -> MemoryStorage:
@@ -101,7 +101,7 @@ async def test_a_recovery_must_be_confirmed() -> None:
     [
         ([], "was never in a cluster"),
         ([first_record(A)], "was never in a cluster"),
-        ([first_record(A), bootstrap_record(A)], "the only voter already"),
+        ([first_record(A), bootstrap_record(A, "c1")], "the only voter already"),
         (journal(replace(Configuration.of([B, C]), tombstones=(A,))), "was removed"),
     ],
 )

@@ -85,10 +85,12 @@ def step(
 
 
 def test_a_bootstrapped_member_is_the_only_voter() -> None:
-    restored = restore(Journal([first_record("a", bootstraps=True), bootstrap_record("a")]), "a")
+    restored = restore(
+        Journal([first_record("a", bootstraps=True), bootstrap_record("a", "c1")]), "a"
+    )
     assert (restored.term, restored.bootstraps) == (BOOTSTRAP_TERM, False)
     (configuration,) = restored.entries
-    assert decode_configuration(configuration.data) == Configuration.of("a")
+    assert decode_configuration(configuration.data) == Configuration(("a",), cluster="c1")
 
 
 def test_a_crash_between_the_first_two_records_does_not_prevent_the_bootstrap() -> None:

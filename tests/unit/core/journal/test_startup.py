@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.core.storages import LossyStorage
 from wraft.core.consensus.log import Restored
-from wraft.core.errors import StorageFailed, Superseded, WrongJournal
+from wraft.core.errors import StorageError, StorageFailed, Superseded, WrongJournal
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import bootstrap_record, first_record, restore, synced_record
 from wraft.core.journal.startup import MAX_NONCES, open_journal, prepare_bootstrap, record_start
@@ -26,17 +26,19 @@ async def loaded(*, quota: int | None = None) -> MemoryStorage:
 @pytest.mark.parametrize("bootstrap", [True, False])
 async def test_a_new_journal_names_its_member_and_may_start_a_cluster(*, bootstrap: bool) -> None:
     storage = MemoryStorage()
-    restored = await open_journal(storage, "a", bootstrap=bootstrap)
-    cluster = [bootstrap_record("a")] if bootstrap else []
+    restored = await open_journal(storage, "a", bootstrap=bootstrap, cluster="c1")
+    cluster = [bootstrap_record("a", "c1")] if bootstrap else []
     assert storage.records == [first_record("a", bootstraps=bootstrap), *cluster]
     assert restored == restore(Journal(storage.records), "a")
 
 
 async def test_an_existing_journal_is_not_changed() -> None:
     storage = MemoryStorage()
-    await open_journal(storage, "a", bootstrap=False)
+    await open_journal(storage, "a", bootstrap=False, cluster="c1")
     records = list(storage.records)
-    assert await open_journal(storage, "a", bootstrap=True) == restore(Journal(records), "a")
+    assert await open_journal(storage, "a", bootstrap=True, cluster="c1") == restore(
+        Journal(records), "a"
+    )
     assert storage.records == records
 
 
@@ -44,8 +46,8 @@ async def test_an_existing_journal_is_not_changed() -> None:
 async def test_a_bootstrap_that_a_crash_interrupted_is_completed(*, bootstrap: bool) -> None:
     storage = MemoryStorage()
     storage.records = [first_record("a", bootstraps=True)]
-    await open_journal(storage, "a", bootstrap=bootstrap)
-    assert storage.records == [first_record("a", bootstraps=True), bootstrap_record("a")]
+    await open_journal(storage, "a", bootstrap=bootstrap, cluster="c1")
+    assert storage.records == [first_record("a", bootstraps=True), bootstrap_record("a", "c1")]
 
 
 async def test_a_new_member_can_be_told_to_start_a_cluster_when_it_starts_next() -> None:
@@ -58,18 +60,27 @@ async def test_a_new_member_can_be_told_to_start_a_cluster_when_it_starts_next()
 async def test_an_incomplete_last_record_is_removed() -> None:
     storage = MemoryStorage(may_tear=True)
     storage.records = [first_record("a"), b"incomplete"]
-    await open_journal(storage, "a", bootstrap=False)
+    await open_journal(storage, "a", bootstrap=False, cluster="c1")
     assert storage.records == [first_record("a")]
 
 
 async def test_errors_leave_the_journal_as_it_is() -> None:
     with pytest.raises(StorageFailed, match="the storage refused a record: the storage is full"):
-        await open_journal(MemoryStorage(quota=0), "a", bootstrap=True)
+        await open_journal(MemoryStorage(quota=0), "a", bootstrap=True, cluster="c1")
     storage = MemoryStorage()
     storage.records = [first_record("b")]
     with pytest.raises(WrongJournal):
-        await open_journal(storage, "a", bootstrap=True)
+        await open_journal(storage, "a", bootstrap=True, cluster="c1")
     assert storage.records == [first_record("b")]
+
+
+async def test_a_cluster_without_an_id_is_refused_before_anything_is_changed() -> None:
+    storage = MemoryStorage(may_tear=True)
+    records = [first_record("a"), bootstrap_record("a", ""), b"incomplete"]
+    storage.records = list(records)
+    with pytest.raises(StorageError, match=r"without an id.*start a new cluster"):
+        await open_journal(storage, "a", bootstrap=True, cluster="c1")
+    assert storage.records == records
 
 
 async def test_a_superseded_member_does_not_start() -> None:
@@ -77,7 +88,7 @@ async def test_a_superseded_member_does_not_start() -> None:
     superseded = synced_record(2, 1, None, Incarnation(superseded=True))
     storage.records = [first_record("a"), superseded]
     with pytest.raises(Superseded):
-        await open_journal(storage, "a", bootstrap=False)
+        await open_journal(storage, "a", bootstrap=False, cluster="c1")
 
 
 @pytest.mark.parametrize("vote", [None, "b"])
@@ -88,7 +99,7 @@ async def test_a_member_that_lost_all_records_but_the_synced_one_keeps_its_vote(
     if vote:
         storage.last_synced = synced_record(2, 4, vote, Incarnation(2, False, 7))
     storage.unclean_shutdown = True
-    restored = await open_journal(storage, "a", bootstrap=True)
+    restored = await open_journal(storage, "a", bootstrap=True, cluster="c1")
     assert (restored.term, restored.voted_for) == ((4, vote) if vote else (1, None))
     assert restored.incarnation.recovering
     assert (restored.sequence, len(restored.entries)) == (2, 1)

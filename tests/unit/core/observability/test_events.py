@@ -109,7 +109,7 @@ def test_snapshots() -> None:
 def test_dropped_messages(caplog: pytest.LogCaptureFixture) -> None:
     rig, changes = follower()
     for _ in range(3):
-        rig.driver.deliver("b", b"\x01nonsense")
+        rig.driver.deliver("b", b"\x02\x01\x90nonsense")
     assert changes.look() == [MessagesDropped(3)]
     assert "dropped" in caplog.text
 

@@ -50,7 +50,7 @@ def test_sent_messages_are_counted_by_kind() -> None:
     assert metrics.sent.bytes == {"VoteReply": 2 * len(VOTE), "ReadIndex": len(READ)}
 
 
-@pytest.mark.parametrize("payload", [b"", b"\x01\x94\x7f", b"nonsense"])
+@pytest.mark.parametrize("payload", [b"", b"\x02\x01\x90\x94\x7f", b"nonsense"])
 def test_received_messages_are_counted_even_if_they_are_invalid(payload: bytes) -> None:
     metrics = Metrics()
     delivered: list[tuple[str, bytes]] = []

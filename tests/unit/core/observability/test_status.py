@@ -51,7 +51,7 @@ def test_a_follower() -> None:
         problem=None,
         progress={},
         configuration_index=1,
-        cluster="unnamed",
+        cluster="",
         log_terms=((1, 1), (4, 3)),
         state_versions={"a": 0, "b": 0, "c": 0},
         voter_priorities={"a": 2},

@@ -5,13 +5,14 @@ import pytest
 
 from wraft.core.errors import MalformedMessage, RaftError, UnsupportedVersion
 from wraft.core.wire.codec import (
+    EMPTY_HEADER,
     decode_header,
     decode_message,
     encode_header,
     encode_message,
     header_size,
 )
-from wraft.core.wire.messages import NO_HEADER, UNNAMED, Header, TimeoutNow
+from wraft.core.wire.messages import NO_HEADER, Header, TimeoutNow
 
 HEADER = Header("c1", 1, "b", 500, 1000, 2, 3, False, 1, 7)
 BYTES = b"\x02\x12" + msgspec.msgpack.encode(["c1", 1, "b", 500, 1000, 2, 3, False, 1, 7])
@@ -24,12 +25,8 @@ def test_the_header_stands_before_the_message() -> None:
     assert decode_message(payload) == TimeoutNow(3)
 
 
-def test_a_sender_with_nothing_to_say_sends_no_header() -> None:
-    payload = encode_message(TimeoutNow(3), encode_header(NO_HEADER))
-    assert payload == b"\x01" + msgspec.msgpack.encode([11, 3])
-    assert decode_header(payload) == NO_HEADER
-    assert encode_header(Header(UNNAMED)) == encode_header(NO_HEADER)
-    assert decode_message(payload) == TimeoutNow(3)
+def test_missing_fields_have_their_defaults() -> None:
+    assert decode_header(EMPTY_HEADER) == NO_HEADER
 
 
 def test_fields_of_a_later_version_are_ignored() -> None:
@@ -44,7 +41,7 @@ def test_fields_of_a_later_version_are_ignored() -> None:
         (b"\x02", MalformedMessage, "1 bytes has no complete header"),
         (b"\x02\x05ab", MalformedMessage, "4 bytes has no complete header"),
         (b"\x02\x01\x05", MalformedMessage, "header of a message cannot be decoded"),
-        (b"\x00\x93", UnsupportedVersion, "version 0, this member 2: update the peer"),
+        (b"\x01\x93", UnsupportedVersion, "version 1, this member 2: update the peer"),
         (b"\x03\x93", UnsupportedVersion, "version 3, this member 2: update this member"),
     ],
 )
@@ -57,7 +54,6 @@ def test_an_unreadable_header_is_an_error(
 
 def test_the_size_of_the_header_is_where_the_message_starts() -> None:
     assert header_size(BYTES + b"message") == len(BYTES)
-    assert header_size(b"\x01message") == 1
 
 
 def test_the_id_of_a_recovered_cluster_has_its_survivor() -> None:

@@ -12,7 +12,7 @@ from msgspec import Struct
 from tests.unit.core.strategies import messages
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.core.wire import codec
-from wraft.core.wire.codec import decode_any_message, decode_message, encode_message
+from wraft.core.wire.codec import EMPTY_HEADER, decode_any_message, decode_message, encode_message
 from wraft.core.wire.decoding import MAX_MESSAGE_NESTING
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import (
@@ -39,7 +39,10 @@ def test_a_message_is_decoded_as_it_was(message: Message) -> None:
 
 
 def test_a_message_starts_with_its_version() -> None:
-    assert encode_message(VoteReply(3, granted=True, pre=False)) == b"\x01\x95\x02\x03\xc3\xc2\xc2"
+    assert (
+        encode_message(VoteReply(3, granted=True, pre=False))
+        == b"\x02\x01\x90\x95\x02\x03\xc3\xc2\xc2"
+    )
 
 
 @given(st.binary())
@@ -61,16 +64,16 @@ def test_a_damaged_message_is_a_message_or_an_error(message: Message, data: st.D
     "payload",
     [
         b"",
-        b"\x01",
-        b"\x01\x94\x02\x03\xc3\xa1x",
-        b"\x01\x93\x02\x03\xc3",
-        b"\x01\x94\x02\x03\xc3\xc2\x00",
-        b"\x01" + DEEP,
-        b"\x01\x97\x02\x03\xc3\xc2\xc2" + DEEP,
+        EMPTY_HEADER,
+        EMPTY_HEADER + b"\x94\x02\x03\xc3\xa1x",
+        EMPTY_HEADER + b"\x93\x02\x03\xc3",
+        EMPTY_HEADER + b"\x94\x02\x03\xc3\xc2\x00",
+        EMPTY_HEADER + DEEP,
+        EMPTY_HEADER + b"\x97\x02\x03\xc3\xc2\xc2" + DEEP,
     ],
     ids=[
         "empty",
-        "only a version",
+        "only a header",
         "wrong type",
         "missing field",
         "bytes behind it",
@@ -84,8 +87,10 @@ def test_malformed_messages(payload: bytes) -> None:
 
 
 def test_additional_fields_are_ignored_and_missing_ones_have_their_defaults() -> None:
-    assert decode_message(b"\x01\x96\x02\x03\xc3\xc2\xc2\xa5newer") == VoteReply(3, True, False)
-    assert decode_message(b"\x01\x94\x04\x03\xc2\x08") == AppendReply(3, False, 8, 0, 0)
+    assert decode_message(EMPTY_HEADER + b"\x96\x02\x03\xc3\xc2\xc2\xa5newer") == VoteReply(
+        3, True, False
+    )
+    assert decode_message(EMPTY_HEADER + b"\x94\x04\x03\xc2\x08") == AppendReply(3, False, 8, 0, 0)
 
 
 @pytest.mark.parametrize("version,old", [(0, "the peer"), (3, "this member")])
@@ -105,7 +110,7 @@ def test_another_version_says_which_member_to_update(version: int, old: str) -> 
 )
 def test_messages_of_a_newer_version(message: object, unknown: str) -> None:
     with pytest.raises(UnsupportedVersion, match=f"{unknown}, which is unknown here"):
-        decode_message(b"\x01" + msgspec.msgpack.encode(message))
+        decode_message(EMPTY_HEADER + msgspec.msgpack.encode(message))
 
 
 # --- messages with many items -------------------------------------------------------------------
@@ -137,19 +142,19 @@ def test_the_slow_check_of_the_depth_is_not_needed(
 @large
 @pytest.mark.parametrize("in_item", [False, True])
 def test_the_depth_of_unknown_fields_is_checked(message: Message, *, in_item: bool) -> None:
-    fields = msgspec.msgpack.decode(encode_message(message)[1:])
+    fields = msgspec.msgpack.decode(encode_message(message, b""))
     items = next(field for field in fields if isinstance(field, list))
     (items[7] if in_item else fields).append([])
     body = msgspec.msgpack.encode(fields)
-    assert decode_message(b"\x01" + body) == message
+    assert decode_message(EMPTY_HEADER + body) == message
     position = body.index(b"\x90")
     deep = body[:position] + b"\x91" * MAX_MESSAGE_NESTING + body[position:]
     with pytest.raises(MalformedMessage, match="nested over 2000 levels"):
-        decode_message(b"\x01" + deep)
+        decode_message(EMPTY_HEADER + deep)
 
 
 def test_the_size_of_a_known_header_need_not_be_read_again() -> None:
-    payload = b"anything" + encode_message(ReadIndex(3))[1:]
+    payload = encode_message(ReadIndex(3), b"anything")
     assert decode_any_message(payload, 8) == ReadIndex(3)
 
 

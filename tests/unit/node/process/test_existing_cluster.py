@@ -18,6 +18,7 @@ from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 KEY = "0123456789abcdef0123456789abcdef"
 FOREVER = 1e6
+IN_CLUSTER = encode_header(Header("c1"))
 
 
 class FakeTransport:
@@ -75,9 +76,8 @@ async def found(
 @pytest.mark.parametrize(
     "payload",
     [
-        encode_header(Header("c1")) + encode_message(Greeting(3, 5))[1:],  # there may be no leader
-        encode_message(AppendEntries(2, 0, 0, 0, ())),  # of a cluster without an id
-        encode_message(Greeting(3, 5)),  # likewise, without a leader
+        encode_message(Greeting(3, 5), IN_CLUSTER),  # there may be no leader
+        encode_message(AppendEntries(2, 0, 0, 0, ()), IN_CLUSTER),
         b"\xffa newer version",
     ],
 )
@@ -91,7 +91,7 @@ async def test_a_member_of_a_cluster_is_found_by_its_message(
 async def test_a_server_that_was_reached_is_enough_while_the_introducer_is_down(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    peers, greeting = {"b": PeerState.CONNECTED}, encode_message(Greeting(3, 5))
+    peers, greeting = {"b": PeerState.CONNECTED}, encode_message(Greeting(3, 5), IN_CLUSTER)
     transport = FakeTransport(peers, state=IntroducerState.LOST, payload=greeting)
     assert await found(monkeypatch, transport) == "b"
 
@@ -104,7 +104,7 @@ async def test_peers_that_are_silent_or_have_no_cluster_are_none(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     peers = {"b": PeerState.CONNECTED, "c": PeerState.WAITING}
-    greeting = encode_header(Header(read_lease=500)) + encode_message(Greeting(0, 0))[1:]
+    greeting = encode_message(Greeting(0, 0), encode_header(Header(read_lease=500)))
     expects_others = encode_message(RequestVote(1, 0, 0, True, bootstrap_expect=3))
     for payload in (None, greeting, expects_others):
         transport = FakeTransport(peers, payload=payload)

@@ -109,7 +109,7 @@ class World:
         self._starts = dict.fromkeys(MEMBERS, 0)
         self._sent: list[Message] = []
         self._members = {name: ScriptedMember(name, self._send) for name in MEMBERS}
-        configuration = Configuration.of(self.scenario.voters)
+        configuration = Configuration(tuple(sorted(self.scenario.voters)), cluster="simulated")
         first = Entry(1, 1, CONFIGURATION, encode_configuration(configuration))
         for name, member in self._members.items():
             if name in configuration.members:

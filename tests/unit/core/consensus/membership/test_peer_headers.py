@@ -15,7 +15,7 @@ from wraft.core.consensus.membership.other_clusters import (
     why_refused,
 )
 from wraft.core.types import next_generation
-from wraft.core.wire.messages import UNNAMED, Header
+from wraft.core.wire.messages import Header
 
 IN_CLUSTER = replace(Configuration.of("a"), cluster="c1")
 
@@ -25,7 +25,6 @@ def test_a_member_says_which_cluster_and_settings_it_has() -> None:
     member = Member(configuration=IN_CLUSTER, config=config)
     member.raft.state_version = 3
     assert own_header(member.raft) == Header("c1", 0, "", 500, 1000, 3)
-    assert own_header(Member().raft) == Header(UNNAMED), "its cluster is older than ids"
     assert own_header(Member(configuration=None).raft) == Header()
 
 

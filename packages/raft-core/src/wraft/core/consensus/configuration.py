@@ -44,8 +44,8 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     grows by itself; 0 means ``Config.target_size`` of the leader. ``change`` is the name of the
     last change that a client requested.
 
-    ``cluster`` is the id of the cluster, made with its first configuration; "" in clusters that are
-    older than this field. ``survivor`` is the member that it was last recovered from, which began
+    ``cluster`` is the id of the cluster, made with its first configuration; "" only before a member
+    has one. ``survivor`` is the member that it was last recovered from, which began
     this ``generation``. ``replaced_clusters`` are the ids of clusters in whose place this one goes
     on, because an operator gave them up. ``precedence`` decides between clusters that replace each
     other (``consensus.membership.removal``).

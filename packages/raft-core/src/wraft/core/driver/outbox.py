@@ -6,7 +6,7 @@ from collections.abc import Callable, Sequence
 from wraft.core.consensus.effects import Send, Unreachable
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.types import NodeId, WriteId
-from wraft.core.wire.codec import WITHOUT_HEADER, encode_message
+from wraft.core.wire.codec import EMPTY_HEADER, encode_message
 from wraft.core.wire.messages import AppendEntries, Datagrams, InstallSnapshot
 
 
@@ -28,7 +28,7 @@ class Outbox:
         self.durable_write: WriteId = 0
         self.waiting_for_disk: deque[Send] = deque()
         """Messages that depend on a write which is not durable, in the order of the writes."""
-        self.header = WITHOUT_HEADER
+        self.header = EMPTY_HEADER
         """The header of all messages (``driver.peer_headers``)."""
         self._send = send
         self._on_unreachable = on_unreachable

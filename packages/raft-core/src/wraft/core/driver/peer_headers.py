@@ -5,7 +5,6 @@ from collections.abc import Set as AbstractSet
 from math import inf
 
 from msgspec import Struct
-from msgspec.structs import replace
 
 from wraft.core.consensus.effects import HeaderReceived, Input, Send
 from wraft.core.consensus.membership.other_clusters import (
@@ -21,16 +20,7 @@ from wraft.core.consensus.state import RaftState
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.types import Index, NodeId
 from wraft.core.wire.codec import decode_any_message, decode_header, encode_header, header_size
-from wraft.core.wire.messages import (
-    NO_HEADER,
-    UNNAMED,
-    AnyMessage,
-    AppendEntries,
-    Greeting,
-    Header,
-    InstallSnapshot,
-    Removal,
-)
+from wraft.core.wire.messages import NO_HEADER, AnyMessage, Greeting, Header, Removal
 
 
 class OtherCluster(Struct, frozen=True):
@@ -111,7 +101,8 @@ class PeerHeaders:
 
     def _accepts(self, peer: NodeId, payload: bytes) -> bool:
         raft = self._raft
-        header, own = self._read_header(peer, payload), own_header(raft)
+        header, own = decode_header(payload), own_header(raft)
+        self._accepted.pop(peer, None)  # If the peer returns to that header, it is news again.
         known = self._received.get(peer, raft.headers.get(peer, NO_HEADER))
         self._received[peer] = header
         if header != known:
@@ -124,19 +115,8 @@ class PeerHeaders:
             self._dropped.count += 1
             self._dropped.add_incompatible(peer, refusal)
             return False
-        if header.cluster or own.cluster == UNNAMED:  # It may join an unnamed cluster.
-            self._accepted[peer] = payload[: header_size(payload)]
+        self._accepted[peer] = payload[: header_size(payload)]
         return True
-
-    def _read_header(self, peer: NodeId, payload: bytes) -> Header:
-        """Return the header, with ``UNNAMED`` if the peer's cluster is older than cluster ids."""
-        header = decode_header(payload)
-        if header.cluster:
-            return header
-        known = self._raft.headers.get(peer, NO_HEADER).cluster == UNNAMED
-        if known or header.survivor or _is_from_cluster(decode_any_message(payload)):
-            return replace(header, cluster=UNNAMED)
-        return header
 
     def _is_removal(self, peer: NodeId, header: Header, message: AnyMessage) -> bool:
         """Answer a member of another cluster. Only one of its messages counts: a removal.
@@ -203,10 +183,3 @@ class PeerHeaders:
     def _make_greeting(self) -> Greeting:
         raft = self._raft
         return Greeting(len(raft.configuration.voters), raft.commit_index, has_data(raft))
-
-
-def _is_from_cluster(message: AnyMessage) -> bool:
-    """Whether only a member of a cluster can have sent this."""
-    if isinstance(message, Greeting):
-        return message.voters > 0
-    return isinstance(message, AppendEntries | InstallSnapshot | Removal)

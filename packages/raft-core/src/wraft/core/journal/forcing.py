@@ -5,16 +5,12 @@ import logging
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core.consensus.configuration import (
-    Configuration,
-    decode_configuration,
-    encode_configuration,
-)
+from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.log import Restored
 from wraft.core.errors import OperationRefused
 from wraft.core.interfaces import Storage, TearingStorage
 from wraft.core.journal.records import restore
-from wraft.core.journal.startup import append_and_wait
+from wraft.core.journal.startup import append_and_wait, check_cluster_id, latest_configuration
 from wraft.core.types import Index, NodeId, Term, generation_of, next_generation
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.records import Incarnation, Step, encode_record
@@ -168,7 +164,8 @@ def _record(restored: Restored, term: Term, entry: Entry) -> bytes:
 def _recoverable_configuration(restored: Restored) -> Configuration:
     """:raises OperationRefused: this member does not need to be recovered, or must not be"""
     node_id = restored.node_id
-    configuration = _latest_configuration(restored)
+    check_cluster_id(restored)
+    configuration = latest_configuration(restored)
     if not configuration.voters:
         raise OperationRefused(f"member {node_id} was never in a cluster: start it as a new one")
     if node_id in configuration.tombstones:
@@ -179,13 +176,6 @@ def _recoverable_configuration(restored: Restored) -> Configuration:
     ):
         raise OperationRefused(f"member {node_id} is the only voter already: just start it")
     return configuration
-
-
-def _latest_configuration(restored: Restored) -> Configuration:
-    for entry in reversed(restored.entries):
-        if entry.kind == CONFIGURATION:
-            return decode_configuration(entry.data)
-    return Configuration() if restored.snapshot is None else restored.snapshot.configuration
 
 
 def _others(configuration: Configuration, node_id: NodeId) -> tuple[NodeId, ...]:

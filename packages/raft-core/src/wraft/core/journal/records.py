@@ -37,7 +37,7 @@ def first_record(node_id: NodeId, *, bootstraps: bool = False) -> bytes:
     return encode_record(Identity(1, node_id, bootstraps))
 
 
-def bootstrap_record(node_id: NodeId, cluster: str = "", state_version: int = 0) -> bytes:
+def bootstrap_record(node_id: NodeId, cluster: str, state_version: int = 0) -> bytes:
     """Encode the second record of a member that starts a new cluster, with itself as only voter.
 
     :param cluster: the id of the cluster

@@ -13,11 +13,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.log import Restored
-from wraft.core.errors import StorageFailed, Superseded
+from wraft.core.errors import StorageError, StorageFailed, Superseded
 from wraft.core.interfaces import Journal, Storage, TearingStorage
 from wraft.core.journal.records import bootstrap_record, first_record, restore
 from wraft.core.types import NodeId
+from wraft.core.wire.entries import CONFIGURATION
 from wraft.core.wire.records import Step, encode_record
 
 MAX_NONCES: Final = 8
@@ -29,7 +31,7 @@ async def open_journal(
     node_id: NodeId,
     *,
     bootstrap: bool,
-    cluster: str = "",
+    cluster: str,
     state_version: int = 0,
 ) -> Restored:
     """Load a member's journal. A new one gets its first records; they are durable on return.
@@ -42,8 +44,10 @@ async def open_journal(
     :raises UnsupportedVersion: a later version wrote it
     :raises Superseded: a newer incarnation of this member runs from a clone of this journal
     :raises StorageFailed: the storage refused a record
+    :raises StorageError: its cluster has no id
     """
     restored = restore(await storage.load(), node_id)
+    check_cluster_id(restored)
     if restored.torn and isinstance(storage, TearingStorage):
         storage.drop_last()
     if restored.incarnation.superseded:
@@ -54,6 +58,28 @@ async def open_journal(
     if bootstrap or restored.bootstraps:
         records.append(bootstrap_record(node_id, cluster, state_version))
     return await _write_first_records(storage, restored, records)
+
+
+def check_cluster_id(restored: Restored) -> None:
+    """Refuse a cluster without an id: its members would follow the leader of any other cluster.
+
+    :raises StorageError: the journal is of such a cluster
+    """
+    configuration = latest_configuration(restored)
+    if configuration.voters and not configuration.cluster:
+        raise StorageError(
+            f"the journal of member {restored.node_id} is of a cluster without an id, which only "
+            "versions before the first release made. It was not changed: read its data with the "
+            "version that wrote it, and start a new cluster with empty storages"
+        )
+
+
+def latest_configuration(restored: Restored) -> Configuration:
+    """Return the last configuration in a journal. That of a new member is empty."""
+    for entry in reversed(restored.entries):
+        if entry.kind == CONFIGURATION:
+            return decode_configuration(entry.data)
+    return Configuration() if restored.snapshot is None else restored.snapshot.configuration
 
 
 async def prepare_bootstrap(storage: Storage, node_id: NodeId) -> None:

@@ -99,7 +99,7 @@ class Status(Struct, frozen=True, kw_only=True):
     log_summaries: dict[NodeId, PeerLogSummary] = {}
     """The answers to ``Admin.survey_logs``, while there is no leader."""
     cluster: str = ""
-    """The id of the cluster; "" if this member has none yet, "unnamed" if it is older than ids."""
+    """The id of the cluster; "" if this member has none yet."""
     peers_in_cluster: tuple[NodeId, ...] = ()
     """Connected members of a cluster, while this member has none: it waits for their leader."""
     bootstrap_expect: int = 0

@@ -1,8 +1,8 @@
 """Encodes and decodes messages.
 
 A payload consists of the version 2, the size of the header, the header and the message, both in
-msgpack. Without a header it is version 1 and the message. The header stands before each message, so
-the receiver needs no handshake and no memory to recognize a member of another cluster.
+msgpack. The header stands before each message, so the receiver needs no handshake and no memory to
+recognize a member of another cluster.
 
 Messages have no checksum, because a transport delivers them unchanged or not at all.
 """
@@ -12,7 +12,6 @@ from typing import Any, Final, Union, get_args
 
 import msgspec
 from msgspec import Struct
-from msgspec.structs import replace
 
 from wraft.core.errors import MalformedMessage, RaftError, UnsupportedVersion
 from wraft.core.wire.decoding import (
@@ -26,24 +25,21 @@ from wraft.core.wire.decoding import (
     tags_of,
 )
 from wraft.core.wire.messages import (
-    NO_HEADER,
-    UNNAMED,
     AnswerStatus,
     AnyMessage,
     AppendEntries,
     Datagrams,
     Forward,
     ForwardReply,
-    Greeting,
     Header,
     Message,
     OperationReply,
     OperationStatus,
-    RequestVote,
 )
 
-WITHOUT_HEADER: Final = b"\x01"
-WITH_HEADER: Final = b"\x02"
+MESSAGE_VERSION: Final = b"\x02"
+EMPTY_HEADER: Final = MESSAGE_VERSION + b"\x01\x90"
+"""An encoded header in which every field has its default."""
 
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -96,7 +92,7 @@ _MESSAGES: Final = tags_of(
 )
 
 
-def encode_message(message: AnyMessage, header: bytes = WITHOUT_HEADER) -> bytes:
+def encode_message(message: AnyMessage, header: bytes = EMPTY_HEADER) -> bytes:
     """Encode a message.
 
     :param header: the result of ``encode_header``
@@ -153,12 +149,8 @@ def decode_any_message(payload: bytes, start: int | None = None) -> AnyMessage:
 
 def encode_header(header: Header) -> bytes:
     """Return the bytes before each message of this sender."""
-    if header.cluster == UNNAMED:
-        header = replace(header, cluster="")
-    if header == NO_HEADER:
-        return WITHOUT_HEADER
     data = _encode(header)
-    return WITH_HEADER + bytes([len(data)]) + data
+    return MESSAGE_VERSION + bytes([len(data)]) + data
 
 
 def header_size(payload: bytes) -> int:
@@ -168,15 +160,14 @@ def header_size(payload: bytes) -> int:
     :raises UnsupportedVersion: the sender has another version
     """
     version = payload[:1]
-    if version == WITHOUT_HEADER:
-        return 1
-    if version == WITH_HEADER and len(payload) > 1 and len(payload) >= 2 + payload[1]:
+    if version == MESSAGE_VERSION and len(payload) > 1 and len(payload) >= 2 + payload[1]:
         return 2 + payload[1]
-    if version in (b"", WITH_HEADER):
+    if version in (b"", MESSAGE_VERSION):
         raise MalformedMessage(f"a message of {len(payload)} bytes has no complete header")
-    older = "this member" if version > WITH_HEADER else "the peer"
+    older = "this member" if version > MESSAGE_VERSION else "the peer"
     raise UnsupportedVersion(
-        f"a peer uses message version {version[0]}, this member {WITH_HEADER[0]}: update {older}"
+        f"a peer uses message version {version[0]}, this member {MESSAGE_VERSION[0]}: "
+        f"update {older}"
     )
 
 
@@ -186,8 +177,6 @@ def decode_header(payload: bytes) -> Header:
     :raises MalformedMessage, UnsupportedVersion: see ``header_size``
     """
     size = header_size(payload)
-    if size == 1:
-        return NO_HEADER
     try:
         return _decode_header(memoryview(payload)[2:size])
     except UNREADABLE as error:
@@ -195,13 +184,8 @@ def decode_header(payload: bytes) -> Header:
 
 
 def is_from_cluster(payload: bytes) -> bool:
-    """Whether a member of a cluster has sent this message. Older ones do not name their cluster."""
+    """Whether a member of a cluster has sent this message."""
     try:
-        if decode_header(payload).cluster:
-            return True
-        message = decode_message(payload)
-        # A new member may ask for votes as well, to start a cluster with others.
-        is_new = isinstance(message, RequestVote) and message.bootstrap_expect > 0
-        return not (is_new or (isinstance(message, Greeting) and not message.voters))
+        return bool(decode_header(payload).cluster)
     except RaftError:
         return True  # of another version

@@ -457,14 +457,6 @@ AnyMessage: TypeAlias = Message | Datagrams
 # --- the header: what the sender says about itself ------------------------------------------------
 
 
-UNNAMED: Final = "unnamed"
-"""Stands for the id of a cluster that is older than such ids.
-
-It is never sent, because older programs could not read it. The receiver finds out by itself
-(``driver.peer_headers``).
-"""
-
-
 class Header(Struct, frozen=True, array_like=True):
     """What a member says about itself. A new field goes to the end and has a default.
 

@@ -15,6 +15,8 @@ from collections import deque
 from collections.abc import Iterable, Mapping, Sequence
 from math import inf
 
+from msgspec.structs import replace
+
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import (
@@ -80,6 +82,7 @@ class ScriptedCluster:
         self._cut: set[Link] = set()
         self._requests = 0
         configuration = Configuration.of(self._members if voters is None else voters, learners)
+        configuration = replace(configuration, cluster="c1")
         for name, member in self._members.items():
             log = [1] if name in configuration.members else []
             log = list((logs or {}).get(name, log))

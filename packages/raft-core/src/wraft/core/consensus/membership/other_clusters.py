@@ -15,9 +15,6 @@ does a member that was sent only old entries of a recovered cluster: their confi
 name the latest survivor. Members of different generations are told apart by their terms
 (``consensus.membership.removal``).
 
-A cluster can be older than cluster ids. Its members have the id ``UNNAMED``, and never send it:
-others recognize them by messages that a member without a cluster cannot send.
-
 **One cluster goes on in place of another one**
 
 Two clusters in one network ignore each other. To choose one, its leader appends
@@ -46,7 +43,7 @@ from wraft.core.config import MAX_LEASE, Config
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import Index, NodeId, generation_of
 from wraft.core.wire.entries import COMMAND
-from wraft.core.wire.messages import NO_HEADER, UNNAMED, Header, Removal
+from wraft.core.wire.messages import NO_HEADER, Header, Removal
 
 # --- whose messages count -------------------------------------------------------------------------
 
@@ -54,8 +51,7 @@ from wraft.core.wire.messages import NO_HEADER, UNNAMED, Header, Removal
 def own_header(raft: RaftState) -> Header:
     """Return what this member says about itself."""
     configuration, generation = raft.configuration, generation_of(raft.term)
-    cluster = configuration.cluster or (UNNAMED if configuration.voters else "")
-    survivor = configuration.survivor
+    cluster, survivor = configuration.cluster, configuration.survivor
     if not configuration.voters or configuration.generation != generation:
         leader = raft.headers.get(raft.leader or "", NO_HEADER)
         known = leader.generation == generation
