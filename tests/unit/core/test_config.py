@@ -19,7 +19,7 @@ def test_the_defaults_are_for_three_browser_windows() -> None:
         {"target_size": 1, "max_members": 1},
         {"read_lease": 0.9},
         {"election_timeout": 3, "election_timeout_max": 4, "read_lease": 2.7},
-        {"thrifty": True, "thrifty_delay": 0, "commit_notice_delay": 0.0},
+        {"thrifty": True, "thrifty_delay": 0},
         {"heartbeat_interval": 0.5, "election_timeout": 1.0},
         {"max_inbox": 1, "max_append_entries": 1, "max_inflight_messages": 1},
     ],

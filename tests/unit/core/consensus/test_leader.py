@@ -15,6 +15,7 @@ from wraft.core.consensus.effects import (
     Resolved,
     SnapshotTaken,
 )
+from wraft.core.consensus.replication import COMMIT_NOTICE_DELAY
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
     APPLIED,
@@ -45,7 +46,7 @@ def leader(config: Config | None = None) -> Member:
 
 def test_a_leader_sends_a_heartbeat_in_each_interval() -> None:
     member = leader()
-    member.step(after=Config().commit_notice_delay)
+    member.step(after=COMMIT_NOTICE_DELAY)
     for _ in range(3):
         out = member.step(after=HEARTBEAT)
         assert only(out, AppendEntries) == AppendEntries(3, 4, 3, 4, ())

@@ -15,12 +15,12 @@ from wraft.core.consensus.effects import (
     Unreachable,
 )
 from wraft.core.consensus.progress import REPLICATE, SNAPSHOT
+from wraft.core.consensus.replication import COMMIT_NOTICE_DELAY
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import APPLIED, Answer, AppendEntries, AppendReply
 
 HEARTBEAT = Config().heartbeat_interval
-NOTICE = Config().commit_notice_delay
 
 
 def new_leader(log: list[int] | None = None, config: Config | None = None) -> Member:
@@ -31,7 +31,7 @@ def new_leader(log: list[int] | None = None, config: Config | None = None) -> Me
 def leader(config: Config | None = None) -> Member:
     """Return a leader whose peers have its four entries, and know that they are committed."""
     member = new_leader(config=config).settle()
-    member.step(after=NOTICE)
+    member.step(after=COMMIT_NOTICE_DELAY)
     return member
 
 
@@ -175,17 +175,17 @@ def test_followers_learn_the_commit_index_with_the_next_entries() -> None:
     member.accept("b")
     propose(member)
     assert {message.commit_index for message in sent(member.out, AppendEntries)} == {5}
-    assert member.step(after=NOTICE).sends == []
+    assert member.step(after=COMMIT_NOTICE_DELAY).sends == []
 
 
 def test_without_new_entries_followers_get_the_commit_index_soon() -> None:
     member = leader()
     propose(member)
     member.persist()
-    assert member.accept("b").deadline == pytest.approx(member.now + NOTICE)
+    assert member.accept("b").deadline == pytest.approx(member.now + COMMIT_NOTICE_DELAY)
     member.accept("c")
     member.step(Applied((("b", Answer(1, APPLIED)),)))  # This tells "b" as well.
-    out = member.step(after=NOTICE)
+    out = member.step(after=COMMIT_NOTICE_DELAY)
     assert [(send.to, send.message) for send in out.sends] == [
         (("c",), AppendEntries(3, 5, 3, 5, ()))
     ]

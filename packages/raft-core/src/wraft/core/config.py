@@ -16,7 +16,6 @@ PROCESS: Final = 2
 _MAY_BE_ZERO: Final = frozenset(
     {
         "read_lease",
-        "commit_notice_delay",
         "thrifty_delay",
         "commit_save_delay",
         "trailing_entries",
@@ -68,9 +67,6 @@ class Config(Struct, frozen=True, kw_only=True):
     break a lease ignore each other, and ``Status.incompatible`` has both values. To introduce a
     lease in a running cluster, first restart each member with a lease of a microsecond, then each
     with the intended one. To remove it, do the same in reverse."""
-    commit_notice_delay: float = 0.005
-    """How long a leader waits for a message that can contain a new commit index, before it sends
-    one only for that."""
 
     thrifty: bool = False
     """Whether a leader sends new entries at once only to the fastest majority, and to the other

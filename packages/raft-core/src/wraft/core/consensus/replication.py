@@ -21,6 +21,10 @@ LEARNER_INTERVAL: Final = 0.4
 """The time between two heartbeats to a learner, as a part of ``election_timeout``. If one is late,
 the learner still hears the leader."""
 
+COMMIT_NOTICE_DELAY: Final = 0.005
+"""How many seconds a leader waits for a message that can contain a new commit index, before it
+sends one only for that."""
+
 _MATCH_INDEX: Final = attrgetter("match_index")
 
 # --- replies ------------------------------------------------------------------------------------
@@ -85,7 +89,7 @@ def advance_commit(raft: RaftState, leadership: Leadership) -> None:
             leadership.reconsider or changing or bool(raft.configuration.learners)
         )
         raft.commit_index = index
-        leadership.notice_deadline = raft.now + raft.config.commit_notice_delay
+        leadership.notice_deadline = raft.now + COMMIT_NOTICE_DELAY
 
 
 # --- links --------------------------------------------------------------------------------------
