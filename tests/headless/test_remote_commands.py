@@ -42,3 +42,9 @@ def test_a_wrong_key_or_address_is_named(cluster: Cluster) -> None:
     unreachable = wraft("status", "--server", "127.0.0.1:9", "--key-file", other_key)
     assert unreachable.code == ExitCode.NOT_RUNNING
     assert unreachable.error == "wraft: 127.0.0.1:9: Connection refused\n"
+
+
+def test_a_value_that_is_no_text_is_refused(cluster: Cluster) -> None:
+    refused = wraft("put", "key", "\udcff", "--data", cluster.running[0].directory, "--json")
+    assert refused.code == ExitCode.USAGE
+    assert "not valid UTF-8" in json.loads(refused.error)["message"]

@@ -75,6 +75,12 @@ def test_pip_is_told_where_our_packages_are(line: str) -> None:
         assert f" -c {CONSTRAINTS} " in line
 
 
+@each_document
+def test_no_document_offers_a_folder_to_install(document: Path) -> None:
+    """pip would ask an index for the packages of ours that the folder needs."""
+    assert re.findall(r"(?<![\w.])\./(?:packages|apps|examples)/\S*", document.read_text()) == []
+
+
 def test_the_constraints_name_the_folder_of_each_package() -> None:
     lines = (ROOT / CONSTRAINTS).read_text().splitlines()
     assert {line for line in lines if not line.startswith("#")} == {

@@ -128,7 +128,9 @@ def add_member_options(parser: argparse.ArgumentParser) -> None:
 def add_json_option(parser: argparse.ArgumentParser) -> None:
     """Add `--json`."""
     parser.add_argument(
-        "--json", action="store_true", help="print JSON, and errors as JSON on standard error"
+        "--json",
+        action="store_true",
+        help="print JSON; on standard error also errors, except those of syntax",
     )
 
 

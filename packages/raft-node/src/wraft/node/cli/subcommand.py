@@ -59,6 +59,11 @@ class Subcommand:
             return self._run(options)
         except (InvalidArgument, InvalidConfig) as error:
             return _fail(ExitCode.USAGE, error, str(error), as_json=as_json)
+        except UnicodeEncodeError as error:
+            if error.encoding != "utf-8":  # of the terminal, perhaps after a change
+                raise
+            message = "an argument is not valid UTF-8: encode binary data, for example with base64"
+            return _fail(ExitCode.USAGE, InvalidArgument(message), message, as_json=as_json)
         except (NodeError, RaftError, CoordinationError) as error:
             return _fail(exit_code_of(error), error, str(error), as_json=as_json)
         except OSError as error:  # of the network: files have errors of their own
