@@ -24,7 +24,7 @@ PACKAGES = (
     "wraft.storage.sqlite",
     "wraft.storage.indexeddb",
     "wraft.storage.localstorage",
-    "introducer",
+    "wraft.introducer",
 )
 
 
