@@ -40,7 +40,13 @@ class Client:
 
     def __init__(self, limit: int = 100) -> None:
         self.proposals = Proposals(
-            "me", first=FIRST, retry_interval=RETRY, limit=limit, max_bytes=4096, batch_bytes=1000
+            "me",
+            first=FIRST,
+            retry_interval=RETRY,
+            limit=limit,
+            max_bytes=4096,
+            batch_bytes=1000,
+            max_proposal_bytes=8192,
         )
         self.answers: dict[int, list[Outcome | RaftError]] = {}
 

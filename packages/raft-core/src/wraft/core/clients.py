@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from wraft.core.blocking import NodeThread
 from wraft.core.consensus.effects import Proposed
 from wraft.core.driver.proposals import Proposals
-from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome
+from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import RequestId
 from wraft.core.wire.messages import EXPIRED, FAILED, NOT_LEADER, Answer
 
@@ -24,7 +24,6 @@ __all__ = [
     "EXPIRED",
     "FAILED",
     "NOT_LEADER",
-    "SESSION_OVERHEAD",
     "Answer",
     "ClientPort",
     "NodeThread",

@@ -64,11 +64,9 @@ from wraft.core.errors import (
     StoppedMeanwhile,
     StorageFailed,
     Superseded,
-    TooLarge,
     UnsupportedVersion,
 )
 from wraft.core.journal.writer import JournalWriter, LoadedStorage
-from wraft.core.state_machine.sessions import SESSION_OVERHEAD
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId, RequestId, Role, WriteId, name_of
 from wraft.core.wire.codec import decode_any_message
@@ -178,18 +176,13 @@ class Driver:
         """
         if self.problem is not None:
             self.require_running()
-        size, limit = len(command) + SESSION_OVERHEAD, self._config.max_proposal_bytes
-        if size > limit:
-            raise TooLarge(f"the command has {size} bytes, but max_proposal_bytes is {limit}")
         if len(self._inbox) >= self._config.max_inbox:
             raise Overloaded("inputs", self._config.max_inbox)
-        proposals = self._proposals
-        if state_version <= self._machine.version:
-            state_version = 0
+        proposals, in_use = self._proposals, self._machine.version
         if self._pumping:  # The pump makes another step for it.
-            return proposals.add(command, self._now, timeout, done, state_version)
+            return proposals.add(command, self._now, timeout, done, state_version, in_use=in_use)
         now = self.clock()
-        request = proposals.add(command, now, timeout, done, state_version)
+        request = proposals.add(command, now, timeout, done, state_version, in_use=in_use)
         if proposals.is_ready():
             self._schedule_step(now, at_once=len(proposals) == 1)
         return request

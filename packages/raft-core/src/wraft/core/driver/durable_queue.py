@@ -30,6 +30,7 @@ from msgspec.structs import replace
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.consensus.raft import Raft
+from wraft.core.driver.proposals import require_proposable
 from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
@@ -37,13 +38,11 @@ from wraft.core.errors import (
     Overloaded,
     RaftError,
     StorageFailed,
-    TooLarge,
     UnsupportedVersion,
 )
 from wraft.core.interfaces import QueueStorage
 from wraft.core.state_machine.sessions import (
     RESULTS_UNKNOWN,
-    SESSION_OVERHEAD,
     Outcome,
     SessionCommands,
     encode_session_commands,
@@ -156,9 +155,7 @@ class DurableQueue:
         data = self._machine.encode_command(command)
         version = self._machine.version_needed_by(command)
         record = _Record(self._client, self._next_sequence, data, version)
-        size, limit = len(data) + SESSION_OVERHEAD, self._config.max_proposal_bytes
-        if size > limit:
-            raise TooLarge(f"the command has {size} bytes, but max_proposal_bytes is {limit}")
+        require_proposable(data, self._config.max_proposal_bytes)
         if len(self.commands) >= self._config.max_inbox:
             raise Overloaded("queued commands", self._config.max_inbox)
         item = QueuedCommand(self._next_key, record, command)

@@ -19,6 +19,7 @@ from wraft.core.errors import (
     OutcomeUnknown,
     Overloaded,
     RaftError,
+    TooLarge,
 )
 from wraft.core.state_machine.sessions import (
     COMMAND_OVERHEAD,
@@ -85,6 +86,15 @@ class ProposalBatch:
         return [request for request in self.requests if request in requests]
 
 
+def require_proposable(command: bytes, max_proposal_bytes: int) -> None:
+    """:raises TooLarge: the command does not fit into an entry of the log, even alone"""
+    size = len(command) + SESSION_OVERHEAD
+    if size > max_proposal_bytes:
+        raise TooLarge(
+            f"the command has {size} bytes, but max_proposal_bytes is {max_proposal_bytes}"
+        )
+
+
 def take_fitting(waiting: Sequence[bytes], pending: int, max_bytes: int) -> tuple[bytes, ...]:
     """Return the commands of the next batch: the first of ``waiting``, and at least one.
 
@@ -122,6 +132,7 @@ class Proposals:
     :param max_bytes: how many bytes of commands may be pending. A leader accepts no more
         uncommitted bytes anyway
     :param batch_bytes: the size of a batch; a larger command is proposed alone
+    :param max_proposal_bytes: see ``Config``; a full batch must fit into it
     """
 
     def __init__(
@@ -133,6 +144,7 @@ class Proposals:
         limit: int,
         max_bytes: int,
         batch_bytes: int,
+        max_proposal_bytes: int,
     ) -> None:
         self.client = client
         self.deadline = inf
@@ -145,6 +157,7 @@ class Proposals:
         self._limit = limit
         self._max_bytes = max_bytes
         self._batch_bytes = batch_bytes
+        self._max_proposal_bytes = max_proposal_bytes
         self._pending: dict[RequestId, _Pending] = {}
         self._batches: dict[RequestId, ProposalBatch] = {}
         """The batches with a pending proposal, by their first requests."""
@@ -165,6 +178,7 @@ class Proposals:
             batch_bytes=min(
                 config.max_append_bytes // 2, config.max_proposal_bytes - SESSION_OVERHEAD
             ),
+            max_proposal_bytes=config.max_proposal_bytes,
         )
 
     def __len__(self) -> int:
@@ -173,17 +187,28 @@ class Proposals:
     # --- from the call to the log --------------------------------------------------------------
 
     def add(
-        self, command: bytes, now: float, timeout: float, done: Done, state_version: int = 0
+        self,
+        command: bytes,
+        now: float,
+        timeout: float,
+        done: Done,
+        state_version: int = 0,
+        *,
+        in_use: int = 0,
     ) -> RequestId:
         """Add a proposal to the next batch.
 
-        :param state_version: the version of the state that it needs; 0: the cluster uses it. Such a
-            proposal gets a batch of its own, because the leader may refuse it
+        :param state_version: the version of the state that it needs
+        :param in_use: the last known version of the cluster. A proposal that needs a newer one
+            gets a batch of its own, because the leader may refuse it
+        :raises TooLarge: nothing was added
         :raises Overloaded: too much is pending; nothing was added
         """
+        size = len(command)
+        if size > self._batch_bytes:  # Saves a call for nearly all commands.
+            require_proposable(command, self._max_proposal_bytes)
         if len(self._pending) >= self._limit:
             raise Overloaded("proposals", self._limit)
-        size = len(command)
         if self._bytes + size > self._max_bytes and self._pending:
             raise Overloaded("bytes of proposals", self._max_bytes)
         self._bytes += size
@@ -192,7 +217,7 @@ class Proposals:
         expires = now + timeout
         self._pending[request] = _Pending(size, expires, done)
         self.waiting.append(command)
-        if state_version:
+        if state_version > in_use:
             self._alone[request] = state_version
         self.deadline = min(self.deadline, expires)
         return request

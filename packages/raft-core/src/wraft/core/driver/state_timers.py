@@ -16,9 +16,9 @@ from typing import Any, Final
 from wraft.core.config import Config
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.proposals import Proposals
-from wraft.core.errors import Overloaded, RaftError, TooLarge
+from wraft.core.errors import Overloaded, RaftError
 from wraft.core.interfaces import TimedState
-from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome
+from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import LEADER
 
@@ -98,15 +98,12 @@ class StateTimers:
         for key in ended[:_MAX_PROPOSED]:
             command = state.on_timer(key)
             data = self._machine.encode_command(command)
-            size, limit = len(data) + SESSION_OVERHEAD, self._config.max_proposal_bytes
-            if size > limit:
-                raise TooLarge(f"the command has {size} bytes, but max_proposal_bytes is {limit}")
-            version = self._machine.version_needed_by(command)
-            if version <= self._machine.version:
-                version = 0
+            needed, in_use = self._machine.version_needed_by(command), self._machine.version
             done = partial(self._on_outcome, self._ends, key)
             try:
-                self._proposals.add(data, now, self._config.propose_timeout, done, version)
+                self._proposals.add(
+                    data, now, self._config.propose_timeout, done, needed, in_use=in_use
+                )
             except Overloaded:
                 return  # The next look tries again.
             self._ends[key] = inf

@@ -8,8 +8,8 @@ from collections.abc import Callable
 from math import inf
 from typing import Final
 
-from wraft.core import Config, RaftError, TooLarge
-from wraft.core.clients import NOT_LEADER, SESSION_OVERHEAD, Answer, Outcome, Proposals, Proposed
+from wraft.core import Config, RaftError
+from wraft.core.clients import NOT_LEADER, Answer, Outcome, Proposals, Proposed
 from wraft.node.service.messages import (
     Answers,
     Applied,
@@ -52,17 +52,14 @@ class Batches:
         timeout: float,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> Outcome:
         """Propose an encoded command, and return its outcome. Raises what `Node.propose` raises."""
-        size, limit = len(command) + SESSION_OVERHEAD, _CONFIG.max_proposal_bytes
-        if size > limit:
-            raise TooLarge(f"the command has {size} bytes, but max_proposal_bytes is {limit}")
         answered: asyncio.Future[Outcome | RaftError] = self._loop.create_future()
 
         def done(answer: Outcome | RaftError) -> None:
             if not answered.done():  # It may be cancelled.
                 answered.set_result(answer)
 
-        version = state_version if state_version > self._state_version else 0
-        request = self._proposals.add(command, self._loop.time(), timeout, done, version)
+        now, in_use = self._loop.time(), self._state_version
+        request = self._proposals.add(command, now, timeout, done, state_version, in_use=in_use)
         self._flush_soon()
         self._set_timer()
         try:
