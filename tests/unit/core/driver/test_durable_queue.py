@@ -43,6 +43,16 @@ def test_a_batch_has_a_limited_size() -> None:
     assert len(decode_session_commands(batch.data).commands) == 1
 
 
+def test_no_batch_is_larger_than_the_leader_accepts() -> None:
+    rig = QueueRig(Config(max_proposal_bytes=1000))
+    texts = [f"{number:020}" for number in range(100)]
+    batches = [rig.propose(*texts)]
+    while batches:
+        assert len(batches[0].data) <= 1000
+        batches = rig.apply(batches[0])
+    assert rig.texts == texts
+
+
 def test_nothing_is_proposed_before_an_entry_of_the_leaders_term_is_applied() -> None:
     member = Rig("abc")
     member.raft.leader = "b"

@@ -16,6 +16,9 @@ A command is stored when it is added, and removed when this member has applied i
 
 A refused command stays, with its error, until it is discarded. Commands after it do not wait.
 The caller passes the time; there is no clock here.
+
+The queue shares only its limits with ``Proposals``, which numbers the commands of one client
+itself, has many batches under way, and gives up after a timeout.
 """
 
 import logging
@@ -30,7 +33,7 @@ from msgspec.structs import replace
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.consensus.raft import Raft
-from wraft.core.driver.proposals import require_proposable
+from wraft.core.driver.proposals import max_batch_bytes, require_proposable
 from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
@@ -42,6 +45,7 @@ from wraft.core.errors import (
 )
 from wraft.core.interfaces import QueueStorage
 from wraft.core.state_machine.sessions import (
+    COMMAND_OVERHEAD,
     RESULTS_UNKNOWN,
     Outcome,
     SessionCommands,
@@ -206,11 +210,11 @@ class DurableQueue:
     def _next_batch(self) -> list[QueuedCommand]:
         """Return the first commands that can share an entry of the log."""
         batch: list[QueuedCommand] = []
-        space = self._config.max_append_bytes // 2
+        space = max_batch_bytes(self._config)
         for item in self.commands.values():
             if item.error is not None:
                 continue
-            space -= len(item.record.command)
+            space -= len(item.record.command) + COMMAND_OVERHEAD
             if batch and (
                 space < 0
                 or self._version_for(item)

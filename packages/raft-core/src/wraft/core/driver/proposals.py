@@ -95,6 +95,11 @@ def require_proposable(command: bytes, max_proposal_bytes: int) -> None:
         )
 
 
+def max_batch_bytes(config: Config) -> int:
+    """Return the space in a batch. Each command takes its size and ``COMMAND_OVERHEAD``."""
+    return min(config.max_append_bytes // 2, config.max_proposal_bytes - SESSION_OVERHEAD)
+
+
 def take_fitting(waiting: Sequence[bytes], pending: int, max_bytes: int) -> tuple[bytes, ...]:
     """Return the commands of the next batch: the first of ``waiting``, and at least one.
 
@@ -175,9 +180,7 @@ class Proposals:
             retry_interval=config.retry_interval,
             limit=config.max_inbox,
             max_bytes=config.max_uncommitted_bytes,
-            batch_bytes=min(
-                config.max_append_bytes // 2, config.max_proposal_bytes - SESSION_OVERHEAD
-            ),
+            batch_bytes=max_batch_bytes(config),
             max_proposal_bytes=config.max_proposal_bytes,
         )
 
