@@ -5,6 +5,7 @@ function that takes the arguments after the subcommand's name, and returns the e
 """
 
 import argparse
+import gc
 import sys
 from collections.abc import Callable, Sequence
 from importlib import import_module
@@ -41,6 +42,7 @@ COMMANDS: Final = {
 SUMMARIES: Final = {name: text for commands in COMMANDS.values() for name, text in commands.items()}
 
 _GROUP: Final = "wraft.commands"
+_Command = Callable[[Sequence[str]], int]
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -49,14 +51,22 @@ def main(arguments: Sequence[str] | None = None) -> int:
     :param arguments: without the program's name. None: those of this process
     :raises SystemExit: the arguments cannot be parsed, or `--help` was given
     """
-    arguments = sys.argv[1:] if arguments is None else arguments
-    command = _find_ours(arguments[0]) if arguments else None
-    if command is None:
-        command = _find_any(arguments[:1])
-    return int(command(arguments[1:]))
+    if arguments is not None:
+        return _find(arguments)(arguments[1:])
+    # Modules stay for ever: the garbage collector need not look at them, now or at the exit.
+    gc.disable()
+    command = _find(sys.argv[1:])
+    gc.freeze()
+    gc.enable()
+    return command(sys.argv[2:])
 
 
-def _find_ours(name: str) -> Callable[[Sequence[str]], int] | None:
+def _find(arguments: Sequence[str]) -> _Command:
+    """Import the subcommand that the first argument names."""
+    return (_find_ours(arguments[0]) if arguments else None) or _find_any(arguments[:1])
+
+
+def _find_ours(name: str) -> _Command | None:
     """Read an entry point from the metadata of our own distributions. None: it was not found.
 
     `importlib.metadata` takes 40 ms for this, a quarter of all that `wraft get` needs.
@@ -68,20 +78,19 @@ def _find_ours(name: str) -> Callable[[Sequence[str]], int] | None:
                 key, _, target = line.partition(" = ")
                 if key == name and name in SUMMARIES:
                     module, _, function = target.partition(":")
-                    command: Callable[[Sequence[str]], int]
-                    command = getattr(import_module(module), function)
+                    command: _Command = getattr(import_module(module), function)
                     return command
     return None
 
 
-def _find_any(arguments: Sequence[str]) -> Callable[[Sequence[str]], int]:
+def _find_any(arguments: Sequence[str]) -> _Command:
     """Look at all distributions. Exits with the help, the version, or an error."""
     from importlib.metadata import entry_points  # noqa: PLC0415  see `_find_ours`
 
     parser = make_parser()
     name = parser.parse_args(arguments).command
     for point in entry_points(group=_GROUP, name=name):
-        command: Callable[[Sequence[str]], int] = point.load()
+        command: _Command = point.load()
         return command
     for distribution, commands in COMMANDS.items():
         if name in commands:
