@@ -50,7 +50,7 @@ ELECTION_BUGS = (
         "a candidate counts its own vote before it is durable",
         "_finish_election",
         "raft.become_candidate()",
-        "raft.become_candidate(); count_vote(raft, raft.node_id, granted=True)",
+        "raft.become_candidate(); count_vote(raft, raft.candidacy, raft.node_id, granted=True)",
         ("quorums", "durable before send"),
     ),
     Bug(
