@@ -45,10 +45,10 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     last change that a client requested.
 
     ``cluster`` is the id of the cluster, made with its first configuration; "" only before a member
-    has one. ``survivor`` is the member that it was last recovered from, which began
-    this ``generation``. ``replaced_clusters`` are the ids of clusters in whose place this one goes
-    on, because an operator gave them up. ``precedence`` decides between clusters that replace each
-    other (``consensus.membership.removal``).
+    has one. ``survivor`` is the member from which a new cluster was forced last, which began this
+    ``generation``. ``replaced_clusters`` are the ids of clusters in whose place this one goes on,
+    because an operator gave them up. ``precedence`` decides between clusters that replace each
+    other (``membership.other_clusters``).
     ``state_version`` is the version of the replicated state that every member can apply.
     ``chosen`` are the members that a client has made voters or learners, the newest last: the
     leader does not change that by itself (``consensus.membership.automatic``).

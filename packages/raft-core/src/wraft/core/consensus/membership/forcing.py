@@ -48,7 +48,7 @@ def on_log_summary(raft: RaftState, sender: NodeId, summary: LogSummary) -> None
 
 
 def on_other_generation(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
-    """Handle a message from before or after a recovery of the cluster from one survivor.
+    """Handle a message from before or after the forcing of a new cluster.
 
     Returns whether the message counts.
 

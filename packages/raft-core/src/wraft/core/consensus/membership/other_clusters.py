@@ -5,15 +5,16 @@
 Each message has a header (``Header``). A member ignores the message, its term included, if
 
 - both members have a cluster, and not the same one. With one key there can be two: two
-  members may have bootstrapped one each, or a cluster may have been recovered from two survivors.
+  members may have bootstrapped one each, or a new cluster may have been forced from each of two
+  survivors.
   Terms and logs of the two have nothing to do with each other;
 - one member could break the other's read lease (``ReadLease``): it votes earlier
   than the other one relies on.
 
 A new member has no cluster. Until it has a configuration, it takes the cluster of its leader. So
-does a member that was sent only old entries of a recovered cluster: their configurations do not
+does a member that was sent only old entries of a forced cluster: their configurations do not
 name the latest survivor. Members of different generations are told apart by their terms
-(``consensus.membership.removal``).
+(``forcing``).
 
 **One cluster goes on in place of another one**
 

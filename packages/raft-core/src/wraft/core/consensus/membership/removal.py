@@ -26,7 +26,7 @@ def on_removed_sender(raft: RaftState, sender: NodeId, message: Message) -> None
     """Ignore a message from a removed member, its term included, and tell it that it is removed.
 
     A ``Removal`` gets no reply: two members that both see the other one as removed would reply for
-    ever. It counts if its generation is newer. The sender is then the survivor of a recovery, and
+    ever. It counts if its generation is newer. The sender is then the survivor of a forcing, and
     entries that it never got may have removed it.
     """
     if not isinstance(message, Removal):
@@ -41,7 +41,7 @@ def on_removal(raft: RaftState, sender: NodeId, message: Removal) -> None:
     A single message must not stop a member that the cluster still needs. So two things must hold:
 
     - The message is news: a configuration above this member's commit index, or a newer generation.
-      (An older generation may have removed the survivor of a recovery.)
+      (An older generation may have removed the survivor from which a new cluster was forced.)
     - The sender is a member, as far as this one knows. All members that it knew may have been
       replaced, so non-members are believed as well, if they repeat it for an election timeout in
       which this member hears no leader.
