@@ -34,7 +34,7 @@ def test_allowed_settings(settings: dict[str, Any]) -> None:
         ({"thrifty": "no"}, "thrifty is 'no', but must be True or False"),
         ({"target_size": 3.0}, "target_size is 3.0, but must be a whole number above 0"),
         ({"propose_timeout": 0}, "propose_timeout is 0, but must be a number above 0"),
-        ({"trailing_bytes": -1}, "trailing_bytes is -1, but must be a whole number of 0 or more"),
+        ({"trailing_entries": -1}, "trailing_entries is -1, but must be a whole number of 0 or"),
         ({"heartbeat_interval": 0.6}, "election_timeout is 1.0, but must be at least twice"),
         ({"election_timeout_max": 1.0}, "election_timeout_max is 1.0, but must be above"),
         ({"read_lease": 0.91}, "read_lease is 0.91, but must be at most 0.9 of election_timeout"),

@@ -12,12 +12,13 @@ from tests.unit.core.support import (
     append,
     configured,
     entries,
+    entry,
     indexes,
     leadership_of,
     only,
     sent,
 )
-from wraft.core.config import Config
+from wraft.core.config import TRAILING_BYTES, Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Checkpoint,
@@ -51,10 +52,9 @@ def take(member: Member, index: int | None = None) -> Output:
     [
         (Config(trailing_entries=0), 9),
         (Config(trailing_entries=3), 6),
-        (Config(trailing_entries=9, trailing_bytes=2), 7),
         (Config(), 1),
     ],
-    ids=["none", "three entries", "two bytes", "all"],
+    ids=["none", "three entries", "all"],
 )
 def test_some_entries_before_the_snapshot_stay_in_the_log(config: Config, first_index: int) -> None:
     member = Member([1] * 9, config=config)
@@ -64,6 +64,14 @@ def test_some_entries_before_the_snapshot_stay_in_the_log(config: Config, first_
     assert checkpoint.snapshot == Snapshot(8, 1, 1, ABC, STATE)
     assert indexes(checkpoint.entries) == [*range(first_index, 11)]
     assert member.raft.log.first_index == first_index
+
+
+def test_the_entries_that_stay_have_a_limited_size() -> None:
+    member = Member()
+    member.raft.append([entry(index, 1, bytes(TRAILING_BYTES // 2)) for index in range(2, 6)])
+    member.follow(commit=5)
+    take(member)
+    assert member.raft.log.first_index == 4
 
 
 def test_a_snapshot_contains_the_configuration_in_force_at_its_index() -> None:

@@ -13,13 +13,15 @@ MAX_LEASE: Final = 0.9
 PROCESS: Final = 2
 """The ``voter_priority`` of a process."""
 
+TRAILING_BYTES: Final = 128 * 1024
+"""The size of the ``trailing_entries`` at most."""
+
 _MAY_BE_ZERO: Final = frozenset(
     {
         "read_lease",
         "thrifty_delay",
         "commit_save_delay",
         "trailing_entries",
-        "trailing_bytes",
         "voter_priority",
     }
 )
@@ -126,9 +128,8 @@ class Config(Struct, frozen=True, kw_only=True):
     """A member also takes a snapshot when its journal has grown by so many bytes, or by the size of
     its last checkpoint if that is larger. Each member does so up to a quarter earlier."""
     trailing_entries: int = 1024
-    """How many entries stay in the log after a snapshot, for peers that are a little behind."""
-    trailing_bytes: int = 128 * 1024
-    """The size of these entries."""
+    """How many entries stay in the log after a snapshot, for peers that are a little behind.
+    Together they have at most 128 KiB."""
     max_snapshot_bytes: int = 64 * 1024 * 1024
     """The size of the largest snapshot that a member takes or accepts."""
     snapshot_chunk_bytes: int = 32 * 1024

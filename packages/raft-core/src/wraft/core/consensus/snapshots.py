@@ -5,6 +5,7 @@ See section 7 of the paper and chapter 5 of the thesis.
 
 from typing import Final
 
+from wraft.core.config import TRAILING_BYTES
 from wraft.core.consensus import reads
 from wraft.core.consensus.effects import SnapshotTaken
 from wraft.core.consensus.faults import amnesia, state_versions
@@ -66,7 +67,7 @@ def _last_to_compact(raft: RaftState, index: Index) -> Index:
     """
     config = raft.config
     lowest = index - config.trailing_entries
-    limit = config.trailing_bytes
+    limit = TRAILING_BYTES
     size_of_state = 0 if raft.snapshot is None else len(raft.snapshot.data)
     peers = () if raft.leadership is None else raft.leadership.progress.values()
     for progress in peers:

@@ -9,7 +9,7 @@ from math import ceil
 from typing import Any, Final, Protocol, TypeAlias
 from zlib import crc32
 
-from wraft.core.config import Config
+from wraft.core.config import TRAILING_BYTES, Config
 from wraft.core.consensus.effects import Checkpoint, Write
 from wraft.core.consensus.log import Restored
 from wraft.core.interfaces import BoundedStorage
@@ -150,7 +150,7 @@ class Compaction:
         if len(data) > limit:
             return f"a snapshot of {len(data)} bytes exceeds max_snapshot_bytes ({limit})"
         # The checkpoint also contains the latest entries.
-        size = len(data) + min(self._record_bytes, self._config.trailing_bytes) + _CHECK_INTERVAL
+        size = len(data) + min(self._record_bytes, TRAILING_BYTES) + _CHECK_INTERVAL
         if self._storage is not None and not self._storage.can_store_checkpoint(size):
             return f"the storage has no space for a snapshot of {len(data)} bytes"
         return data
