@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
+from wraft.core.consensus import election
 from wraft.core.consensus.effects import Input, Output
-from wraft.core.consensus.raft import Raft
 from wraft.core.errors import InvariantBroken, NoLeader
 from wraft.testing import PROFILES, SimulationFailed, simulate
 from wraft.testing.simulation.member import ObservedRaft, SimulatedMember
@@ -44,7 +44,7 @@ def test_a_cluster_grows_to_its_target_size() -> None:
 
 
 def test_a_history_without_a_possible_leader_fails(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(Raft, "campaigns", lambda _: False)
+    monkeypatch.setattr(election, "campaigns", lambda _: False)
     with pytest.raises(SimulationFailed, match="progress: not reached"):
         simulate(0, profile=CRASHES, steps=100)
 
