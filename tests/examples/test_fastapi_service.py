@@ -6,6 +6,8 @@ import os
 import signal
 from pathlib import Path
 
+import pytest
+
 from tests.examples.services import Service, service
 from tests.headless.processes import wait_until
 
@@ -23,6 +25,7 @@ def job(web: Service) -> int:
     return int(owner.rpartition(":")[2])
 
 
+@pytest.mark.slow
 def test_workers_share_a_setting_and_one_of_them_runs_the_job(tmp_path: Path) -> None:
     with service("fastapi_service", tmp_path) as web:
         web.wait_until_it_works("/greeting?text=Ahoy", "PUT")

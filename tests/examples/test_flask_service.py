@@ -11,6 +11,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from threading import Event, Thread
 
+import pytest
+
 from tests.examples.services import Service, service
 from tests.headless.processes import wait_until
 from wraft.coordination import BlockingCluster
@@ -63,6 +65,7 @@ def price(web: Service) -> float | None:
         return None
 
 
+@pytest.mark.slow
 def test_workers_share_a_setting_and_one_of_them_asks_the_supplier(tmp_path: Path) -> None:
     with (
         supplier() as server,

@@ -23,6 +23,7 @@ def cluster_of(members: list[MemberProcess]) -> str:
     return str(cluster)
 
 
+@pytest.mark.slow
 def test_servers_that_start_at_once_are_one_cluster(new_cluster: Cluster) -> None:
     members = servers(new_cluster)
     for member in members:
@@ -38,6 +39,7 @@ def test_servers_that_start_at_once_are_one_cluster(new_cluster: Cluster) -> Non
     assert members[1].run("get", "colour") == "red\n"
 
 
+@pytest.mark.slow
 def test_servers_start_one_after_the_other(new_cluster: Cluster) -> None:
     first, *others = members = servers(new_cluster)
     for missing, member in zip((2, 1), members, strict=False):

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 
+import pytest
+
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import Cluster
 from wraft.coordination import Cluster as Coordination
@@ -13,6 +15,7 @@ PROGRAMS = 16
 
 
 @only_tcp
+@pytest.mark.slow
 async def test_each_command_is_applied_once_although_members_are_killed(cluster: Cluster) -> None:
     counts = [0] * PROGRAMS
     is_over = False

@@ -8,6 +8,8 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+import pytest
+
 from tests.headless.conftest import only_tcp, only_webrtc
 from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, wraft
 from wraft.node.errors import ExitCode
@@ -41,6 +43,7 @@ def paste(process: subprocess.Popen[str], code: str) -> None:
 
 
 @only_webrtc
+@pytest.mark.slow
 def test_two_codes_connect_two_servers(new_cluster: Cluster) -> None:
     first = new_cluster.start_single("a")
     first.run("put", "colour", "red")

@@ -25,6 +25,7 @@ def cluster(new_cluster: Cluster) -> Cluster:
     return new_cluster
 
 
+@pytest.mark.slow
 def test_the_doctor_finds_a_stopped_member(cluster: Cluster) -> None:
     member, _, stopped = cluster.running
     assert problems(member.call("doctor", "--json")) == []
@@ -37,6 +38,7 @@ def test_the_doctor_finds_a_stopped_member(cluster: Cluster) -> None:
     assert problems(stopped.call("doctor", *stopped.options, "--json")) == ["member"]
 
 
+@pytest.mark.slow
 def test_a_new_member_is_examined_before_its_start(cluster: Cluster) -> None:
     new = MemberProcess(cluster.directory / "new", *cluster.options, "--listen", "127.0.0.1:0")
     assert problems(new.call("doctor", *new.options, "--json")) == []

@@ -121,6 +121,7 @@ def test_a_wrong_port() -> None:
     assert failed == {"port": f"No program listens on port {port} of {HOST}."}
 
 
+@pytest.mark.slow
 def test_a_broker_that_is_taken_for_an_introducer(broker: Mosquitto) -> None:
     result = wraft("doctor", "--introducer", broker.url.replace("mqtt:", "ws:"))
     assert "If it is an MQTT broker, write mqtt in place of ws" in result.out

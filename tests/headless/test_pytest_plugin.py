@@ -7,6 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from tests.unit.test_documents import ROOT, blocks
 
 CONFIGURATION = """
@@ -70,6 +72,7 @@ def test_the_example_of_the_readme_passes(tmp_path: Path) -> None:
     assert outcomes == {"passed": 1}, output
 
 
+@pytest.mark.slow
 def test_clusters_end_with_their_test_also_if_it_fails(tmp_path: Path) -> None:
     outcomes, output = run_pytest(tmp_path, conftest=CONFTEST, test_clusters=TESTS)
     assert outcomes == {"failed": 1, "passed": 2}, output

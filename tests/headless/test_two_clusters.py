@@ -57,6 +57,7 @@ def start_two_clusters(
     return one, other
 
 
+@pytest.mark.slow
 def test_a_cluster_without_data_gives_way_by_itself(
     new_cluster: Cluster, elsewhere: tuple[str, ...]
 ) -> None:

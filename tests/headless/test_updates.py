@@ -59,6 +59,7 @@ def programs(tmp_path: Path) -> list[Path]:
     return directories
 
 
+@pytest.mark.slow
 def test_no_write_fails_while_all_servers_are_updated(
     new_cluster: Cluster, programs: list[Path]
 ) -> None:

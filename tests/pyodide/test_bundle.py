@@ -7,10 +7,13 @@ import zipfile
 from io import BytesIO
 from pathlib import Path
 
+import pytest
+
 from tests.pyodide.inside import ARGUMENTS, AUTHENTICATION, KIT, PACKAGES, SCENARIOS, UNITS
 from tools.in_pyodide import bundle
 
 
+@pytest.mark.slow
 def test_the_bundle_has_all_modules_and_documents(tmp_path: Path) -> None:
     zipfile.ZipFile(BytesIO(bundle(PACKAGES))).extractall(tmp_path)
     repository = tmp_path / "repo"

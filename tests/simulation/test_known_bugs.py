@@ -46,6 +46,7 @@ def test_a_known_bug_is_detected(bug: Bug) -> None:
     assert failure.invariant in (*bug.caught_by, *CLIENT_INVARIANTS), failure
 
 
+@pytest.mark.slow
 def test_without_a_bug_all_pass() -> None:
     with inserted(ALL_BUGS[0]):
         pass

@@ -2,6 +2,7 @@
 
 from collections import Counter
 
+import pytest
 from msgspec.structs import replace
 
 from tests.simulation.lease_bugs import STALE
@@ -16,6 +17,7 @@ def test_the_profile_has_the_greatest_drift_that_its_lease_allows() -> None:
     assert lease.read_lease / slow < lease.election_timeout / fast
 
 
+@pytest.mark.slow
 def test_clocks_with_more_drift_cause_stale_reads_and_no_other_violation() -> None:
     violations: Counter[str] = Counter()
     for seed in range(400):

@@ -9,7 +9,7 @@ import pytest
 from wraft.testing import PROFILES, Profile, simulate
 
 SEEDS = 2000
-FEW_SEEDS = 500
+FEW_SEEDS = 150
 """How many of them `make test` runs."""
 CHUNK = 50
 
@@ -124,7 +124,8 @@ EXPECTED = {
 }
 
 
-@pytest.mark.parametrize("first", [0, pytest.param(50, marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("first", [0, 50])
 @pytest.mark.parametrize("name", EXPECTED)
 def test_the_faults_of_a_profile_occur(name: str, first: int) -> None:
     counts = total_counts(range(first, first + 50), PROFILES[name])

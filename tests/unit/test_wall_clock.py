@@ -12,15 +12,14 @@ ALLOWED = {
     "bench/load/runner.py": "the date of a result",
     "introducer/websocket_server.py": "the expiry of TURN credentials",
     "node/doctor/addresses.py": "when a certificate expires",
-    "node/process/logging_setup.py": "the time in log lines",
+    "node/process/log.py": "the time in log lines",
     "web/shell/member_runner.py": "the time of a bookmark",
     "web/shell/shell.py": "the age of a bookmark",
     "web/static/check.mjs": "the date of a report",
     "web/static/last_view.js": "the time of the last view, as text",
-    "transport/tcp/clients/probe.py": "compares clocks for a person",
+    "transport/tcp/client.py": "compares clocks for a person",
     "transport/tcp/mesh.py": "tells its clock to the one above",
-    "transport/webrtc/native/sctp_receiver.py": "used by aiortc",
-    "transport/webrtc/native/sctp_sender.py": "used by aiortc",
+    "transport/webrtc/native/sctp.py": "used by aiortc",
 }
 
 

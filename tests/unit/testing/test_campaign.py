@@ -16,6 +16,7 @@ from wraft.testing.simulation.world import check_states
 BUG = next(bug for bug in REPLICATION_BUGS if "figure 8" in bug.name)
 
 
+@pytest.mark.slow
 def test_it_runs_all_seeds_on_several_processes(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(campaign, "REPORT_INTERVAL", 0.0)
     lines: list[str] = []

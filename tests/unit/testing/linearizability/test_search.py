@@ -78,6 +78,7 @@ def explains(order: tuple[KeyValueOperation, ...], model: KeyValueModel = MODEL)
 
 
 @given(histories())
+@pytest.mark.slow
 def test_the_search_agrees_with_brute_force(history: list[KeyValueOperation]) -> None:
     verdict = check(MODEL, history)
     assert (verdict.result is Result.LINEARIZABLE) == has_order(history, MODEL), verdict

@@ -30,6 +30,7 @@ async def test_one_known_address_is_enough(start: StartMember) -> None:
     await check_messages(first, *others)
 
 
+@pytest.mark.slow
 async def test_members_that_connect_to_each_other_at_once_keep_one_connection(
     start: StartMember,
 ) -> None:

@@ -67,6 +67,7 @@ def packages(names: Iterable[str]) -> set[str]:
     return {name for name in names if ".dist-info/" not in name and not name.endswith("/")}
 
 
+@pytest.mark.slow
 def test_the_standard_library_is_compiled_for_its_path_in_the_page(
     pyodide: Pyodide,
 ) -> None:
@@ -97,6 +98,7 @@ def test_a_module_that_cannot_be_compiled_stays_as_it_is(pyodide: Pyodide, tmp_p
     assert len([*pyodide.cache.rglob("tiny-*.zip")]) == 1, "earlier results are removed"
 
 
+@pytest.mark.slow
 def test_a_snapshot_has_the_imported_modules_and_is_made_once(
     pyodide: Pyodide, tmp_path: Path
 ) -> None:

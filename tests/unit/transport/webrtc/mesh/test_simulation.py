@@ -95,6 +95,7 @@ def break_links(
 
 
 @pytest.mark.parametrize("seed", range(SEEDS))
+@pytest.mark.slow
 def test_without_the_introducer_members_connect_through_each_other(seed: int) -> None:
     network = SimulatedNetwork(seed)
     rng = Random(f"broken links {seed}")
