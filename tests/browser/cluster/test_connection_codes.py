@@ -11,6 +11,8 @@ from playwright.sync_api import expect
 from tests.browser.accessible import SHAPES, violations
 from tests.browser.cluster.window import Window
 
+pytestmark = pytest.mark.slow
+
 if TYPE_CHECKING:
     from collections.abc import Iterator
 

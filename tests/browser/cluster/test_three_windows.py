@@ -21,6 +21,7 @@ def cluster(shared_cluster: Cluster) -> Cluster:
     return shared_cluster
 
 
+@pytest.mark.slow
 def test_items_added_at_the_same_time_have_the_same_order_everywhere(cluster: Cluster) -> None:
     for number in range(5):
         for position, window in enumerate(cluster.windows):
@@ -53,6 +54,7 @@ def test_the_cluster_continues_without_the_leader_which_catches_up_later(
     leader.expect_titles("before", "without it", "still without it", "back again")
 
 
+@pytest.mark.slow
 def test_changes_without_a_majority_wait_over_a_reload_and_are_applied_once(
     cluster: Cluster,
 ) -> None:

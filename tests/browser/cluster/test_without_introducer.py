@@ -9,6 +9,8 @@ from playwright.sync_api import expect
 
 from tests.browser.cluster.window import Window
 
+pytestmark = pytest.mark.slow
+
 if TYPE_CHECKING:
     from playwright.sync_api import BrowserContext
 
@@ -22,7 +24,6 @@ def cluster(shared_cluster: Cluster) -> Cluster:
     return shared_cluster
 
 
-@pytest.mark.slow
 def test_a_cluster_continues_while_the_introducer_is_down(cluster: Cluster) -> None:
     term = cluster.windows[0].fact("term")
     cluster.introducer.kill()

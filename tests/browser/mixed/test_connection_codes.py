@@ -13,6 +13,8 @@ from playwright.sync_api import expect
 from tests.browser.cluster.window import Window
 from tests.browser.mixed.headless import COMMAND, Headless, new_cluster_key
 
+pytestmark = pytest.mark.slow
+
 if TYPE_CHECKING:
     from playwright.sync_api import BrowserContext
 
@@ -36,7 +38,7 @@ def own_code(window: Window) -> str:
     return str(button.get_attribute("data-text"))
 
 
-@pytest.mark.parametrize("begins", ["server", pytest.param("window", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("begins", ["server", "window"])
 def test_a_server_and_a_window_connect_by_codes(
     begins: str,
     context: BrowserContext,

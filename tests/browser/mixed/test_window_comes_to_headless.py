@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser.mixed.headless import Headless
@@ -31,6 +32,7 @@ def test_the_window_and_the_commands_show_the_same_list(
     assert first.titles == ["typed in the window", "by the command"]
 
 
+@pytest.mark.slow
 def test_headless_members_continue_after_the_window_that_leads_is_closed(
     mixed_cluster: MixedCluster,
 ) -> None:
@@ -43,6 +45,7 @@ def test_headless_members_continue_after_the_window_that_leads_is_closed(
     assert second.titles == ["to the window that leads", "without the window"]
 
 
+@pytest.mark.slow
 def test_a_reloaded_window_gets_the_writes_that_it_missed(
     mixed_cluster: MixedCluster,
 ) -> None:

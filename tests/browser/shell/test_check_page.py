@@ -21,6 +21,8 @@ from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.mosquitto import Mosquitto
 
+pytestmark = pytest.mark.slow
+
 FIRST_STEPS = ["This browser", "This site"]
 COLLECT_SOCKETS = """
 globalThis.sockets = [];

@@ -16,6 +16,8 @@ from playwright.sync_api import BrowserContext, FrameLocator, Locator, Page, exp
 from tests.docs.follow import SAVE, blocks_of
 from tools.harness.repository import ROOT
 
+pytestmark = pytest.mark.slow
+
 PROGRAM = Path(sys.executable).with_name("wraft")
 
 
@@ -77,7 +79,6 @@ def window(page: Page, number: int) -> FrameLocator:
     return page.frame_locator("iframe").nth(number)
 
 
-@pytest.mark.slow
 def test_three_windows_follow_the_code_and_keep_their_data(
     context: BrowserContext, app: App
 ) -> None:
@@ -112,7 +113,6 @@ def test_three_windows_follow_the_code_and_keep_their_data(
     expect(alert).to_be_hidden()
 
 
-@pytest.mark.slow
 def test_errors_of_python_are_shown_with_file_and_line(context: BrowserContext, app: App) -> None:
     app.edit("page.py", "self.entry.value = ", "self.entry.value = nothing or ")
     page = context.new_page()

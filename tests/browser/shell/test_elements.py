@@ -9,6 +9,8 @@ from playwright.sync_api import BrowserContext, Page, expect
 
 from tests.browser.site import Site
 
+pytestmark = pytest.mark.slow
+
 PAGE = """<!doctype html><title>elements</title><ul></ul><script type="module">
 import { startPython } from "/python.mjs";
 const python = await startPython("/elements.py");

@@ -15,6 +15,8 @@ from playwright.sync_api import BrowserContext, Page
 from tests.browser.browsers import TIMEOUT
 from tests.browser.site import Site, python_config
 
+pytestmark = pytest.mark.slow
+
 HERE = Path(__file__).parent
 CHECKS = HERE / "event_loop_checks.py"
 NAMES = [

@@ -14,6 +14,8 @@ from tests.browser.shell.conftest import OpenPage, wait_for
 from tests.browser.site import Site
 from tools.harness.introducer import IntroducerProcess
 
+pytestmark = pytest.mark.slow
+
 SECRET = "north" * 7
 
 

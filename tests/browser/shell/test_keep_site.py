@@ -17,6 +17,8 @@ from tests.browser.shell.conftest import wait_for
 from tests.browser.site import Site, serve
 from wraft.web.builder.pages import service_worker
 
+pytestmark = pytest.mark.slow
+
 UPDATE = "dispatchEvent(new Event('online'))"
 INSTALLATIONS = """async () => {
     const registration = await navigator.serviceWorker.ready;

@@ -10,6 +10,8 @@ from playwright.sync_api import BrowserContext, Page, Route, expect
 from tests.browser.shell.conftest import OpenPage, wait_for
 from tests.browser.site import Site
 
+pytestmark = pytest.mark.slow
+
 HOSTILE = """<output data-testid="hostile">changed</output><script>window.ran = "script"</script>
 <img src="/favicon.ico" onerror="window.ran = 'handler'"><svg onload="window.ran = 'svg'"></svg>
 <iframe srcdoc="<script>parent.ran = 'frame'</script>"></iframe>

@@ -17,6 +17,8 @@ from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site
 
+pytestmark = pytest.mark.slow
+
 RECORD_PERSISTED = """
 addEventListener("pageshow", (event) => {
     if (event.persisted) sessionStorage.persisted = "yes";
@@ -35,7 +37,6 @@ window.WebSocket = new Proxy(WebSocket, {
 """
 
 
-@pytest.mark.slow
 def test_a_page_from_the_back_forward_cache_reloads(
     browser_type: BrowserType,
     browser_type_launch_args: dict[str, Any],
@@ -85,7 +86,6 @@ def test_a_page_that_is_online_again_reconnects_to_the_introducer(
     expect(page.get_by_test_id("introducer-state")).to_have_text("connected")
 
 
-@pytest.mark.slow
 def test_windows_of_two_builds_work_together(
     context: BrowserContext, served: Site, introducer: IntroducerProcess, tmp_path: Path
 ) -> None:

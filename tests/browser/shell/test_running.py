@@ -4,10 +4,13 @@ from __future__ import annotations
 
 import re
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.shell.conftest import OpenPage, fact, wait_for
 from tests.browser.site import Site
+
+pytestmark = pytest.mark.slow
 
 
 def test_the_app_runs_and_the_status_panel_follows_it(running: Page) -> None:

@@ -16,6 +16,8 @@ from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.web.page.urls import format_code
 from wraft.web.shell.code_dialog import NO_CAMERA
 
+pytestmark = pytest.mark.slow
+
 if TYPE_CHECKING:
     from collections.abc import Iterator
     from pathlib import Path
@@ -71,7 +73,6 @@ def without(file: Path) -> Iterator[None]:
         away.rename(file)
 
 
-@pytest.mark.slow
 def test_after_a_failed_download_scanning_works_at_the_next_try(
     playwright: Playwright, site: Site
 ) -> None:

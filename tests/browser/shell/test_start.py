@@ -13,6 +13,7 @@ from tests.browser.site import Site
 KEY = "0123456789abcdef0123456789abcdef"
 
 
+@pytest.mark.slow
 def test_the_front_page_links_to_the_apps_and_the_licences(
     context: BrowserContext, site: Site
 ) -> None:
@@ -26,6 +27,7 @@ def test_the_front_page_links_to_the_apps_and_the_licences(
     wait_for(page, "running")
 
 
+@pytest.mark.slow
 def test_loading_shows_its_progress(context: BrowserContext, open_page: OpenPage) -> None:
     held: list[Route] = []
 
@@ -70,6 +72,7 @@ def test_two_tabs_that_open_at_once_share_what_they_start(open_page: OpenPage) -
     assert len(second.evaluate("indexedDB.databases()")) == 1
 
 
+@pytest.mark.slow
 def test_a_double_click_starts_one_cluster(open_page: OpenPage) -> None:
     page = open_page("#overview")
     page.get_by_test_id("start").dblclick()
@@ -77,6 +80,7 @@ def test_a_double_click_starts_one_cluster(open_page: OpenPage) -> None:
     assert len(page.evaluate("indexedDB.databases()")) == 1
 
 
+@pytest.mark.slow
 def test_a_wrong_link_can_be_corrected(open_page: OpenPage, site: Site) -> None:
     page = open_page("#overview")
     field, message = page.get_by_test_id("join-input"), page.get_by_test_id("message")
@@ -102,6 +106,7 @@ def is_covered(page: Page) -> bool:
     )
 
 
+@pytest.mark.slow
 def test_an_incomplete_address_leads_to_the_overview_with_a_message(open_page: OpenPage) -> None:
     page = open_page(f"#{KEY[:-1]}/")
     page.set_viewport_size({"width": 360, "height": 480})
@@ -116,6 +121,7 @@ def test_an_incomplete_address_leads_to_the_overview_with_a_message(open_page: O
     expect(message).to_be_hidden()
 
 
+@pytest.mark.slow
 def test_the_status_bar_covers_no_focused_element_of_the_app(running: Page) -> None:
     running.evaluate(
         """() => {
@@ -134,6 +140,7 @@ def test_the_status_bar_covers_no_focused_element_of_the_app(running: Page) -> N
         assert not is_covered(running), number
 
 
+@pytest.mark.slow
 def test_the_link_can_be_copied_scanned_and_opened_in_another_window(
     context: BrowserContext, open_page: OpenPage, site: Site
 ) -> None:

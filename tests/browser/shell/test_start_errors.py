@@ -10,6 +10,8 @@ from playwright.sync_api import BrowserContext, Route, expect
 from tests.browser.shell.conftest import OpenPage, wait_for
 from tests.browser.site import Site
 
+pytestmark = pytest.mark.slow
+
 MISSING_FEATURES = {
     "no WebRTC": "delete window.RTCPeerConnection",
     "no WebAssembly": "delete window.WebAssembly",

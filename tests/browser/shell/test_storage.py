@@ -11,6 +11,8 @@ from playwright.sync_api import Page, expect
 from tests.browser.shell.conftest import OpenPage, fact, start, wait_for
 from tests.browser.site import Site
 
+pytestmark = pytest.mark.slow
+
 FILL = """() => {
     for (let size = 1 << 22; size >= 1; size >>= 1) {
         try {
@@ -98,7 +100,6 @@ def test_two_tabs_that_open_at_once_create_one_member(open_page: OpenPage) -> No
     assert len(members) == 1
 
 
-@pytest.mark.slow
 def test_clearing_removes_the_apps_clusters_and_nothing_else(running: Page, site: Site) -> None:
     others = {"somebody": "else", "raft/other/0123456789abcdef/x/owner": "theirs"}
     running.evaluate("items => Object.assign(localStorage, items)", others)
@@ -117,7 +118,6 @@ def test_clearing_removes_the_apps_clusters_and_nothing_else(running: Page, site
     assert stored(running) == others
 
 
-@pytest.mark.slow
 def test_a_cluster_started_during_the_clearing_is_kept(running: Page) -> None:
     running.get_by_test_id("overview").click()
     wait_for(running, "overview")
@@ -202,7 +202,6 @@ def test_a_full_storage_stops_the_member_until_there_is_space(running_in_browser
     expect(page.get_by_test_id("total")).to_have_text("2")
 
 
-@pytest.mark.slow
 def test_no_cluster_is_started_with_a_full_storage(open_page: OpenPage, site: Site) -> None:
     page = open_page("#overview", allow_errors=True)
     wait_for(page, "overview")

@@ -13,6 +13,8 @@ from tests.browser.accessible import AXE, RUN, small_targets
 from tests.browser.browsers import TIMEOUT, browser_options
 from tests.browser.todo.window import TodoWindow
 
+pytestmark = pytest.mark.slow
+
 
 def empty(window: TodoWindow) -> None:
     expect(window.new_todo).to_be_visible()

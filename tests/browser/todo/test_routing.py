@@ -8,6 +8,8 @@ from playwright.sync_api import expect
 
 from tests.browser.todo.window import KEY, TodoWindow
 
+pytestmark = pytest.mark.slow
+
 FILTERS = {
     "All": ("/", ("buy milk", "feed the cat", "write a letter")),
     "Active": ("/active", ("buy milk", "write a letter")),

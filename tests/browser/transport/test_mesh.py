@@ -5,7 +5,7 @@ import pytest
 from tests.browser.transport.conftest import Window, connect
 from tools.harness.introducer import IntroducerProcess
 
-pytestmark = pytest.mark.both
+pytestmark = [pytest.mark.both, pytest.mark.slow]
 
 SIZES = [0, 1, 100, 65_534, 65_535, 65_536, 200_000, 262_144, 7, 1_000_000, 0, 4 * 2**20, 3]
 IN_ORDER = {"overtake_after": 3600}
@@ -57,7 +57,6 @@ def test_messages_pass_after_the_memory_of_webassembly_has_grown(
         one.run("del bytearray(2**28)[:]")  # detaches all buffers that JavaScript has
 
 
-@pytest.mark.slow
 def test_the_bytes_that_wait_have_a_limit(
     windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:

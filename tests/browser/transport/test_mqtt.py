@@ -12,6 +12,8 @@ from tests.conformance import introducer_sockets
 from tests.conformance.introducer_sockets import SocketConformance
 from tools.harness.mosquitto import Mosquitto
 
+pytestmark = pytest.mark.slow
+
 SUITE = """
 import sys
 from pathlib import Path
@@ -30,7 +32,6 @@ await Suite().{test}()
 """
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     "test", [name for name in dir(SocketConformance) if name.startswith("test_")]
 )
@@ -54,7 +55,6 @@ def test_a_page_that_cannot_encrypt_says_so(
     page.run("js.eval('delete crypto.subtle')")
 
 
-@pytest.mark.slow
 @pytest.mark.both
 def test_a_download_of_mqtt_js_that_failed_is_repeated(
     windows: list[Window], broker: Mosquitto, key: str, served: Site

@@ -15,6 +15,8 @@ from tools.harness.repository import ROOT
 from tools.visualization import build
 from wraft.web.builder.serve import SiteServer
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def folder() -> Path:
@@ -53,7 +55,6 @@ def test_a_lesson_plays_and_shows_the_code(page: Page, url: str, errors: list[st
         assert page.evaluate("document.documentElement.scrollWidth") <= width
 
 
-@pytest.mark.slow
 def test_one_can_break_the_cluster_and_share_its_history(
     page: Page, url: str, errors: list[str]
 ) -> None:
@@ -73,7 +74,6 @@ def test_one_can_break_the_cluster_and_share_its_history(
     expect(page.locator("main")).to_contain_text("S5 stops.")
 
 
-@pytest.mark.slow
 def test_the_page_runs_when_it_is_opened_from_disk(page: Page, folder: Path) -> None:
     page.goto(f"{(folder / 'index.html').as_uri()}#lesson=old-term")
     expect(page.locator("#lesson-text")).to_contain_text("figure 8")
