@@ -58,9 +58,16 @@ links: python ## check the links of the documentation to other sites
 .PHONY: test
 test: python npm browser relays ## verify, then the tests that prove most for their time; real browsers included
 	@trap 'echo "== make test took $$((SECONDS / 60)) min $$((SECONDS % 60)) s, without installation"' EXIT; \
-	$(MAKE) quick; \
+	$(MAKE) --jobs 2 verify test-site; \
+	echo "== Running the tests that need no browser"; \
+	$(BIN)/pytest -m "not browser and not slow" -n $(WORKERS) --dist worksteal; \
 	echo "== Running the tests in real browsers, three at a time"; \
 	$(BIN)/pytest $(IN_BROWSERS) -m "browser and not slow" -n 3 --dist worksteal
+
+# The tests would build it themselves. But mypy leaves a processor free.
+.PHONY: test-site
+test-site: python npm
+	@$(BIN)/python -c "from tests.browser.site import build_all; build_all()" >/dev/null
 
 .PHONY: test-full
 test-full: python npm browser relays hosts servers ## the slow tests, which `make test` leaves out

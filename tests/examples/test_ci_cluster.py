@@ -7,9 +7,13 @@ import shutil
 import textwrap
 from pathlib import Path
 
+import pytest
+
 from tests.examples.services import four_ports, running
 from tests.headless.processes import wait_until
 from tests.unit.test_documents import ROOT
+
+pytestmark = pytest.mark.slow
 
 EXAMPLE = ROOT / "examples/ci_cluster"
 

@@ -8,6 +8,8 @@ import pytest
 
 from tests.headless.processes import MemberProcess, wraft
 
+pytestmark = pytest.mark.slow
+
 pytest.importorskip("zeroconf")
 
 

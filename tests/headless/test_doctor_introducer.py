@@ -20,6 +20,8 @@ from tools.harness.certificates import CertificateFiles, self_signed
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.mosquitto import Mosquitto
 
+pytestmark = pytest.mark.slow
+
 HOST = "introducer.localhost"
 STEPS = ["name", "port", "upgrade", "room", "TURN", "data channel"]
 
@@ -121,7 +123,6 @@ def test_a_wrong_port() -> None:
     assert failed == {"port": f"No program listens on port {port} of {HOST}."}
 
 
-@pytest.mark.slow
 def test_a_broker_that_is_taken_for_an_introducer(broker: Mosquitto) -> None:
     result = wraft("doctor", "--introducer", broker.url.replace("mqtt:", "ws:"))
     assert "If it is an MQTT broker, write mqtt in place of ws" in result.out
@@ -178,7 +179,6 @@ def test_a_turn_server_with_another_secret(introducer: IntroducerProcess, tmp_pa
     assert failed == {"TURN": f"{url} refuses to relay: Unauthorized (401)."}
 
 
-@pytest.mark.slow
 def test_servers_that_do_not_respond(introducer: IntroducerProcess) -> None:
     with socket.socket(type=socket.SOCK_DGRAM) as silent:
         silent.bind(("127.0.0.1", 0))

@@ -14,7 +14,7 @@ from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, Result, wraft
 from wraft.node.errors import ExitCode
 
-pytestmark = only_tcp
+pytestmark = [only_tcp, pytest.mark.slow]
 
 
 @pytest.fixture

@@ -20,6 +20,8 @@ from tests.headless.processes import (
 )
 from wraft.node.errors import ExitCode
 
+pytestmark = pytest.mark.slow
+
 NOWHERE = "ws://127.0.0.1:9/v1"
 """The address of no introducer."""
 
@@ -128,7 +130,6 @@ def test_a_member_that_waits_for_the_introducer_stops_at_a_signal(new_cluster: C
     assert not member.directory.exists(), "it can still bootstrap"
 
 
-@pytest.mark.slow
 def test_a_data_directory_is_refused_for_another_state_or_cluster(
     new_cluster: Cluster, stopped: Path
 ) -> None:

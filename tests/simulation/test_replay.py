@@ -6,6 +6,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 
 def run(*arguments: str, hash_seed: str = "0") -> subprocess.CompletedProcess[str]:
     return subprocess.run(
@@ -30,7 +32,6 @@ def test_another_seed_gives_another_history() -> None:
     assert one.splitlines()[:200] != other.splitlines()[:200]
 
 
-@pytest.mark.slow
 def test_options_select_steps_profile_and_events() -> None:
     output = run("3", "--profile", "calm", "--steps", "50").stdout
     assert output.startswith("seed 3, profile calm: ")

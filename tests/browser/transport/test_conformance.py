@@ -11,6 +11,8 @@ from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
 from wraft.testing.conformance import TransportConformance
 
+pytestmark = pytest.mark.slow
+
 SUITE = """
 import importlib, secrets, sys
 from pyodide.http import pyfetch

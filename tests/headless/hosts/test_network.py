@@ -17,6 +17,8 @@ import pytest
 
 from tests.headless.hosts.network import TIMEOUT, Network, network
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).resolve().parents[3]
 
 ECHO_SERVER = """

@@ -15,6 +15,8 @@ from wraft.transport.common import ConnectionFailed, LinkSettings
 from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.signalling.signals import Offer
 
+pytestmark = pytest.mark.slow
+
 FAST_DETECTION = MeshSettings(link=LinkSettings(ping_interval=0.1, dead_after=0.5))
 NO_DETECTION = MeshSettings(link=LinkSettings(dead_after=3600))
 

@@ -12,6 +12,8 @@ from wraft.transport.common import LinkSettings
 from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.native.corrections.association import MAX_IN_FLIGHT
 
+pytestmark = pytest.mark.slow
+
 SIZES = [0, 1, 100, 65_534, 65_535, 65_536, 200_000, 262_144, 7, 1_000_000, 0, 3]
 IN_ORDER = MeshSettings(link=LinkSettings(overtake_after=3600))
 """Even on a busy machine no small message overtakes a large one."""

@@ -15,6 +15,8 @@ from tests.unit.introducer.simulated_server import ANN, BOB, signal
 from wraft import introducer
 from wraft.introducer.metrics import Counts
 
+pytestmark = pytest.mark.slow
+
 ATTEMPTS = 5
 
 

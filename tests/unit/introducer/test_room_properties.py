@@ -2,6 +2,7 @@
 
 from typing import Any
 
+import pytest
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
@@ -17,6 +18,8 @@ from tests.unit.introducer.simulated_server import (
 )
 from wraft.introducer.connection import ClientSocket
 from wraft.introducer.limits import Limits
+
+pytestmark = pytest.mark.slow
 
 LIMITS = Limits(
     message_bytes=1024,

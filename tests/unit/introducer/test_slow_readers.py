@@ -13,6 +13,8 @@ from wraft import introducer
 from wraft.introducer.limits import Limits
 from wraft.introducer.room_rules import Introducer
 
+pytestmark = pytest.mark.slow
+
 PONG = b"\x8a\x80\0\0\0\0"
 
 

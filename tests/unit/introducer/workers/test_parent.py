@@ -22,7 +22,10 @@ from wraft.introducer.workers.parent import Parent
 
 ROOMS = [str(number) * 64 for number in range(8)]
 
-pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no workers")
+pytestmark = [
+    pytest.mark.skipif(sys.platform == "win32", reason="Windows has no workers"),
+    pytest.mark.slow,
+]
 
 
 @pytest.fixture

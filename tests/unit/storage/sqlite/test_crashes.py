@@ -13,6 +13,8 @@ import pytest
 from tests.unit.storage.sqlite.support import loaded, names
 from tests.unit.storage.sqlite.victim import check
 
+pytestmark = pytest.mark.slow
+
 VICTIM = Path(__file__).with_name("victim.py")
 KILLED = {-signal.SIGKILL, -signal.SIGXFSZ}
 

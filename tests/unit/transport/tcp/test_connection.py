@@ -2,12 +2,16 @@
 
 import asyncio
 
+import pytest
+
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import connected, until
 from wraft.transport.common import AddressFailed
 from wraft.transport.common.framing import MAX_FRAME
 from wraft.transport.tcp import ConnectSettings, TcpSettings
 from wraft.transport.tcp.control_frames import LENGTH
+
+pytestmark = pytest.mark.slow
 
 
 async def test_a_silent_stranger_is_disconnected(start: StartMember) -> None:

@@ -9,6 +9,8 @@ from tests.unit.transport.tcp.members import check_messages, connected, run_prog
 from tests.unit.transport.tcp.ports import free_ports
 from wraft.transport.tcp import dialer
 
+pytestmark = pytest.mark.slow
+
 
 class Store:
     """Keeps addresses in memory."""

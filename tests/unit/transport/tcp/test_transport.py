@@ -20,6 +20,8 @@ from tests.unit.transport.tcp.ports import free_ports
 from wraft.transport.common import AddressFailed, OlderIncarnationSeen, SupersededBy
 from wraft.transport.tcp import CertificateFiles, TcpTransport, certificates
 
+pytestmark = pytest.mark.slow
+
 OTHER_KEY = "f" * 32
 
 
@@ -30,7 +32,6 @@ async def test_one_known_address_is_enough(start: StartMember) -> None:
     await check_messages(first, *others)
 
 
-@pytest.mark.slow
 async def test_members_that_connect_to_each_other_at_once_keep_one_connection(
     start: StartMember,
 ) -> None:

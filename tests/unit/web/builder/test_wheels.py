@@ -15,6 +15,8 @@ from wraft.web.builder.project import sources
 from wraft.web.builder.pyodide import Pyodide, open_pyodide
 from wraft.web.builder.wheels import LOCK, Wheelhouse
 
+pytestmark = pytest.mark.slow
+
 ALONE = PYPROJECT.replace('dependencies = ["wraft-web"]\n', "")
 
 
@@ -66,7 +68,6 @@ def test_a_version_must_fit_what_a_dependency_needs(build: Build, index: Index) 
     assert build.versions("lib", "mid") == ["lib-2", "mid-1"]
 
 
-@pytest.mark.slow
 def test_a_lock_keeps_its_versions_and_follows_the_requirements(build: Build, index: Index) -> None:
     build.collect("lib")
     first = build.lock.read_text()

@@ -13,6 +13,8 @@ from wraft.web.builder.project import read_app
 from wraft.web.cli import main
 from wraft.web.development.new import check_name, create_app
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture
 def app(tmp_path: Path) -> Path:

@@ -19,6 +19,8 @@ from wraft.transport.tcp import (
     connection,
 )
 
+pytestmark = pytest.mark.slow
+
 
 class Echo:
     """Sends each message back."""

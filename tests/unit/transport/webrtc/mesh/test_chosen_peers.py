@@ -9,6 +9,8 @@ from tests.unit.transport.webrtc.simulated_member import SimulatedMember, all_co
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 from wraft.transport.common import LossReason
 
+pytestmark = pytest.mark.slow
+
 NAMES = [digit * 16 for digit in "123456789"]
 VOTERS = NAMES[3:6]
 """Some learners have smaller ids, and so make the offers; others have larger ones."""
@@ -80,7 +82,6 @@ def test_a_member_that_reaches_no_needed_peer_connects_to_all() -> None:
 
 
 @pytest.mark.parametrize("seed", range(40))
-@pytest.mark.slow
 def test_after_any_faults_the_chosen_peers_are_connected(seed: int) -> None:
     network, rng = SimulatedNetwork(seed), Random(f"choices {seed}")
     voters = VOTERS
@@ -107,7 +108,6 @@ def test_after_any_faults_the_chosen_peers_are_connected(seed: int) -> None:
 
 
 @pytest.mark.parametrize("seed", range(20))
-@pytest.mark.slow
 def test_chosen_peers_are_found_through_others_without_the_introducer(seed: int) -> None:
     network, rng = SimulatedNetwork(seed), Random(f"new choices {seed}")
     members = [start(network, name, VOTERS) for name in NAMES]

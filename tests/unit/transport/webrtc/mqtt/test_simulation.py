@@ -12,6 +12,8 @@ from tests.unit.transport.webrtc.mqtt.simulated_broker import KEYS, MemberAtBrok
 from tests.unit.transport.webrtc.simulated_member import all_connected, check_messages
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 
+pytestmark = pytest.mark.slow
+
 SEEDS = 40
 LIMIT = 360.0
 """Virtual seconds: the time after which a member says again that it is there, and an attempt."""

@@ -16,6 +16,8 @@ from tools.harness.mosquitto import Mosquitto
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
 from wraft.transport.webrtc.native.mqtt import NativeCipher, NativePlatform
 
+pytestmark = pytest.mark.slow
+
 
 class Member(Client):
     """A member that joins as soon as it can."""
