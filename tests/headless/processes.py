@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import io
 import json
 import signal
@@ -9,6 +10,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -34,10 +36,22 @@ def wraft(*arguments: str | Path, stdin: str = "") -> Result:
     original, sys.stdin = sys.stdin, io.StringIO(stdin)
     try:
         with redirect_stdout(out), redirect_stderr(error):
-            code = main([*map(str, arguments)])
+            code = _without_a_loop([*map(str, arguments)])
     finally:
         sys.stdin = original
     return Result(code, out.getvalue(), error.getvalue())
+
+
+def _without_a_loop(arguments: list[str]) -> int:
+    """A command starts its own event loop, so an async test must run it in another thread."""
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:
+        pass
+    else:
+        with ThreadPoolExecutor(1) as thread:
+            return thread.submit(main, arguments).result()
+    return main(arguments)
 
 
 def wraft_process(*arguments: str | Path) -> Result:

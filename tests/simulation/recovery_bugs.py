@@ -2,7 +2,7 @@
 
 from tests.simulation.known_bugs import Bug
 
-KEPT = ("recovery",)
+KEPT = ("forced new cluster",)
 APART = (
     "leader completeness",
     "state machine safety",
