@@ -39,15 +39,22 @@ async def check_deadlines_that_are_over_at_once() -> None:
 async def check_timers_run_in_order_and_never_early() -> None:
     start = loop().time()
     seen: list[float] = []
-
-    async def sleeper(delay: float) -> None:
-        await asyncio.sleep(delay)
-        assert loop().time() >= start + delay
-        seen.append(delay)
-
+    early: list[float] = []
+    done = asyncio.Event()
     delays = [0.03, 0.01, 0.0005, 0.02, 0.0015, 0.001]
-    await asyncio.gather(*(sleeper(delay) for delay in delays))
-    assert seen == sorted(delays)
+
+    def fire(delay: float) -> None:
+        seen.append(delay)
+        if loop().time() < start + delay:
+            early.append(delay)
+        if len(seen) == len(delays):
+            done.set()
+
+    # All count from one start. Otherwise a pause between two calls would change their order.
+    for delay in delays:
+        loop().call_at(start + delay, fire, delay)
+    await done.wait()
+    assert (seen, early) == (sorted(delays), [])
 
 
 async def check_cancelled_timers_leave_nothing() -> None:
