@@ -16,7 +16,9 @@ PORT ?=
 # Tests that need no browser often wait, for processes or for a network: twice as many as processors.
 WORKERS ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 # Where tests are that drive a browser. To look for them everywhere takes longer.
-IN_BROWSERS := tests/browser tests/deploy tests/headless/hosts
+IN_BROWSERS := tests/browser tests/deploy
+# These are async. They cannot share a process with the others, in which Playwright keeps a loop running.
+ON_HOSTS := tests/headless/hosts
 SEEDS ?= 100000
 BENCH ?=
 STEPS ?= 400
@@ -75,10 +77,12 @@ test-full: python npm browser relays hosts servers ## the slow tests, which `mak
 	@$(BIN)/pytest -m "not browser and slow" -n $(WORKERS) --dist worksteal
 	@echo "== Running the slow tests in real browsers, three at a time"
 	@$(BIN)/pytest $(IN_BROWSERS) -m "browser and slow" -n 3 --dist worksteal
+	@$(BIN)/pytest $(ON_HOSTS) -m browser -n 3
 
 .PHONY: test-browsers
 test-browsers: python npm browser relays hosts ## all tests in a browser, each in Chromium and in Firefox; takes an hour
 	@$(BIN)/pytest $(IN_BROWSERS) -m browser -n 3 --dist worksteal --browser chromium --browser firefox
+	@$(BIN)/pytest $(ON_HOSTS) -m browser -n 3 --browser chromium --browser firefox
 
 .PHONY: quick
 quick: python npm verify ## the same without browsers

@@ -9,8 +9,10 @@ Python. Before each test its storage is cleared.
 
 from __future__ import annotations
 
+import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from typing import Any, NoReturn
 
 import pytest
@@ -21,6 +23,7 @@ from tests.browser.cluster.window import Window
 from tests.browser.site import Site, build_all, serve
 from tools.harness.display import XVFB, x_display
 from tools.harness.introducer import IntroducerProcess
+from tools.harness.repository import ROOT
 
 expect.set_options(timeout=TIMEOUT)
 
@@ -82,6 +85,14 @@ def served() -> Iterator[Site]:
     """The site, served until the end of the run."""
     with serve(build_all()) as site:
         yield site
+
+
+@pytest.fixture(scope="session")
+def kit(served: Site, tmp_path_factory: pytest.TempPathFactory) -> None:
+    """Serve wraft.testing, which no site has, as /kit.zip."""
+    name = str(tmp_path_factory.mktemp("kit") / "kit")
+    archive = shutil.make_archive(name, "zip", ROOT / "packages/raft-testing/src")
+    served.add("/kit.zip", Path(archive).read_bytes())
 
 
 @pytest.fixture

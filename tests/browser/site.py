@@ -23,8 +23,12 @@ import { startPython as start } from "SCRIPT";
 const { abi, ...paths } = CONFIG;
 for (const name in paths) paths[name] = new URL(paths[name], location.origin + "/app/").href;
 
-export async function startPython(file) {
+export async function startPython(file, zip) {
   const python = await start({ abi, ...paths });
+  if (zip) {
+    python.unpackArchive(await (await fetch(zip)).arrayBuffer(), "zip", { extractDir: "/more" });
+    python.runPython("import sys; sys.path.append('/more')");
+  }
   const response = await fetch(file);
   await python.runPythonAsync(await response.text(), { filename: file });
   return python;

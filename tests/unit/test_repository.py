@@ -125,7 +125,9 @@ def test_the_check_runs_the_test_commands_of_the_readme() -> None:
 
 def test_make_looks_for_tests_in_browsers_where_they_are() -> None:
     makefile = (ROOT / "Makefile").read_text()
-    folders = makefile.partition("\nIN_BROWSERS := ")[2].partition("\n")[0].split()
+    folders = " ".join(
+        re.findall(r"^(?:IN_BROWSERS|ON_HOSTS) := (.*)", makefile, re.MULTILINE)
+    ).split()
     assert "tests/browser" in folders  # where nothing needs the mark
     mark = "pytest.mark" + ".browser"
     tests = (ROOT / "tests").rglob("test_*.py")

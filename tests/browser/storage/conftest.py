@@ -45,7 +45,7 @@ class StorageBrowser(KillableBrowser):
 
 
 @pytest.fixture
-def storage_site(site: Site) -> Site:
+def storage_site(site: Site, kit: None) -> Site:
     for name in ("storage.html", "storage_page.py"):
         site.add(f"/{name}", (HERE / name).read_text(encoding="utf-8"))
     return site

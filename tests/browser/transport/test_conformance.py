@@ -1,17 +1,12 @@
 """The conformance suite of wraft.core, with `BrowserTransport`."""
 
-import shutil
-from pathlib import Path
-
 import pytest
 
-from tests.browser.site import Site
 from tests.browser.transport.conftest import Window
 from tools.harness.introducer import IntroducerProcess
-from tools.harness.repository import ROOT
 from wraft.testing.conformance import TransportConformance
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.usefixtures("kit")]
 
 SUITE = """
 import importlib, secrets, sys
@@ -31,14 +26,6 @@ class Suite(TransportConformance):
 
 await Suite().{test}()
 """
-
-
-@pytest.fixture(scope="module", autouse=True)
-def kit(served: Site, tmp_path_factory: pytest.TempPathFactory) -> None:
-    """Serve wraft.testing, which no site has."""
-    name = str(tmp_path_factory.mktemp("kit") / "kit")
-    archive = shutil.make_archive(name, "zip", ROOT / "packages/raft-testing/src")
-    served.add("/kit.zip", Path(archive).read_bytes())
 
 
 @pytest.mark.parametrize(

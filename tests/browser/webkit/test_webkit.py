@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 PATIENCE = 600
 """Seconds until the core's tests count as hanging."""
 
-TESTS = (f"{UNITS}/log/test_log.py", f"{UNITS}/consensus/test_raft.py", SEEDS)
+TESTS = (f"{UNITS}/consensus/test_log.py", f"{UNITS}/consensus/test_raft.py", SEEDS)
 """Node.js runs all tests of the core. A few show whether this engine differs."""
 
 PAGE = """<!doctype html><title>tests</title><script>
