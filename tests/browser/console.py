@@ -12,8 +12,9 @@ def collect_errors(page: Page, errors: list[str]) -> None:
     """Add errors that the page logs or does not catch from now on to `errors`."""
 
     def add(text: str) -> None:
-        # Browsers log an error when a WebSocket to an introducer fails.
-        if "ws://" not in text:
+        # Browsers log an error when a WebSocket to an introducer fails. Firefox also logs each
+        # attempt to connect that fails, as one to a closed window does. Members try again.
+        if "ws://" not in text and not text.startswith("ICE failed"):
             errors.append(text)
 
     def on_console(message: ConsoleMessage) -> None:
