@@ -36,6 +36,7 @@ COORDINATION = "tests/unit/coordination"
 SCENARIOS = "tests/scenarios"
 SEEDS = "tests/simulation/test_seeds.py::test_no_history_breaks_an_invariant[0]"
 AUTHENTICATION = "tests/unit/transport/webrtc/signalling/test_authentication.py"
+NESTING = "tests/unit/test_nesting.py"
 
 
 class TimerLoop(asyncio.BaseEventLoop):

@@ -10,6 +10,7 @@ from tests.pyodide.inside import (
     AUTHENTICATION,
     COORDINATION,
     KIT,
+    NESTING,
     PACKAGES,
     SCENARIOS,
     SEEDS,
@@ -21,7 +22,7 @@ from tools.in_pyodide import command
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "paths, at_least",
-    [([UNITS, KIT], 500), ([SCENARIOS, SEEDS, AUTHENTICATION, COORDINATION], 100)],
+    [([UNITS, KIT], 500), ([SCENARIOS, SEEDS, AUTHENTICATION, COORDINATION, NESTING], 100)],
     ids=["units", "others"],
 )
 def test_the_tests_of_the_core_pass(paths: list[str], at_least: int) -> None:

@@ -8,6 +8,7 @@ import msgspec
 from msgspec import Struct
 
 from bench.state import MAX_VALUE
+from wraft.transport.common.decoding import JsonDecoder
 
 MAX_OUTSTANDING: Final = 4096
 """The most operations that a run has outstanding, in either loop."""
@@ -70,7 +71,7 @@ def parse_plan(text: str | bytes) -> Plan:
     :raises InvalidPlan: the text is not JSON, or not a valid plan
     """
     try:
-        return msgspec.json.decode(text, type=Plan)
+        return JsonDecoder(Plan).decode(text)
     except msgspec.DecodeError as error:  # also for an InvalidPlan from `__post_init__`
         raise InvalidPlan(str(error)) from error
 

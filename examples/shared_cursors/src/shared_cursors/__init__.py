@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec import DecodeError, Struct, msgpack
 
+from wraft.core import MsgpackDecoder
 from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
@@ -18,6 +19,9 @@ if TYPE_CHECKING:
 
 Position = tuple[float, float]
 """In parts of the board's width and height, because windows have different sizes."""
+
+decode_position = MsgpackDecoder(Position | None).decode
+"""Unlike a plain decoder of msgspec, it is safe for whatever a peer sends."""
 
 
 class Dot(Struct, frozen=True, tag="dot"):
@@ -79,7 +83,7 @@ class BoardPage:
     def on_message(self, sender: str, data: bytes) -> None:
         """Move the cursor of another person."""
         try:
-            at = msgpack.decode(data, type=Position | None)
+            at = decode_position(data)
         except DecodeError:
             return
         if sender in self.cursors:

@@ -1,6 +1,5 @@
 """The depth of encoded values is found without decoding them."""
 
-from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any
@@ -12,8 +11,8 @@ from hypothesis import strategies as st
 from msgspec import Struct
 
 from wraft.core.wire.decoding import (
-    MAX_MESSAGE_NESTING,
     MAX_NESTING,
+    MsgpackDecoder,
     is_too_deep,
     may_be_deep,
     require_shallow,
@@ -82,16 +81,7 @@ def test_values_side_by_side_are_not_deep() -> None:
 @pytest.mark.parametrize("kind", [Any, VoteReply])
 def test_values_at_the_limit_can_be_decoded(level: bytes, kind: Any) -> None:
     data = b"\x96\x02\x03\xc3\xc2\xc2" + level * (MAX_NESTING - 1) + b"\xc0"
-    require_shallow(data)
-    msgspec.msgpack.decode(data, type=kind)
-
-
-@pytest.mark.parametrize("kind", [Any, VoteReply])
-def test_messages_at_the_limit_can_be_decoded_or_raise_an_error(kind: Any) -> None:
-    data = b"\x96\x02\x03\xc3\xc2\xc2" + b"\x91" * (MAX_MESSAGE_NESTING - 1) + b"\xc0"
-    assert not is_too_deep(data, MAX_MESSAGE_NESTING)
-    with suppress(RecursionError):  # the limit of CPython is lower
-        msgspec.msgpack.decode(data, type=kind)
+    MsgpackDecoder(kind).decode(data)
 
 
 class Leaf(Struct):
@@ -127,3 +117,41 @@ def test_types_that_contain_themselves_or_anything_may_be_deep() -> None:
     assert not may_be_deep(Twins)
     for kind in (Tree, Forest, Bag, Loose, dict):
         assert may_be_deep(kind)
+
+
+class Cat(Struct, tag=True):
+    pass
+
+
+class Dog(Struct, tag=True):
+    pass
+
+
+DEEP = b"\x91" * MAX_NESTING + b"\x90"
+
+
+@pytest.mark.parametrize(
+    "kind, data",
+    [
+        (Any, DEEP),
+        (list, DEEP),
+        (msgspec.Raw, DEEP),
+        (dict[str, Any], b"\x81\xa1x" + DEEP),
+        (Bag, b"\x82\xa6things\x80\xa1x" + DEEP),
+        (list[Cat], b"\x91\x81\xa1x" + DEEP),
+        (Cat | Dog, b"\x82\xa1x" + DEEP + b"\xa4type\xa3Cat"),
+        (Tree, b"\x82\xa4leaf\x80\xa8branches\x81\xa0" * 250 + b"\x81\xa4leaf\x80"),
+    ],
+    ids=range(8),
+)
+def test_no_type_lets_deep_data_pass(kind: Any, data: bytes) -> None:
+    decoder = MsgpackDecoder(kind)
+    with pytest.raises(msgspec.DecodeError, match="nested over"):
+        decoder.decode(data)
+    with pytest.raises(msgspec.DecodeError, match="nested over"):
+        decoder.decode_all([data])
+
+
+def test_text_that_is_not_utf8_is_a_decode_error() -> None:
+    with pytest.raises(msgspec.DecodeError):
+        MsgpackDecoder(str).decode(b"\xa1\xff")

@@ -11,9 +11,9 @@ from msgspec import Struct
 
 from tests.unit.core.strategies import messages
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
-from wraft.core.wire import codec
+from wraft.core.wire import decoding
 from wraft.core.wire.codec import EMPTY_HEADER, decode_any_message, decode_message, encode_message
-from wraft.core.wire.decoding import MAX_MESSAGE_NESTING
+from wraft.core.wire.decoding import MAX_NESTING
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import (
     Answer,
@@ -117,7 +117,7 @@ def test_messages_of_a_newer_version(message: object, unknown: str) -> None:
 
 
 def many(item: Struct) -> tuple[Any, ...]:
-    return (item,) * (MAX_MESSAGE_NESTING + 1)
+    return (item,) * (MAX_NESTING + 1)
 
 
 large = pytest.mark.parametrize(
@@ -135,7 +135,7 @@ large = pytest.mark.parametrize(
 def test_the_slow_check_of_the_depth_is_not_needed(
     message: Message, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.delattr(codec, "is_too_deep")
+    monkeypatch.delattr(decoding, "is_too_deep")
     assert decode_message(encode_message(message)) == message
 
 
@@ -148,8 +148,8 @@ def test_the_depth_of_unknown_fields_is_checked(message: Message, *, in_item: bo
     body = msgspec.msgpack.encode(fields)
     assert decode_message(EMPTY_HEADER + body) == message
     position = body.index(b"\x90")
-    deep = body[:position] + b"\x91" * MAX_MESSAGE_NESTING + body[position:]
-    with pytest.raises(MalformedMessage, match="nested over 2000 levels"):
+    deep = body[:position] + b"\x91" * MAX_NESTING + body[position:]
+    with pytest.raises(MalformedMessage, match="nested over 500 levels"):
         decode_message(EMPTY_HEADER + deep)
 
 

@@ -64,7 +64,7 @@ def test_any_content_with_a_right_checksum_is_a_record_or_an_error(body: bytes) 
 
 
 def test_a_record_may_be_nested_too_deeply() -> None:
-    with pytest.raises(JournalDamaged, match="nested over 2000 levels"):
+    with pytest.raises(JournalDamaged, match="nested over 500 levels"):
         decode_record(sealed(b"\x95\x00\x01\xa1a\xc2" + DEEP))
 
 

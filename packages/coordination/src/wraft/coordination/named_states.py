@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar
 import msgspec
 from msgspec import Raw, Struct
 
-from wraft.core import State, TimedState
+from wraft.core import MsgpackDecoder, State, TimedState
 from wraft.core.state_machine.introspection import serializer_of, takes_version, types_of_apply
 
 if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
@@ -35,7 +35,7 @@ class _Part:
         self.serializer = serializer_of(state)
         self.first_snapshot = self.serializer.save()
         self.wrapper = _wrapper(name, command)
-        self.decode_result = msgspec.msgpack.Decoder(result).decode
+        self.decode_result = MsgpackDecoder(result).decode
 
 
 @functools.cache
@@ -107,7 +107,7 @@ class NamedStates:
 
     def decode_result(self, name: str, result: Raw) -> Any:
         """Return the result of a command of the state with this name."""
-        return self._part(name).decode_result(result)
+        return self._part(name).decode_result(bytes(result))
 
     def _part(self, name: str) -> _Part:
         if name not in self._parts:
@@ -134,7 +134,7 @@ class NamedStates:
 
     def restore(self, data: bytes) -> None:
         """See `SnapshotState`. A state that the snapshot does not have is new."""
-        saved = msgspec.msgpack.decode(data, type=dict[str, bytes])
+        saved = MsgpackDecoder(dict[str, bytes]).decode(data)
         if unknown := saved.keys() - self._parts.keys():
             raise LookupError(f"the snapshot has {', '.join(sorted(unknown))}, this program not")
         for name, part in self._parts.items():

@@ -12,6 +12,7 @@ from msgspec import Raw, Struct
 
 from wraft.introducer.ice_servers import IceServer
 from wraft.introducer.refusals import Code, Incarnation, RefusalError
+from wraft.transport.common.decoding import Count, JsonDecoder, is_too_deep
 
 PROTOCOL = 1
 """The version of the protocol."""
@@ -26,7 +27,7 @@ MEMBER_PATTERN = re.compile(r"[0-9a-f]{16}|[a-z0-9][a-z0-9-]{0,31}-[0-9a-f]{8}")
 class Join(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", tag="join"):
     """The first frame of a client: joins a room as a member."""
 
-    protocol: int
+    protocol: Count
     room: str
     member: str
     incarnation: Incarnation | None = msgspec.field(name="start", default=None)
@@ -139,11 +140,9 @@ class _Version(Struct, tag_field="type", tag="join"):
     protocol: int
 
 
-_client_decoder = msgspec.json.Decoder(ClientFrame)
-_version_decoder = msgspec.json.Decoder(_Version)
+_client_decoder = JsonDecoder(ClientFrame)
+_version_decoder = JsonDecoder(_Version)
 _encoder = msgspec.json.Encoder()
-
-_INVALID_JSON = (msgspec.DecodeError, UnicodeError, RecursionError)
 
 
 def encode(frame: ServerFrame) -> bytes:
@@ -162,7 +161,7 @@ def decode(data: bytes) -> ClientFrame:
         frame: ClientFrame = _client_decoder.decode(data)
         if isinstance(frame, Signal):
             _check_body(bytes(frame.body))
-    except _INVALID_JSON as error:
+    except msgspec.DecodeError as error:
         _check_version(data)
         raise _bad_frame(str(error)) from None
     if isinstance(frame, Join):
@@ -191,33 +190,19 @@ def _check_member(member: str) -> None:
         )
 
 
-_STRING = re.compile(rb'"[^"\\]*(?:\\.[^"\\]*)*"')
-_BRACKETS = bytes.maketrans(b"{}", b"[]")
-_NO_BRACKETS = bytes(byte for byte in range(256) if byte not in b"{}[]")
-
-
 def _check_body(body: bytes) -> None:
-    """Check that a body is an object, and not nested too deep. It is valid JSON.
-
-    That takes a millisecond for the worst body. Decoding it could take a hundred times as long.
-    """
+    """Check that a body is an object, and not nested too deep. Decoding it would take longer."""
     if not body.lstrip().startswith(b"{"):
         raise _bad_frame("the body must be an object")
-    if body.count(b"{") + body.count(b"[") <= MAX_BODY_DEPTH:
-        return
-    brackets = _STRING.sub(b"", body).translate(_BRACKETS, _NO_BRACKETS)
-    for _ in range(MAX_BODY_DEPTH):
-        brackets = brackets.replace(b"[]", b"")  # the innermost ones
-        if not brackets:
-            return
-    raise _bad_frame(f"the body has more than {MAX_BODY_DEPTH} levels")
+    if is_too_deep(body, MAX_BODY_DEPTH):
+        raise _bad_frame(f"the body has more than {MAX_BODY_DEPTH} levels")
 
 
 def _check_version(data: bytes) -> None:
     """Refuse a join of another version as such, even if its other fields are unknown here."""
     try:
         version = _version_decoder.decode(data)
-    except _INVALID_JSON:
+    except msgspec.DecodeError:
         return
     if version.protocol != PROTOCOL:
         raise _bad_protocol()

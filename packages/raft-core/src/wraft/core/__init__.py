@@ -62,8 +62,10 @@ if TYPE_CHECKING:
     from wraft.core.node import Node
     from wraft.core.observability.status import PeerLogSummary, PeerStatus, Status
     from wraft.core.wire.codec import is_from_cluster
+    from wraft.core.wire.decoding import MsgpackDecoder
 else:
     _LOADED_LATE = (
+        "wire.decoding",
         "admin",
         "blocking",
         "node",
@@ -99,6 +101,7 @@ __all__ = [
     "LoadedJournal",
     "LossyJournal",
     "MalformedMessage",
+    "MsgpackDecoder",
     "NoLeader",
     "Node",
     "NodeId",

@@ -23,6 +23,7 @@ import msgspec
 
 from wraft.core import NodeId
 from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
+from wraft.transport.common.decoding import JsonDecoder
 
 if TYPE_CHECKING:
     from wraft.storage.sqlite import ProcessLock
@@ -178,7 +179,7 @@ def read_identity(path: Path) -> Identity | None:
     """
     file = path / _IDENTITY
     try:
-        identity = msgspec.json.decode(file.read_bytes(), type=Identity)
+        identity = JsonDecoder(Identity).decode(file.read_bytes())
     except FileNotFoundError:
         if (path / JOURNAL).exists():
             raise DataDirectoryRefused(

@@ -32,6 +32,7 @@ from wraft.coordination.state.leases import Lease, Leases, add_claim, remove_cla
 from wraft.coordination.state.locks import Claim, Locks
 from wraft.coordination.state.queues import Item, Queues, Taker
 from wraft.coordination.state.store import Store
+from wraft.core import MsgpackDecoder
 
 
 class Coordination(Struct):
@@ -257,9 +258,12 @@ class Coordination(Struct):
 
     def restore(self, data: bytes) -> None:
         """See `SnapshotState`."""
-        other = msgspec.msgpack.decode(data, type=Coordination)
+        other = _decode(data)
         for name in self.__struct_fields__:
             setattr(self, name, getattr(other, name))
+
+
+_decode: Final = MsgpackDecoder(Coordination).decode
 
 
 def _require_ttl(command: Put | Grant) -> None:

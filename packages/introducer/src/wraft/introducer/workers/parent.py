@@ -21,6 +21,7 @@ from wraft.introducer.status_pages import METRICS_PATH, StatusPages, answer, pat
 from wraft.introducer.websocket_server import BACKLOG, address_of, limit_send_buffers, url_of
 from wraft.introducer.workers.first_lines import FirstLines
 from wraft.introducer.workers.worker import CONNECTION, STOP, Report
+from wraft.transport.common.decoding import JsonDecoder
 
 _PAUSE = 1.0
 """Seconds until connections are accepted again, after the system had no file for one."""
@@ -288,6 +289,6 @@ class WorkerProcess:
             return
         *lines, self._received = (self._received + data).split(b"\n")
         if lines:
-            report = msgspec.json.decode(lines[-1], type=Report)
+            report = JsonDecoder(Report).decode(lines[-1])
             self.counts, self._metrics = report.counts, report.metrics
             self.is_running.set()

@@ -17,6 +17,7 @@ from wraft.introducer.metrics import Counts, Metrics
 from wraft.introducer.options import Options
 from wraft.introducer.process import Shutdown, write_log
 from wraft.introducer.websocket_server import Server
+from wraft.transport.common.decoding import JsonDecoder
 
 # Parent and worker talk over a pair of Unix sockets. The parent sends one byte at a time, and
 # `CONNECTION` comes with a file descriptor. The worker sends lines with a `Report` as JSON.
@@ -40,7 +41,7 @@ def main() -> None:
     """Run until the parent says so. The number of the socket to it is the only argument."""
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.SIG_IGN)
-    options = msgspec.json.decode(sys.stdin.buffer.read(), type=Options)
+    options = JsonDecoder(Options).decode(sys.stdin.buffer.read())
     write_log(options.log_level)
     with socket.socket(fileno=int(sys.argv[1])) as channel:
         asyncio.run(_Worker(channel, options).run())

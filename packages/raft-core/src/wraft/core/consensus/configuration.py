@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import NodeId
-from wraft.core.wire.decoding import UNREADABLE, require_shallow
+from wraft.core.wire.decoding import MsgpackDecoder
 
 MAX_TOMBSTONES: Final = 64
 """A configuration keeps this many tombstones, the newest, and always all of the last change.
@@ -145,7 +145,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
 
 
 _encode = msgspec.msgpack.Encoder().encode
-_decode = msgspec.msgpack.Decoder(Configuration).decode
+_decode = MsgpackDecoder(Configuration).decode
 
 
 def encode_configuration(configuration: Configuration) -> bytes:
@@ -156,9 +156,8 @@ def encode_configuration(configuration: Configuration) -> bytes:
 def is_configuration(data: bytes) -> bool:
     """Whether ``data`` is valid in a CONFIGURATION entry. Check it in all entries from peers."""
     try:
-        require_shallow(data)
         _decode(data)
-    except UNREADABLE:
+    except msgspec.DecodeError:
         return False
     return True
 
@@ -170,5 +169,5 @@ def decode_configuration(data: bytes) -> Configuration:
     """
     try:
         return _decode(data)
-    except UNREADABLE as error:
+    except msgspec.DecodeError as error:
         raise InvariantBroken(f"a configuration entry cannot be read: {error}") from error

@@ -9,7 +9,7 @@ from msgspec import Struct
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import Index, NodeId, Term
-from wraft.core.wire.decoding import UNREADABLE, require_shallow
+from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.records import Incarnation
 
@@ -159,7 +159,7 @@ class Snapshot(Struct, frozen=True, array_like=True):
 
 
 _encode = msgspec.msgpack.Encoder().encode
-_decode = msgspec.msgpack.Decoder(Snapshot).decode
+_decode = MsgpackDecoder(Snapshot).decode
 
 
 def encode_snapshot(snapshot: Snapshot) -> bytes:
@@ -170,9 +170,8 @@ def encode_snapshot(snapshot: Snapshot) -> bytes:
 def decode_snapshot(payload: bytes) -> Snapshot | None:
     """Decode a snapshot. None if the bytes are invalid, or if a later version encoded them."""
     try:
-        require_shallow(payload)
         return _decode(payload)
-    except UNREADABLE:
+    except msgspec.DecodeError:
         return None
 
 

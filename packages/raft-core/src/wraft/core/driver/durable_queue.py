@@ -53,7 +53,7 @@ from wraft.core.state_machine.sessions import (
 )
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import RequestId
-from wraft.core.wire.decoding import UNREADABLE
+from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED, TOO_NEW, Answer, decode_versions
 
 Done: TypeAlias = Callable[[Any], None]
@@ -78,7 +78,7 @@ class _Record(Struct, frozen=True, array_like=True):
 
 
 _encode: Final = msgspec.msgpack.Encoder().encode
-_decode: Final = msgspec.msgpack.Decoder(_Record).decode
+_decode: Final = MsgpackDecoder(_Record).decode
 
 
 class QueuedCommand:
@@ -141,7 +141,7 @@ class DurableQueue:
             try:
                 record = _decode(data)
                 command = self._machine.decode_command(record.command)
-            except (UnsupportedVersion, *UNREADABLE) as error:
+            except (UnsupportedVersion, msgspec.DecodeError) as error:
                 # Its place stays taken: a newer program can propose it.
                 _log.warning("a queued command cannot be read by this version: %s", error)
                 continue

@@ -12,7 +12,7 @@ import msgspec
 
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
-from wraft.core.wire.decoding import may_be_deep, require_shallow
+from wraft.core.wire.decoding import MsgpackDecoder, may_be_deep, require_shallow
 
 
 def types_of_apply(state: State[Any, Any]) -> tuple[Any, Any]:
@@ -96,7 +96,8 @@ class _Fields:
         self._state = state
         self._names = names
         self._encode = msgspec.msgpack.Encoder().encode
-        self._decode = msgspec.msgpack.Decoder(type(state)).decode
+        self._decode = MsgpackDecoder(type(state)).decode
+        self._decode_own = msgspec.msgpack.Decoder(type(state)).decode  # noqa: TID251 - see `save`
         self._may_be_deep = may_be_deep(type(state))
 
     def save(self) -> bytes:
@@ -104,11 +105,10 @@ class _Fields:
         # Python does not enforce annotations. A value that breaks them could not be loaded.
         if self._may_be_deep:
             require_shallow(data)
-        self._decode(data)
+        self._decode_own(data)
         return data
 
     def load(self, data: bytes) -> None:
-        require_shallow(data)
         self._copy_from(self._decode(data))
 
     def check(self) -> None:

@@ -23,7 +23,7 @@ import msgspec
 from msgspec import Struct, field
 
 from wraft.core.errors import UnsupportedVersion
-from wraft.core.wire.decoding import MAX_NESTING, UNREADABLE, require_shallow
+from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.messages import EXPIRED, FAILED, AnswerStatus
 
 # All members must apply the log alike, so an existing cluster cannot change these limits.
@@ -99,7 +99,7 @@ RESULTS_UNKNOWN: Final = (_ALREADY_ANSWERED, _RESULT_DROPPED)
 _EXPIRED: Final = Outcome(EXPIRED, b"the client's session has expired")
 
 _encode = msgspec.msgpack.Encoder().encode
-_decoder = msgspec.msgpack.Decoder(SessionCommands)
+_decoder = MsgpackDecoder(SessionCommands)
 
 
 def encode_session_commands(commands: SessionCommands) -> bytes:
@@ -114,10 +114,8 @@ def decode_session_commands(data: bytes) -> SessionCommands:
         entry its state would differ from the others'
     """
     try:
-        if len(data) > MAX_NESTING:
-            require_shallow(data)
         return _decoder.decode(data)
-    except UNREADABLE as error:
+    except msgspec.DecodeError as error:
         raise UnsupportedVersion(f"a log entry cannot be read by this version: {error}") from error
 
 

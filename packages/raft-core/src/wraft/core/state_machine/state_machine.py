@@ -21,7 +21,7 @@ from wraft.core.state_machine.sessions import (
     Sessions,
     decode_session_commands,
 )
-from wraft.core.wire.decoding import MAX_NESTING, UNREADABLE, require_shallow
+from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED
 
 Command = TypeVar("Command")
@@ -43,7 +43,7 @@ class _Snapshot(msgspec.Struct, frozen=True, array_like=True):
     state: bytes
 
 
-_decode_snapshot = msgspec.msgpack.Decoder(_Snapshot).decode
+_decode_snapshot = MsgpackDecoder(_Snapshot).decode
 
 
 class StateMachine(Generic[Command, Result]):
@@ -67,8 +67,8 @@ class StateMachine(Generic[Command, Result]):
         """Called after each applied command, but not for failed or repeated ones."""
         self._encode = msgspec.msgpack.Encoder().encode
         try:
-            self._decode_command = msgspec.msgpack.Decoder(command_type).decode
-            self._decode_result = msgspec.msgpack.Decoder(result_type).decode
+            self._commands: MsgpackDecoder[Command] = MsgpackDecoder(command_type)
+            self._decode_result = MsgpackDecoder(result_type).decode
         except TypeError as error:
             raise InvalidState(
                 f"msgspec cannot decode the types of {type(state).__name__}.apply: {error}"
@@ -85,9 +85,7 @@ class StateMachine(Generic[Command, Result]):
         """
         try:
             data = self._encode(command)
-            if len(data) > MAX_NESTING:
-                require_shallow(data)
-            self._decode_command(data)
+            self._commands.decode(data)
         except (TypeError, ValueError, OverflowError, RecursionError) as error:
             name = type(command).__name__
             raise TypeError(f"this {name} is not a command of this state: {error}") from error
@@ -121,10 +119,8 @@ class StateMachine(Generic[Command, Result]):
         if outcome.status == FAILED:
             raise CommandFailed(data.decode(errors="backslashreplace"))
         try:
-            if len(data) > MAX_NESTING:
-                require_shallow(data)
             result: Result = self._decode_result(data)
-        except UNREADABLE as error:
+        except msgspec.DecodeError as error:
             raise CommandFailed(
                 f"applied, but the result does not have the type that apply says: {error}"
             ) from error
@@ -223,7 +219,6 @@ class StateMachine(Generic[Command, Result]):
         """
         self.use_version(version)
         try:
-            require_shallow(data)
             snapshot = _decode_snapshot(data)
             self._serializer.load(snapshot.state)
         except Exception as error:
@@ -234,19 +229,12 @@ class StateMachine(Generic[Command, Result]):
         self.sessions = snapshot.sessions
 
     def _decode_commands(self, encoded: Iterable[bytes]) -> list[Command]:
-        """Decode all commands in one call: a call for each would cost as much as decoding it."""
-        decode = self._decode_command
-        commands = []
         try:
-            for data in encoded:
-                if len(data) > MAX_NESTING:
-                    require_shallow(data)
-                commands.append(decode(data))
-        except UNREADABLE as error:
+            return self._commands.decode_all(encoded)
+        except msgspec.DecodeError as error:
             raise UnsupportedVersion(
                 f"a command in the log cannot be read by this version of the state: {error}"
             ) from error
-        return commands
 
     def _apply_all(self, encoded: Iterable[bytes]) -> list[Outcome]:
         commands = self._decode_commands(encoded)

@@ -7,21 +7,16 @@ recognize a member of another cluster.
 Messages have no checksum, because a transport delivers them unchanged or not at all.
 """
 
-from types import GenericAlias
-from typing import Any, Final, Union, get_args
+from typing import Final, get_args
 
 import msgspec
-from msgspec import Struct
 
 from wraft.core.errors import MalformedMessage, RaftError, UnsupportedVersion
 from wraft.core.wire.decoding import (
-    MAX_MESSAGE_NESTING,
-    UNREADABLE,
     ExtensibleField,
+    MsgpackDecoder,
     entry_kinds,
     find_newer,
-    has_more_containers,
-    is_too_deep,
     tags_of,
 )
 from wraft.core.wire.messages import (
@@ -29,7 +24,6 @@ from wraft.core.wire.messages import (
     AnyMessage,
     AppendEntries,
     Datagrams,
-    Forward,
     ForwardReply,
     Header,
     Message,
@@ -43,44 +37,8 @@ EMPTY_HEADER: Final = MESSAGE_VERSION + b"\x01\x90"
 
 
 _encode = msgspec.msgpack.Encoder().encode
-_decode_header = msgspec.msgpack.Decoder(Header).decode
-_decoder: msgspec.msgpack.Decoder[AnyMessage] = msgspec.msgpack.Decoder(AnyMessage)
-
-
-def _exact(kind: Any) -> Any:
-    """Return the same Struct without tolerance for unknown fields.
-
-    A message of this type cannot be nested more deeply than the type. Decoding it proves that
-    twenty times faster than ``is_too_deep``.
-    """
-    fields: list[Any] = []
-    for field in msgspec.structs.fields(kind):
-        items = [item for item in get_args(field.type) if isinstance(item, type)]
-        has_structs = bool(items) and issubclass(items[0], Struct)
-        exact = GenericAlias(tuple, (_exact(items[0]), ...)) if has_structs else field.type
-        fields.append((field.name, exact, None))
-    return msgspec.defstruct(
-        kind.__name__,
-        fields,
-        array_like=True,
-        tag=kind.__struct_config__.tag,
-        forbid_unknown_fields=True,
-    )
-
-
-_exact_decoder: msgspec.msgpack.Decoder[Any] = msgspec.msgpack.Decoder(
-    Union[tuple(map(_exact, (AppendEntries, Forward, ForwardReply)))]  # noqa: UP007 - of a tuple
-)
-
-
-def _is_exact(body: bytes | memoryview) -> bool:
-    """Whether this is one of the messages with many items, without unknown fields."""
-    try:
-        _exact_decoder.decode(body)
-    except UNREADABLE:
-        return False
-    return True
-
+_decode_header = MsgpackDecoder(Header).decode
+_decoder: MsgpackDecoder[AnyMessage] = MsgpackDecoder(AnyMessage)
 
 _MESSAGES: Final = tags_of(
     get_args(AnyMessage),
@@ -123,17 +81,9 @@ def decode_any_message(payload: bytes, start: int | None = None) -> AnyMessage:
     if start is None:
         start = header_size(payload)
     body = memoryview(payload)[start:]
-    if (
-        has_more_containers(payload, MAX_MESSAGE_NESTING)
-        and not _is_exact(body)
-        and is_too_deep(payload[start:], MAX_MESSAGE_NESTING)
-    ):
-        raise MalformedMessage(
-            f"a message of {len(payload)} bytes is nested over {MAX_MESSAGE_NESTING} levels"
-        )
     try:
         return _decoder.decode(body)
-    except UNREADABLE as error:
+    except msgspec.DecodeError as error:
         unknown = find_newer(body, "a message of kind", _MESSAGES)
         if unknown is not None:
             raise UnsupportedVersion(
@@ -179,7 +129,7 @@ def decode_header(payload: bytes) -> Header:
     size = header_size(payload)
     try:
         return _decode_header(memoryview(payload)[2:size])
-    except UNREADABLE as error:
+    except msgspec.DecodeError as error:
         raise MalformedMessage(f"the header of a message cannot be decoded: {error}") from error
 
 

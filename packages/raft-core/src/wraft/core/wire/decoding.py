@@ -1,52 +1,153 @@
-"""Checks of bytes from peers and storages: their depth, and why they cannot be decoded.
+"""Decodes bytes from peers, clients and storages, and says why they cannot be decoded.
 
-**Depth.** The decoder calls itself for each level of arrays and maps, also in fields that it skips.
+**Depth.** msgspec calls itself for each level of arrays and maps, also in fields that it skips.
 In a page, thousands of levels overflow the stack of JavaScript. That ends the page, and Python
-cannot catch it. So the depth is checked first.
+cannot catch it. So ``MsgpackDecoder`` checks the depth first, and ruff forbids other decoders.
 
 **Newer versions** may add kinds of messages, records and entries, and statuses. This version must
 not skip them: members that apply different entries would have different states. The error says that
 this member must be updated, so that nobody searches for a fault in the network or the storage.
 """
 
-from collections.abc import Collection, Iterable, Mapping
-from typing import Any, Final, NamedTuple, get_args
+from collections.abc import Callable, Collection, Iterable, Mapping
+from functools import cached_property
+from types import GenericAlias, NoneType, UnionType
+from typing import (
+    Annotated,
+    Any,
+    Final,
+    Generic,
+    Literal,
+    NamedTuple,
+    TypeVar,
+    Union,
+    get_args,
+    get_origin,
+    overload,
+)
 
 import msgspec
-from msgspec import Struct, inspect
+from msgspec import DecodeError, Struct, inspect
 
 from wraft.core.wire.entries import EntryKind
 
-UNREADABLE: Final = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError)
-"""What msgspec can raise for invalid bytes. It has no own errors for text that is not UTF-8 and for
-arrays that are nested too deeply."""
-
+T = TypeVar("T")
 
 # --- depth ----------------------------------------------------------------------------------------
 
 
 MAX_NESTING: Final = 500
-"""For commands, results and states. All members must be able to decode them, so it is half of what
-CPython 3.11 can. Each level has at least one byte, so shorter data needs no check."""
-MAX_MESSAGE_NESTING: Final = 2000
-"""For messages and records. It is half of what Pyodide can decode. They are flat, and most have
-fewer bytes that could start a level, so they need no check."""
+"""The levels of any foreign value: half of what CPython 3.11 can decode, and an eighth of what
+Pyodide can. Each level has at least one byte, so shorter data needs no check."""
 
 _CONTAINERS: Final = bytes([*range(0x80, 0xA0), 0xDC, 0xDD, 0xDE, 0xDF])
+_FLAT: Final = (int, float, bool, str, bytes, bytearray, None, NoneType, ...)
+_ERRORS: Final = (UnicodeError, RecursionError)
+"""msgspec has no own errors for text that is not UTF-8, and for a stack that is nearly full."""
+
+
+class MsgpackDecoder(Generic[T]):
+    """Like ``msgspec.msgpack.Decoder``, but safe for any input. Use it for ``Node.send_message``.
+
+    :raises TypeError: msgspec cannot decode this type
+    """
+
+    @overload
+    def __init__(self, kind: type[T]) -> None: ...
+    @overload
+    def __init__(self: "MsgpackDecoder[Any]", kind: Any) -> None: ...
+    def __init__(self, kind: Any) -> None:
+        self._kind = kind
+        self._decode: Callable[[bytes | memoryview], T] = _unchecked(kind)
+
+    def decode(self, data: bytes | memoryview) -> T:
+        """:raises msgspec.DecodeError: it is no value of this type, or is nested too deeply"""
+        if len(data) > MAX_NESTING:
+            self._require_shallow(data)
+        try:
+            return self._decode(data)
+        except _ERRORS as error:
+            raise DecodeError(str(error)) from error
+
+    def decode_all(self, items: Iterable[bytes]) -> list[T]:
+        """Decode many values. A call of ``decode`` for each would cost as much as decoding it."""
+        decode = self._decode
+        values = []
+        try:
+            for data in items:
+                if len(data) > MAX_NESTING:
+                    self._require_shallow(data)
+                values.append(decode(data))
+        except _ERRORS as error:
+            raise DecodeError(str(error)) from error
+        return values
+
+    def _require_shallow(self, data: bytes | memoryview) -> None:
+        if self._decode_exact is not None:
+            try:
+                self._decode_exact(data)
+            except (DecodeError, *_ERRORS):
+                pass
+            else:
+                return
+        require_shallow(bytes(data))
+
+    @cached_property
+    def _decode_exact(self) -> Callable[[bytes | memoryview], object] | None:
+        try:
+            return _unchecked(_exact(self._kind, ()))
+        except TypeError:
+            return None
+
+
+def _unchecked(kind: Any) -> Callable[[bytes | memoryview], Any]:
+    return msgspec.msgpack.Decoder(kind).decode  # noqa: TID251 - the callers check first
+
+
+def _exact(kind: Any, above: tuple[type, ...]) -> Any:
+    """Return the same type without tolerance for unknown fields.
+
+    A value of it cannot be nested more deeply than the type. Decoding it proves that twenty times
+    faster than ``is_too_deep``.
+
+    :raises TypeError: msgspec may skip a part of this type, or read any depth
+    """
+    origin, arguments = get_origin(kind), get_args(kind)
+    if kind in _FLAT or origin is Literal:
+        return kind
+    if origin is Annotated:
+        return _exact(arguments[0], above)
+    parts = tuple(_exact(argument, above) for argument in arguments)
+    if origin in (tuple, list, set, frozenset, dict) and parts:
+        return GenericAlias(origin, parts)
+    if origin in (Union, UnionType):
+        # To find the tag in a map, msgspec skips the fields before it.
+        if sum(_is_struct(part) and not part.__struct_config__.array_like for part in parts) < 2:
+            return Union[parts]  # noqa: UP007 - of a tuple
+    elif _is_struct(kind) and kind not in above:
+        config, fields = kind.__struct_config__, msgspec.structs.fields(kind)
+        return msgspec.defstruct(
+            kind.__name__,
+            [(field.name, _exact(field.type, (*above, kind)), None) for field in fields],
+            rename={field.name: field.encode_name for field in fields},
+            array_like=config.array_like,
+            tag=config.tag,
+            tag_field=config.tag_field,
+            forbid_unknown_fields=True,
+            frozen=True,
+            gc=False,
+        )
+    raise TypeError(f"{kind} has no exact form")
+
+
+def _is_struct(kind: Any) -> bool:
+    return isinstance(kind, type) and issubclass(kind, Struct)
 
 
 def require_shallow(data: bytes) -> None:
-    """Check data that is longer than ``MAX_NESTING``.
-
-    :raises msgspec.DecodeError: it is nested too deeply
-    """
+    """:raises msgspec.DecodeError: it is nested too deeply"""
     if is_too_deep(data):
-        raise msgspec.DecodeError(f"nested over {MAX_NESTING} levels")
-
-
-def has_more_containers(data: bytes, limit: int) -> bool:
-    """Whether more than ``limit`` bytes could start an array or a map. This is fast."""
-    return len(data) > limit and len(data) - len(data.translate(None, _CONTAINERS)) > limit
+        raise DecodeError(f"nested over {MAX_NESTING} levels")
 
 
 def is_too_deep(data: bytes, limit: int = MAX_NESTING) -> bool:
@@ -54,8 +155,8 @@ def is_too_deep(data: bytes, limit: int = MAX_NESTING) -> bool:
 
     Other data is checked up to the first invalid byte, where a decoder stops as well.
     """
-    if not has_more_containers(data, limit):
-        return False
+    if len(data) - len(data.translate(None, _CONTAINERS)) <= limit:
+        return False  # Too few bytes could start a level.
     place = 0
     missing = [1]
     """For each open level, how many values are still missing."""
@@ -159,7 +260,7 @@ def tags_of(
     return {kind.__struct_config__.tag: extensible.get(kind) for kind in kinds}
 
 
-_decode: Final = msgspec.msgpack.Decoder().decode
+_decode: Final = MsgpackDecoder(Any).decode
 
 
 def find_newer(
@@ -170,11 +271,9 @@ def find_newer(
     :param name: names an unknown tag in the result, for example "a message of kind"
     :param known: the known tags, with the extensible field of each message or record if it has one
     """
-    if is_too_deep(bytes(body)):
-        return None
     try:
         fields: Any = _decode(body)
-    except UNREADABLE:
+    except DecodeError:
         return None
     if not isinstance(fields, list) or not fields or not _is_number(fields[0]):
         return None

@@ -12,7 +12,7 @@ import msgspec
 from msgspec import Struct
 
 from wraft.core.types import Index, NodeId, RequestId, Term
-from wraft.core.wire.decoding import UNREADABLE
+from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.entries import Entry
 
 # --- elections, entries, snapshots and reads ------------------------------------------------------
@@ -220,14 +220,14 @@ class StateVersions(Struct, frozen=True, array_like=True):
 
 
 encode_versions = msgspec.msgpack.Encoder().encode
-_decode_versions = msgspec.msgpack.Decoder(StateVersions).decode
+_decode_versions = MsgpackDecoder(StateVersions).decode
 
 
 def decode_versions(data: bytes) -> StateVersions:
     """Decode the data of a TOO_NEW answer. They are only for an error message."""
     try:
         return _decode_versions(data)
-    except UNREADABLE:
+    except msgspec.DecodeError:
         return StateVersions(0, {})
 
 

@@ -13,11 +13,9 @@ from msgspec import Struct
 from wraft.core.errors import JournalDamaged, UnsupportedVersion
 from wraft.core.types import Index, NodeId, Term
 from wraft.core.wire.decoding import (
-    MAX_MESSAGE_NESTING,
-    UNREADABLE,
+    MsgpackDecoder,
     entry_kinds,
     find_newer,
-    is_too_deep,
     tags_of,
 )
 from wraft.core.wire.entries import Entry
@@ -108,7 +106,7 @@ _HEAD_SUM: Final = crc32(_HEAD)
 _CHECKSUM_END: Final = 5
 
 _encode = msgspec.msgpack.Encoder().encode
-_decoder: msgspec.msgpack.Decoder[Record] = msgspec.msgpack.Decoder(Record)
+_decoder: MsgpackDecoder[Record] = MsgpackDecoder(Record)
 
 _RECORDS: Final = tags_of(
     get_args(Record), {Step: entry_kinds(5), CheckpointRecord: entry_kinds(8)}
@@ -137,11 +135,9 @@ def decode_record(data: bytes) -> Record:
         raise UnsupportedVersion(
             f"it has version {data[0]}, but this program knows only {RECORD_VERSION}: update it"
         )
-    if len(data) > MAX_MESSAGE_NESTING and is_too_deep(data[_CHECKSUM_END:], MAX_MESSAGE_NESTING):
-        raise JournalDamaged(f"it is nested over {MAX_MESSAGE_NESTING} levels")
     try:
         return _decoder.decode(body)
-    except UNREADABLE as error:
+    except msgspec.DecodeError as error:
         unknown = find_newer(body, "a record of kind", _RECORDS)
         if unknown is not None:
             raise UnsupportedVersion(

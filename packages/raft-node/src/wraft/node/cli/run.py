@@ -30,6 +30,7 @@ from wraft.node.member.state_loader import load_state
 from wraft.node.process import log
 from wraft.node.process.member_process import Settings, raise_file_limit, run_member
 from wraft.transport.common import NAME_DESCRIPTION, is_member_name
+from wraft.transport.common.decoding import JsonDecoder
 from wraft.transport.webrtc import IceServer, usable_servers
 from wraft.transport.webrtc.signalling import is_introducer_address
 
@@ -305,7 +306,7 @@ def ice_servers(arguments: Sequence[IceServer], file: Path | None) -> tuple[IceS
     if file is None:
         return tuple(arguments)
     try:
-        in_file = msgspec.json.decode(file.read_bytes(), type=list[IceServer])
+        in_file = JsonDecoder(list[IceServer]).decode(file.read_bytes())
     except OSError as error:
         raise InvalidArgument(f"--ice-servers-file: {file}: {error.strerror}") from error
     except msgspec.MsgspecError as error:

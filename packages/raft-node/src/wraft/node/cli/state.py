@@ -18,6 +18,7 @@ from wraft.node.cli.subcommand import subcommand
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import ExitCode
 from wraft.node.service.requests import GetState, Propose
+from wraft.transport.common.decoding import JsonDecoder
 
 
 def add_propose_arguments(parser: argparse.ArgumentParser) -> None:
@@ -42,8 +43,8 @@ def propose(options: argparse.Namespace) -> ExitCode:
     """Replicate a command, and print what the state's `apply` returned."""
     text = sys.stdin.read() if options.command_json == "-" else options.command_json
     try:
-        command = bytes(msgspec.json.decode(text.encode(), type=msgspec.Raw))
-    except (msgspec.MsgspecError, UnicodeError) as error:
+        command = bytes(JsonDecoder(msgspec.Raw).decode(text))
+    except msgspec.DecodeError as error:
         raise InvalidArgument(f"the command is not valid JSON: {error}") from error
     result = call_member(find_member(options), Propose(command, options.timeout), bytes)
     write_json(result)

@@ -15,11 +15,17 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Final, Self, TypeVar, get_type_hints
 
-import msgspec
-
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.queries import Query
-from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Stopped, StoppedMeanwhile, errors
+from wraft.core import (
+    CommandFailed,
+    MsgpackDecoder,
+    NoLeader,
+    OutcomeUnknown,
+    Stopped,
+    StoppedMeanwhile,
+    errors,
+)
 from wraft.core.clients import FAILED, NodeThread
 from wraft.node.client.batches import Batches
 from wraft.node.client.reconnection import Connector, Reconnection
@@ -193,7 +199,7 @@ class Client:
             raise type(error)(f"{error}; no member is connected: {self._problem}") from None
         if outcome.status == FAILED:
             raise CommandFailed(outcome.data.decode(errors="backslashreplace"))
-        return msgspec.msgpack.decode(outcome.data, type=int)
+        return _decode_number(outcome.data)
 
     async def query(self, query: Query[T], /) -> T:
         """See `MemberConnection`."""
@@ -324,7 +330,7 @@ class PendingQueries:
         self._send = send
         self._is_connected = False
         self._numbers = count()
-        self._pending: dict[int, tuple[bytes, asyncio.Future[msgspec.Raw]]] = {}
+        self._pending: dict[int, tuple[bytes, asyncio.Future[bytes]]] = {}
 
     async def ask(self, query: Any, *, wait: bool) -> Any:
         """Return the answer. See `Ask`.
@@ -332,8 +338,8 @@ class PendingQueries:
         :raises NoLeader: the member has found no leader for a while
         """
         number = next(self._numbers)
-        message = encode(Ask(number, msgspec.Raw(encode(query)), wait))
-        answered: asyncio.Future[msgspec.Raw] = asyncio.get_running_loop().create_future()
+        message = encode(Ask(number, encode(query), wait))
+        answered: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
         self._pending[number] = (message, answered)
         if self._is_connected:
             self._send(message)
@@ -375,10 +381,13 @@ class PendingQueries:
             answered.set_exception(error(answer.message))
 
 
+_decode_number: Final = MsgpackDecoder(int).decode
+
+
 @cache
-def _decoder_for(query: Any) -> msgspec.msgpack.Decoder[Any]:
+def _decoder_for(query: Any) -> MsgpackDecoder[Any]:
     """Return the decoder for the answers to queries of this type."""
-    return msgspec.msgpack.Decoder(get_type_hints(query.answer)["return"])
+    return MsgpackDecoder(get_type_hints(query.answer)["return"])
 
 
 class LoopThread:

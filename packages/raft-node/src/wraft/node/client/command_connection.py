@@ -6,8 +6,7 @@ import asyncio
 from contextlib import suppress
 from typing import Final, Self, TypeVar
 
-import msgspec
-
+from wraft.core import MsgpackDecoder
 from wraft.node.client.reconnection import Connector
 from wraft.node.errors import DataDirectoryRefused, ExitCode, RequestFailed
 from wraft.node.service.control_socket import MAX_REQUEST_BYTES, NotRunning
@@ -63,7 +62,7 @@ class CommandConnection:
 
         :raises RequestFailed: the request failed, or the connection broke before the response
         """
-        message = encode(Call(0, msgspec.Raw(encode(request))))
+        message = encode(Call(0, encode(request)))
         if len(message) > MAX_REQUEST_BYTES:
             raise RequestFailed(ExitCode.FAILED, "TooLarge", "the request is too large")
         if not self._link.send(message):
@@ -73,8 +72,7 @@ class CommandConnection:
                 while isinstance(data := await self._received.get(), bytes):
                     match decode_from_member(data):
                         case Answered(_, answer):
-                            result: T = msgspec.msgpack.decode(answer, type=kind)
-                            return result
+                            return MsgpackDecoder(kind).decode(answer)
                         case Refused(_, error, text, exit_code):
                             raise RequestFailed(exit_code, error, text)
                 raise _no_response(request, str(data))

@@ -36,6 +36,7 @@ from wraft.node.service.requests import (
     Transfer,
     UpgradeState,
 )
+from wraft.transport.common.decoding import JsonDecoder
 from wraft.transport.webrtc import CodeFault, CodeRefused, CodeText, find_code
 
 if TYPE_CHECKING:
@@ -135,7 +136,7 @@ class RequestHandler:
 
     def _decode_command(self, data: bytes) -> Any:
         try:
-            return msgspec.json.decode(data, type=self._member.command_type)
+            return JsonDecoder(self._member.command_type).decode(data)
         except msgspec.MsgspecError as error:
             raise NodeError(f"not a command of {self._member.state_reference}: {error}") from error
 

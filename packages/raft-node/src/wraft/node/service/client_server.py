@@ -10,7 +10,7 @@ import msgspec
 
 from wraft.coordination.client.connection import NodeConnection
 from wraft.coordination.state.queries import AnyQuery
-from wraft.core import Node, Overloaded, RaftError, StateFailed, Status, Stopped
+from wraft.core import MsgpackDecoder, Node, Overloaded, RaftError, StateFailed, Status, Stopped
 from wraft.core.clients import EXPIRED, Answer, ClientPort, Outcome, RequestId
 from wraft.node.errors import ExitCode, NodeError, RequestFailed, exit_code_of, name_of_error
 from wraft.node.service.messages import (
@@ -38,8 +38,8 @@ from wraft.node.service.requests import Request
 _MAX_QUERIES: Final = 4096
 """How many queries of one client can wait."""
 _SECONDS_UNTIL_SENT_AGAIN: Final = 0.05
-_decode_request = msgspec.msgpack.Decoder(Request).decode
-_decode_query = msgspec.msgpack.Decoder(AnyQuery).decode
+_decode_request = MsgpackDecoder(Request).decode
+_decode_query = MsgpackDecoder(AnyQuery).decode
 
 
 @runtime_checkable
@@ -153,7 +153,7 @@ class ServedClient:
         """Take a message of the client."""
         try:
             self._handle(message)
-        except (msgspec.MsgspecError, UnicodeError, RecursionError) as error:
+        except msgspec.DecodeError as error:
             self.close(f"this member does not know a message of another version: {error}")
         except RaftError as error:
             self.close(str(error))
@@ -190,10 +190,10 @@ class ServedClient:
         self._queries[number] = task = asyncio.create_task(work)
         task.add_done_callback(lambda _: self._queries.pop(number, None))
 
-    async def _respond(self, number: int, request: msgspec.Raw) -> None:
+    async def _respond(self, number: int, request: bytes) -> None:
         try:
             result = await self._handle_request(_read_request(request))
-            message = encode(Answered(number, msgspec.Raw(encode(result))))
+            message = encode(Answered(number, encode(result)))
             if len(message) > MAX_MESSAGE and not self._is_local:
                 raise RequestFailed(
                     ExitCode.FAILED,
@@ -211,7 +211,7 @@ class ServedClient:
         try:
             query: Any = _decode_query(ask.query)
             answer = await (connection.wait(query) if ask.wait else connection.query(query))
-            message = encode(Answered(ask.number, msgspec.Raw(encode(answer))))
+            message = encode(Answered(ask.number, encode(answer)))
             if len(message) > MAX_MESSAGE:
                 raise ValueError(f"the answer has {len(message)} bytes: ask for fewer keys")
         except (Stopped, StateFailed) as error:
@@ -247,10 +247,10 @@ def _refuse(number: int, error: Exception) -> Refused:
     return Refused(number, name_of_error(error), str(error), exit_code_of(error))
 
 
-def _read_request(data: msgspec.Raw) -> Request:
+def _read_request(data: bytes) -> Request:
     try:
         request: Request = _decode_request(data)
-    except (msgspec.MsgspecError, UnicodeError, RecursionError) as error:
+    except msgspec.DecodeError as error:
         text = f"the member does not know this request, perhaps it has another version: {error}"
         raise RequestFailed(ExitCode.FAILED, "UnknownRequest", text) from error
     return request

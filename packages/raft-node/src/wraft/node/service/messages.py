@@ -2,7 +2,8 @@
 
 The Unix socket and TCP carry the same ones.
 
-Commands and queries are data. So a member needs to know only those of `Coordination`.
+Commands and queries are data. So a member needs to know only those of `Coordination`. A message
+has them as encoded bytes, so it is flat, and its depth is checked fast.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from typing import Final, Protocol, TypeAlias
 
 import msgspec
 
+from wraft.core import MsgpackDecoder
 from wraft.core.clients import Answer, Outcome, RequestId
 
 # --- from the client ------------------------------------------------------------------------------
@@ -37,7 +39,7 @@ class Ask(msgspec.Struct, frozen=True, array_like=True, tag=3):
     """A query of coordination. The answer is an `Answered` or a `Refused` with its number."""
 
     number: int
-    query: msgspec.Raw
+    query: bytes
     wait: bool
     """Wait until there is an answer. Otherwise the state is up to date."""
 
@@ -52,7 +54,7 @@ class Call(msgspec.Struct, frozen=True, array_like=True, tag=5):
     """One of `requests`, from a command. It needs no `Hello`, and is answered like an `Ask`."""
 
     number: int
-    request: msgspec.Raw
+    request: bytes
 
 
 FromClient: TypeAlias = Hello | Propose | Ask | Forget | Call
@@ -99,7 +101,7 @@ class Answered(msgspec.Struct, frozen=True, array_like=True, tag=6):
     """The answer to a query, or the result of a request."""
 
     number: int
-    answer: msgspec.Raw
+    answer: bytes
 
 
 class Refused(msgspec.Struct, frozen=True, array_like=True, tag=7):
@@ -123,8 +125,8 @@ FromMember: TypeAlias = (
 )
 
 encode: Final = msgspec.msgpack.Encoder().encode
-decode_from_client: Final = msgspec.msgpack.Decoder(FromClient).decode
-decode_from_member: Final = msgspec.msgpack.Decoder(FromMember).decode
+decode_from_client: Final = MsgpackDecoder(FromClient).decode
+decode_from_member: Final = MsgpackDecoder(FromMember).decode
 
 MAX_MESSAGE: Final = 4 * 2**20 - 1024
 """Bytes of the largest answer. `LinkSettings.max_payload` allows a little more."""

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
-from wraft.core import Stopped
+from wraft.core import MsgpackDecoder, Stopped
 from wraft.web.app import Person
 from wraft.web.presence.profile import COLOURS, Profile, clean_name, css_colour
 
@@ -45,6 +45,9 @@ class Announcement(msgspec.Struct, frozen=True, array_like=True):
     activity: str
     asks: bool = False  # the receiver shall announce its own person to the sender
     leaves: bool = False
+
+
+_decode: Final = MsgpackDecoder(Announcement).decode
 
 
 class People:
@@ -148,8 +151,8 @@ class People:
         if not data.startswith(MARK):
             return
         try:
-            message = msgspec.msgpack.decode(data[len(MARK) :], type=Announcement)
-        except (msgspec.DecodeError, UnicodeDecodeError):
+            message = _decode(data[len(MARK) :])
+        except msgspec.DecodeError:
             return
         known = self._known.get(sender)
         if known is None and len(self._known) >= _MAX_KNOWN:

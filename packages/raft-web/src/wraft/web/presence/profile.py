@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
+from wraft.transport.common.decoding import JsonDecoder
+
 if TYPE_CHECKING:
     from wraft.storage.localstorage import Area
 
@@ -78,7 +80,7 @@ def load_profile(area: Area) -> Profile:
     stored = area.getItem(_KEY)
     if isinstance(stored, str):
         try:
-            profile = msgspec.json.decode(stored, type=Profile)
+            profile = JsonDecoder(Profile).decode(stored)
         except msgspec.DecodeError:
             pass
         else:

@@ -19,6 +19,7 @@ from wraft.storage.indexeddb import Browser, this_browser
 from wraft.storage.localstorage import Area, MemberLock, local_area, lock_member
 from wraft.transport.common import LinkSettings
 from wraft.transport.common.cluster_key import new_key
+from wraft.transport.common.decoding import JsonDecoder
 from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.web.app import Page
@@ -62,8 +63,8 @@ def start(settings: str, ticker: Any) -> None:
     loop = install()
     shell_document = ShellDocument(document, make, listen)
     try:
-        known = msgspec.json.decode(settings, type=Settings)
-    except msgspec.ValidationError as error:
+        known = JsonDecoder(Settings).decode(settings)
+    except msgspec.DecodeError as error:
         sentence = f"This site has a wrong setting: {error}."
         shell_document.show_error(sentence, "The owner of the site can correct its site.json.")
         return

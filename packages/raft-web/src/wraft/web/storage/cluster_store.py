@@ -31,6 +31,7 @@ from wraft.storage.localstorage import (
     usage,
 )
 from wraft.transport.common.cluster_key import Durability, cluster_name, durability_of
+from wraft.transport.common.decoding import JsonDecoder
 from wraft.web.storage.browser_storage import BrowserStorage
 
 if TYPE_CHECKING:
@@ -183,7 +184,7 @@ class MemberNames:
 
     def _load(self) -> dict[str, str]:
         try:
-            return msgspec.json.decode(str(self._area.getItem(self._key)), type=dict[str, str])
+            return JsonDecoder(dict[str, str]).decode(str(self._area.getItem(self._key)))
         except msgspec.MsgspecError:
             return {}  # none are stored
 
@@ -272,7 +273,7 @@ def _bookmarks(area: Area, app: str) -> dict[str, Bookmark]:
     prefix, found = _BOOKMARK.format(app=app, name=""), {}
     for key in keys_under(area, prefix):
         with suppress(msgspec.MsgspecError, ValueError):
-            bookmark = msgspec.json.decode(area.getItem(key), type=Bookmark)
+            bookmark = JsonDecoder(Bookmark).decode(area.getItem(key))
             if key == prefix + (name := cluster_name(bookmark.key)):
                 found[name] = bookmark
     return found

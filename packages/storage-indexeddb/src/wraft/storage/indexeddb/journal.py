@@ -20,7 +20,7 @@ from typing import TypeAlias
 import msgspec
 from msgspec import Struct
 
-from wraft.core import Journal
+from wraft.core import Journal, MsgpackDecoder
 from wraft.storage.indexeddb.browser import damaged
 
 FORMAT = "1"
@@ -65,7 +65,7 @@ class StoredJournal(Struct):
 
 
 encode_block = msgspec.msgpack.Encoder().encode
-_decode: msgspec.msgpack.Decoder[Block] = msgspec.msgpack.Decoder(Block)
+_decode: MsgpackDecoder[Block] = MsgpackDecoder(Block)
 
 
 def read_blocks(name: str, values: Iterable[bytes]) -> StoredJournal:
@@ -114,7 +114,7 @@ def _check_gap(name: str, missing: int, later: Iterable[Block]) -> None:
 def _read(name: str, value: bytes) -> Block:
     try:
         block = _decode.decode(value)
-    except (msgspec.MsgspecError, UnicodeDecodeError) as error:
+    except msgspec.DecodeError as error:
         raise damaged(name, f"a value cannot be read ({error})") from None
     if isinstance(block, Records) and not block.records:
         raise damaged(name, f"the block {block.first} has no records")

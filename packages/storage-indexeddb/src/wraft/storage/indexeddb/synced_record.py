@@ -13,7 +13,7 @@ from collections.abc import Callable
 import msgspec
 from msgspec import Struct
 
-from wraft.core import StorageError
+from wraft.core import MsgpackDecoder, StorageError
 from wraft.storage.indexeddb.browser import Browser, damaged
 from wraft.storage.indexeddb.names import SYNCED
 from wraft.storage.indexeddb.storage import Done, IndexedDbStorage
@@ -29,7 +29,7 @@ class SyncedData(Struct, frozen=True, array_like=True):
 
 
 _encode = msgspec.msgpack.Encoder().encode
-_decode = msgspec.msgpack.Decoder(SyncedData).decode
+_decode = MsgpackDecoder(SyncedData).decode
 
 
 class SyncedRecordStore:
@@ -65,7 +65,7 @@ class SyncedRecordStore:
         if journal.checkpoint is not None:
             try:
                 self._data = _decode(journal.checkpoint)
-            except (msgspec.MsgspecError, UnicodeDecodeError) as error:
+            except msgspec.DecodeError as error:
                 raise damaged(self._name, f"its checkpoint cannot be read ({error})") from None
         return self._data
 

@@ -11,6 +11,7 @@ from typing import Annotated
 
 import msgspec
 
+from wraft.transport.common.decoding import Count, JsonDecoder
 from wraft.transport.common.incarnations import MAX_EARLIER, Incarnation
 
 PROTOCOL = 2
@@ -38,9 +39,9 @@ class FrameError(ValueError):
 class Hello(msgspec.Struct, frozen=True, omit_defaults=True):
     """The first frame in each direction. Repeated until the handshake is complete."""
 
-    protocol: int
+    protocol: Count
     member: str
-    max_message: int
+    max_message: Count
     """Bytes of the largest message that the sender accepts."""
     introduces: bool = False
     """The sender understands `Introduction`. Older members end the link at an unknown frame."""
@@ -119,7 +120,7 @@ Frame = Hello | Ready | Ping | Pong | Bye | IncarnationFrame | Introduction | Ch
 
 _KINDS = {Hello: HELLO, Superseded: SUPERSEDED, Yielded: YIELDED, Earlier: EARLIER}
 """The frames whose body is JSON."""
-_DECODERS = {kind: msgspec.json.Decoder(frame).decode for frame, kind in _KINDS.items()}
+_DECODERS = {kind: JsonDecoder(frame).decode for frame, kind in _KINDS.items()}
 
 
 def encode(frame: Hello | Ready | Ping | Pong | Bye | IncarnationFrame | Introduction) -> bytes:
@@ -157,7 +158,7 @@ def decode(frame: bytes) -> Frame:
         if kind in _DECODERS:
             with_json: IncarnationFrame | Hello = _DECODERS[kind](frame[1:])
             return with_json
-    except (struct.error, msgspec.MsgspecError, UnicodeDecodeError, RecursionError) as error:
+    except (struct.error, msgspec.DecodeError) as error:
         raise FrameError(f"a malformed frame of kind {kind}: {error}") from error
     if kind == INTRODUCTION:
         return Introduction(frame[1:])
@@ -199,7 +200,7 @@ class Assembler:
     a chunk that does not continue where the last one ended is an error.
     """
 
-    def __init__(self, max_message: int) -> None:
+    def __init__(self, max_message: Count) -> None:
         self._max_message = max_message
         self._first: Chunk | None = None
         # One growing array: a list would let tiny chunks take many times their size in memory.

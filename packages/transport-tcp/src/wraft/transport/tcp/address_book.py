@@ -12,6 +12,7 @@ from typing import Final, Protocol
 
 import msgspec
 
+from wraft.transport.common.decoding import MAX_COUNT, JsonDecoder
 from wraft.transport.common.member_id import MemberId
 from wraft.transport.tcp.addresses import Address, parse_address
 from wraft.transport.tcp.control_frames import Addresses
@@ -19,7 +20,7 @@ from wraft.transport.tcp.control_frames import Addresses
 _MAX_ENTRIES: Final = 512
 """Members that are gone for ever are forgotten when newer ones need their place."""
 
-_decode = msgspec.json.Decoder(dict[MemberId, Addresses]).decode
+_decode = JsonDecoder(dict[MemberId, Addresses]).decode
 
 
 class AddressStore(Protocol):
@@ -54,7 +55,7 @@ class AddressBook:
         data = None if store is None else store.load()
         if data is not None:
             # If it is damaged, the peers still know the addresses.
-            with suppress(msgspec.MsgspecError, UnicodeError, RecursionError):
+            with suppress(msgspec.DecodeError):
                 self.entries = _decode(data)
 
     def addresses_of(self, peer: str) -> Iterator[Address]:
@@ -70,7 +71,7 @@ class AddressBook:
         """Set the addresses of this member. Without any, the others need not know of it."""
         old = self.entries.get(self._member)
         if addresses if old is None else old.addresses != addresses:
-            self._take({self._member: Addresses(old.version + 1 if old else 1, addresses)})
+            self._take({self._member: _after(old, addresses) if old else Addresses(1, addresses)})
 
     def merge(self, entries: Mapping[str, Addresses]) -> None:
         """Take the newer ones of these entries, which a peer has sent."""
@@ -81,7 +82,7 @@ class AddressBook:
                 continue
             if peer == self._member:
                 own = known.addresses if known is not None else ()
-                news[peer] = Addresses(entry.version + 1, own)
+                news[peer] = _after(entry, own)
             else:
                 news[peer] = entry
         self._take(news)
@@ -96,6 +97,11 @@ class AddressBook:
             if self._store is not None:
                 self._store.save(msgspec.json.encode(self.entries))
             self._on_news(news)
+
+
+def _after(entry: Addresses, addresses: tuple[str, ...]) -> Addresses:
+    # Peers would refuse a higher version, and with it each connection of this member.
+    return Addresses(min(entry.version + 1, MAX_COUNT), addresses)
 
 
 def _order(entry: Addresses) -> tuple[int, tuple[str, ...]]:

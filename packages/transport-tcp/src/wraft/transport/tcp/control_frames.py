@@ -16,6 +16,7 @@ from typing import Annotated, Final
 import msgspec
 
 from wraft.transport.common.cluster_key import key_bytes
+from wraft.transport.common.decoding import MAX_COUNT, Count, JsonDecoder
 from wraft.transport.common.framing import FrameError
 from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.common.member_id import MemberId
@@ -44,7 +45,7 @@ class NotAccepted(Exception):
 class Identity(msgspec.Struct, frozen=True, kw_only=True):
     """Who is at this end of the connection."""
 
-    protocol: int = PROTOCOL
+    protocol: Count = PROTOCOL
     role: Annotated[str, msgspec.Meta(max_length=32)] = MEMBER
     """What the sender wants to be here."""
     member: MemberId
@@ -53,14 +54,14 @@ class Identity(msgspec.Struct, frozen=True, kw_only=True):
     connection: Token
     """A random name of the connection. The server chooses it."""
     incarnation: Incarnation | None = None
-    clock: float = 0.0
+    clock: Annotated[float, msgspec.Meta(ge=0, le=MAX_COUNT)] = 0.0
     """The sender's Unix time, by which a person finds wrong clocks. 0: it does not tell."""
 
 
 class Addresses(msgspec.Struct, frozen=True):
     """Where a member can be reached. It increases the version with each change."""
 
-    version: Annotated[int, msgspec.Meta(ge=1, le=2**53 - 1)]
+    version: Annotated[int, msgspec.Meta(ge=1, le=MAX_COUNT)]
     addresses: Annotated[
         tuple[Annotated[str, msgspec.Meta(max_length=MAX_LENGTH)], ...],
         msgspec.Meta(max_length=16),
@@ -77,8 +78,8 @@ class PeerInfo(msgspec.Struct, frozen=True, kw_only=True):
     book: dict[MemberId, Addresses] = {}
 
 
-_decode_identity = msgspec.json.Decoder(Identity).decode
-_decode_info = msgspec.json.Decoder(PeerInfo).decode
+_decode_identity = JsonDecoder(Identity).decode
+_decode_info = JsonDecoder(PeerInfo).decode
 
 
 class Prover:
@@ -110,7 +111,7 @@ class Prover:
             raise NotAccepted("it has another cluster key")
         try:
             identity = _decode_identity(content)
-        except (msgspec.MsgspecError, UnicodeError, RecursionError) as error:
+        except msgspec.DecodeError as error:
             raise NotAccepted(f"it runs another version of this program: {error}") from error
         if identity.protocol != PROTOCOL or identity.role not in {MEMBER, CLIENT}:
             raise NotAccepted(
@@ -127,5 +128,5 @@ def decode_info(frame: bytes) -> PeerInfo:
     """
     try:
         return _decode_info(frame)
-    except (msgspec.MsgspecError, UnicodeError, RecursionError) as error:
+    except msgspec.DecodeError as error:
         raise FrameError(f"a malformed control frame: {error}") from error

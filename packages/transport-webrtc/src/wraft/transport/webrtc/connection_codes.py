@@ -21,6 +21,7 @@ from uuid import UUID
 
 import msgspec
 
+from wraft.transport.common.decoding import MAX_NESTING, Count
 from wraft.transport.common.member_id import MEMBER_ID
 from wraft.transport.webrtc.errors import CodeFault, CodeRefused
 from wraft.transport.webrtc.mesh.backend import Peering, WebRTCConnection
@@ -324,7 +325,7 @@ class _Code(msgspec.Struct, frozen=True, array_like=True):
     offer: OfferId
     description: DataChannelDescription
     mac: bytes
-    number: int = 0  # of the sender's incarnation; 0: it counts none
+    number: Count = 0  # of the sender's incarnation; 0: it counts none
     nonce: bytes = b""
 
 
@@ -380,6 +381,9 @@ def read_code(authenticator: Authenticator, text: str) -> tuple[str, Offer | Ans
 def _decode(text: str) -> _Code:
     padded = text + "=" * (-len(text) % 8)
     try:
-        return msgspec.msgpack.decode(base64.b32decode(padded, casefold=True), type=_Code)
+        data = base64.b32decode(padded, casefold=True)
+        if len(data) > MAX_NESTING:  # Each level has a byte, and a code has under 400.
+            raise ValueError("it is too long")
+        return msgspec.msgpack.decode(data, type=_Code)  # noqa: TID251 - it is short
     except (ValueError, RecursionError, msgspec.MsgspecError) as error:
         raise ValueError(f"not a whole connection code: {error}") from error

@@ -6,6 +6,8 @@ from collections.abc import Iterable, Iterator
 
 import msgspec
 
+from wraft.transport.common.decoding import JsonDecoder
+
 
 class IceServer(msgspec.Struct, frozen=True, omit_defaults=True):
     """A STUN or TURN server, with the fields of WebRTC's RTCIceServer."""
@@ -87,7 +89,7 @@ def path_of(reports: str) -> NetworkPath | None:
     :param reports: the connection's reports by their ids, as JSON
     """
     try:
-        by_id = msgspec.json.decode(reports, type=dict[str, _Report])
+        by_id = JsonDecoder(dict[str, _Report]).decode(reports)
     except msgspec.MsgspecError:
         return None  # an unusual browser; the path is for display only
     pair = _pair_in_use(by_id)

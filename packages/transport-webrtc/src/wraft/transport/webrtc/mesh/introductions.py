@@ -36,6 +36,7 @@ from typing import Annotated, Any, Protocol
 
 import msgspec
 
+from wraft.transport.common.decoding import JsonDecoder
 from wraft.transport.common.link import Link
 from wraft.transport.common.member_id import MemberId
 from wraft.transport.webrtc.ice import IceServer
@@ -188,7 +189,7 @@ class Introductions:
         route = self._routes.get(link)
         try:
             frame = decode(text)
-        except (msgspec.MsgspecError, UnicodeError, RecursionError):
+        except msgspec.DecodeError:
             return
         if route is None:
             return
@@ -256,7 +257,7 @@ class Absent(msgspec.Struct, frozen=True, tag_field="type", tag="absent"):
 Frame = Find | Found | Signal | Relayed | Absent
 
 encode = msgspec.json.Encoder().encode
-decode = msgspec.json.Decoder(Frame).decode
+decode = JsonDecoder(Frame).decode
 """Decode a frame. Unknown fields are ignored: a newer member may send more."""
 
 

@@ -26,6 +26,7 @@ from typing import Annotated, Any
 import msgspec
 
 from wraft.transport.common.cluster_key import key_bytes
+from wraft.transport.common.decoding import JsonDecoder
 from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.common.member_id import MemberId
 from wraft.transport.webrtc.ice import IceServer
@@ -45,6 +46,7 @@ _ASK_AGAIN_AFTER = 15.0
 _RESTORE_PAUSE = 1.0
 """Seconds between two messages that replace a presence which others delete again and again."""
 _MAX_PEERS = 256
+_decode_frame = JsonDecoder(dict[str, Any]).decode
 
 
 class Publish(msgspec.Struct, frozen=True):
@@ -90,7 +92,7 @@ class BrokerRoom:
         *,
         ice_servers: Sequence[IceServer] = (),
     ) -> None:
-        frame = msgspec.json.decode(join)
+        frame = _decode_frame(join)
         self._member: str = frame["member"]
         start = frame.get("start")
         self._incarnation = None if start is None else msgspec.convert(start, Incarnation)
@@ -157,7 +159,7 @@ class BrokerRoom:
 
     def on_frame(self, now: float, text: str) -> list[Action]:
         """Take a frame of the member after its `join`."""
-        match msgspec.json.decode(text):
+        match _decode_frame(text):
             case {"type": "signal", "to": str(to), "body": body} if to in self._peers:
                 peer = self._peers[to]
                 asks = peer.answer_by is None and now - peer.heard_at >= _LONG_AGO
@@ -321,14 +323,14 @@ def encode(message: Message) -> bytes:
     return text.ljust(length)
 
 
-_decoder = msgspec.json.Decoder(Message)
+_decoder = JsonDecoder(Message)
 
 
 def decode(data: bytes) -> Message | None:
     """Decode a message. None: it is invalid, or of a newer version that this one cannot read."""
     try:
         return _decoder.decode(data)
-    except (msgspec.MsgspecError, UnicodeError, RecursionError):
+    except msgspec.DecodeError:
         return None
 
 

@@ -129,7 +129,7 @@ class IntroducerClient:
         """Take a text frame. An invalid one is ignored."""
         try:
             frame = decode(text)
-        except (msgspec.MsgspecError, UnicodeError, RecursionError) as error:
+        except msgspec.DecodeError as error:
             return [InvalidFrame(str(error))]
         if isinstance(frame, Refusal):
             return self._refused(now, frame)

@@ -7,6 +7,7 @@ from typing import Annotated, Any, Protocol
 
 import msgspec
 
+from wraft.transport.common.decoding import JsonDecoder
 from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.common.member_id import MemberId
 from wraft.transport.webrtc.ice import IceServer
@@ -77,7 +78,7 @@ ServerFrame = (
     Welcome | IceServers | Joined | Left | Signal | OlderIncarnationRefused | Reconnect | Refusal
 )
 
-decode = msgspec.json.Decoder(ServerFrame).decode
+decode = JsonDecoder(ServerFrame).decode
 """Decode a text frame. Unknown fields are ignored: a newer introducer may send more."""
 
 

@@ -1,0 +1,129 @@
+"""Each decoder of foreign bytes refuses deep nesting before it reaches msgspec.
+
+`tests/pyodide` runs this in a page's Python too, where an overflow of the stack is fatal.
+"""
+
+import base64
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+
+from wraft.coordination import Coordination
+from wraft.coordination.named_states import NamedStates
+from wraft.core import RaftError
+from wraft.core.state_machine.keyvalue import KeyValue
+from wraft.core.state_machine.sessions import decode_session_commands
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.wire import decoding as msgpack_decoding
+from wraft.core.wire.codec import EMPTY_HEADER, decode_any_message
+from wraft.core.wire.messages import StateVersions, decode_versions
+from wraft.transport.common import decoding as json_decoding
+from wraft.transport.common import framing
+from wraft.transport.webrtc.connection_codes import is_offer
+from wraft.transport.webrtc.mesh import introductions
+from wraft.transport.webrtc.mqtt import room
+from wraft.transport.webrtc.signalling import frames
+from wraft.web.presence.people import MARK, People
+from wraft.web.presence.profile import Profile
+
+MEMBER = "0123456789abcdef"
+
+levels = pytest.mark.parametrize("levels", [501, 30_000])
+
+
+def json_with(levels: int, fields: str) -> str:
+    """An object with these fields, and an unknown one."""
+    return f'{{{fields},"x":{"[" * levels}{"]" * levels}}}'
+
+
+def array_with(levels: int, *fields: bytes) -> bytes:
+    """A MessagePack array with these fields, and an unknown one."""
+    return bytes([0x91 + len(fields)]) + b"".join(fields) + b"\x91" * (levels - 1) + b"\x90"
+
+
+def map_with(levels: int) -> bytes:
+    return b"\x81\xa1x" + b"\x91" * (levels - 1) + b"\x90"
+
+
+NOTHING, ZERO, NO_TEXT = b"\x90", b"\x00", b"\xa0"
+
+DECODERS: dict[str, Callable[[int], object]] = {
+    "frame of an introducer": lambda levels: frames.decode(
+        json_with(levels, f'"type":"joined","member":"{MEMBER}"')
+    ),
+    "introduction": lambda levels: introductions.decode(
+        json_with(levels, '"type":"find"').encode()
+    ),
+    "frame of a link": lambda levels: framing.decode(
+        bytes([framing.EARLIER]) + json_with(levels, '"starts":[]').encode()
+    ),
+    "message": lambda levels: decode_any_message(EMPTY_HEADER + array_with(levels, b"\x0b", ZERO)),
+    "batch": lambda levels: decode_session_commands(
+        array_with(levels, NO_TEXT, ZERO, ZERO, NOTHING, ZERO)
+    ),
+    "command": lambda levels: StateMachine(Coordination()).decode_command(
+        array_with(levels, b"\xa5renew", ZERO)
+    ),
+    "snapshot": lambda levels: StateMachine(KeyValue()).restore(
+        array_with(levels, b"\x80", b"\xc4\x01\x80")
+    ),
+    "snapshot of Coordination": lambda levels: Coordination().restore(map_with(levels)),
+    "snapshot of a named state": lambda levels: NamedStates({"a": Coordination()}).restore(
+        b"\x81\xa1a\xc5" + len(map_with(levels)).to_bytes(2, "big") + map_with(levels)
+    ),
+}
+
+
+@levels
+@pytest.mark.parametrize("decoder", DECODERS)
+def test_deep_data_is_refused(decoder: str, levels: int) -> None:
+    DECODERS[decoder](3)
+    with pytest.raises((ValueError, RaftError), match="nested over 500 levels"):
+        DECODERS[decoder](levels)
+
+
+@levels
+def test_a_deep_message_of_a_broker_is_ignored(levels: int) -> None:
+    fields = f'"member":"{MEMBER}","connection":"c"'
+    assert room.decode(json_with(3, fields).encode()) is not None
+    assert room.decode(json_with(levels, fields).encode()) is None
+
+
+@levels
+def test_deep_versions_in_an_answer_are_ignored(levels: int) -> None:
+    assert decode_versions(array_with(3, b"\x07", b"\x80")) == StateVersions(7, {})
+    assert decode_versions(array_with(levels, b"\x07", b"\x80")) == StateVersions(0, {})
+
+
+@levels
+def test_a_deep_connection_code_is_none(levels: int) -> None:
+    def code(levels: int) -> str:
+        member, no_bytes = b"\xb0" + MEMBER.encode(), b"\xc4\x00"
+        description = b"\x94" + NO_TEXT * 2 + no_bytes + NOTHING
+        data = array_with(levels, b"\xc3", member, member, description, no_bytes, ZERO, no_bytes)
+        return base64.b32encode(data).decode().rstrip("=")
+
+    assert is_offer(code(3))
+    assert not is_offer(code(levels))
+
+
+@levels
+def test_a_deep_announcement_of_a_person_is_ignored(levels: int) -> None:
+    sent: list[Any] = []
+    people = People(
+        Profile("Ada", 1, True),
+        send=lambda *message: sent.append(message),
+        call_later=lambda *_: None,
+        clock=lambda: 0.0,
+        changed=lambda: None,
+    )
+    asks = (ZERO, NO_TEXT, ZERO, NO_TEXT, b"\xc3", b"\xc2")
+    people.on_message("b", MARK + array_with(levels, *asks))
+    assert not sent
+    people.on_message("b", MARK + array_with(3, *asks))
+    assert sent
+
+
+def test_json_and_messagepack_have_the_same_limit() -> None:
+    assert json_decoding.MAX_NESTING == msgpack_decoding.MAX_NESTING
