@@ -20,9 +20,9 @@ jobs:
           wraft new --out cluster.key
           for n in 1 2 3; do
             wraft run --key-file cluster.key --state coordination --data member$n \
-              --listen :740$n --join "$CLUSTER" --bootstrap-expect 3 > member$n.log 2>&1 &
+              --listen :740$n --join "$CLUSTER" > member$n.log 2>&1 &
           done
-          wraft wait --data member1 --timeout 60
+          wraft init --data member1
       - name: Test
         run: pytest
       - if: failure()

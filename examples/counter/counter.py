@@ -29,7 +29,6 @@ async def main(cluster_key: str, port: str, *others: str) -> None:
         listen=f"localhost:{port}",
         join=[f"localhost:{other}" for other in others],
         data_directory=f"build/counter-{port}",
-        bootstrap_expect=1 + len(others),
     )
     async with member:
         member.node.observe_applied(lambda _, value: print(value, flush=True))

@@ -113,7 +113,6 @@ def main(http: str, port: str, *others: str) -> None:
         listen=f"localhost:{port}",
         join=[f"localhost:{other}" for other in others],
         data_directory=f"build/store-{port}",
-        bootstrap_expect=1 + len(others),
     )
     with (
         start_blocking_portal() as portal,

@@ -147,5 +147,4 @@ async def test_a_data_directory_is_still_its_members(tmp_path: Path) -> None:
     transport = MemoryNetwork().transport()
     async with Member(KeyValue(), KEY, transport=transport, data_directory=folder) as member:
         assert member.node_id == MEMBER
-        assert member.bootstrapped
         assert await member.node.read(lambda state: dict(state.items)) == ITEMS

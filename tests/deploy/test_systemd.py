@@ -73,13 +73,14 @@ def test_a_member_starts(tmp_path: Path) -> None:
     data = tmp_path / "todo"
     assert wraft("new", "--out", tmp_path / "cluster.key").code == 0
     command = command_of("wraft@", {"/var/lib/wraft/%i": str(data)})
-    options = f"--state coordination --listen 127.0.0.1:{port} --bootstrap"
+    options = f"--state coordination --listen 127.0.0.1:{port}"
     process = subprocess.Popen(
         ["sh", "-c", command],
         env={**os.environ, "CREDENTIALS_DIRECTORY": str(tmp_path), "WRAFT_OPTIONS": options},
         start_new_session=True,
     )
     try:
+        assert wraft("init", "--data", data, "--alone").code == 0
         wait_until(lambda: wraft("put", "--data", data, "colour", "red").code == 0)
         process.send_signal(signal.SIGTERM)
         assert process.wait(30) == 0

@@ -15,7 +15,7 @@ def test_all_processes_show_the_number(tmp_path: Path) -> None:
     (commands,) = blocks(ROOT / "examples/counter/README.md", "sh")
     for number, port in enumerate(free_ports(3), 1):
         commands = commands.replace(f"740{number}", str(port))
-    make_key, *programs = commands.splitlines()
+    make_key, *programs, init = commands.splitlines()
     assert len(programs) == 3
     (tmp_path / "build").mkdir()
     (tmp_path / "examples").symlink_to(ROOT / "examples")
@@ -34,6 +34,7 @@ def test_all_processes_show_the_number(tmp_path: Path) -> None:
         for program in programs
     ]
     try:
+        subprocess.run(["bash", "-c", init], check=True, cwd=tmp_path, env=environment)
         for expected, process in enumerate(processes, 1):
             assert process.stdin is not None
             process.stdin.write("\n")

@@ -11,12 +11,16 @@ import sys
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import redirect_stderr, redirect_stdout
+from contextlib import redirect_stderr, redirect_stdout, suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
 from tests.unit.transport.tcp.ports import free_ports
 from wraft.cli import main
+from wraft.node.client.command_connection import call_member
+from wraft.node.errors import RequestFailed
+from wraft.node.service.control_socket import LocalConnector
+from wraft.node.service.requests import GetStatus, Init, Report
 
 TIMEOUT = 90.0
 """Seconds after which a test fails. Long enough for a busy machine."""
@@ -75,6 +79,23 @@ def wait_until(condition: Callable[[], bool]) -> None:
         time.sleep(0.05)
 
 
+def init(directory: Path, *, alone: bool) -> None:
+    """Found a cluster at the member in this directory, as soon as it runs. Prints nothing."""
+    member = LocalConnector(directory)
+
+    def runs() -> bool:
+        with suppress(RequestFailed):
+            return bool(call_member(member, GetStatus(), Report))
+        return False
+
+    def found() -> None:
+        wait_until(runs)
+        call_member(member, Init(TIMEOUT, alone), str)
+
+    with ThreadPoolExecutor(1) as thread:  # The test may have an event loop.
+        thread.submit(found).result()
+
+
 class MemberProcess:
     """`wraft run` with a data directory. It can be stopped and started again."""
 
@@ -93,6 +114,15 @@ class MemberProcess:
         self.start_without_waiting(*options)
         wait_until(lambda: not self.is_running or self.call("status").code == 0)
         assert self.is_running, self.log
+
+    def start_alone(self, *options: str | Path) -> None:
+        """Start the process, and found a cluster that others join later."""
+        self.start(*options)
+        self.init(alone=True)
+
+    def init(self, *, alone: bool = False) -> None:
+        """Found the cluster, as `wraft init` does."""
+        init(self.directory, alone=alone)
 
     def start_without_waiting(self, *options: str | Path) -> None:
         assert self._process is None
@@ -227,15 +257,16 @@ class Cluster:
     def start_single(self, name: str, *, state: str = "coordination") -> MemberProcess:
         """Start a complete cluster of one member."""
         member = self.member(name, "--target-size", "1", state=state)
-        member.start("--bootstrap")
+        member.start_alone()
         member.run("wait")
         return member
 
     def start_three(self) -> None:
         """Start a complete cluster of three members."""
         members = [self.member(name) for name in "abc"]
-        for number, member in enumerate(members):
-            member.start(*(["--bootstrap"] if number == 0 else []))
+        members[0].start_alone()
+        for member in members[1:]:
+            member.start()
         for member in members:
             member.run("wait")
 

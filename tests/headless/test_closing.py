@@ -33,11 +33,11 @@ async def members(tmp_path: Path) -> AsyncIterator[list[One]]:
                     cluster_key,
                     introducer=server.url,
                     data_directory=tmp_path / name,
-                    bootstrap=name == "a",
                 )
             )
             for name in "abc"
         ]
+        started[0].node.admin.bootstrap()
         with anyio.fail_after(60):
             while started[0].node.status().fault_tolerance < 1:  # noqa: ASYNC110 - it has no event
                 await anyio.sleep(0.01)

@@ -17,11 +17,11 @@ def test_members_that_know_no_address_start_a_cluster(tmp_path: Path) -> None:
     key = tmp_path / "cluster.key"
     assert wraft("new", "--out", key).code == 0
     options = ("--key-file", key, "--state", "coordination", "--listen", "127.0.0.1:0")
-    start = ("--discover", "--bootstrap-expect", "3")
-    members = [MemberProcess(tmp_path / name, *options, *start) for name in "abc"]
+    members = [MemberProcess(tmp_path / name, *options, "--discover") for name in "abc"]
     try:
         for member in members:
             member.start_without_waiting()
+        members[0].run("init")
         for member in members:
             member.run("wait")
         members[0].run("put", "colour", "red")

@@ -21,18 +21,8 @@ def lose_disk(member: MemberProcess) -> str:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "first, others",
-    [(["--bootstrap"], []), (["--bootstrap-expect", "3"], ["--bootstrap-expect", "3"])],
-    ids=["the one that bootstrapped", "one of those that bootstrapped together"],
-)
-def test_the_same_command_on_an_empty_disk_restores_the_member(
-    new_cluster: Cluster, first: list[str], others: list[str]
-) -> None:
-    for name in "abc":
-        new_cluster.member(name, *(first if name == "a" else others)).start()
-    for member in new_cluster.members:
-        member.run("wait")
+def test_the_same_command_on_an_empty_disk_restores_the_member(new_cluster: Cluster) -> None:
+    new_cluster.start_three()
     member = new_cluster.members[0]
     other = new_cluster.members[1]
     other.run("put", "colour", "red")

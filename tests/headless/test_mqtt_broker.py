@@ -24,8 +24,8 @@ def test_a_cluster_needs_the_broker_only_to_meet(broker: Mosquitto, cluster: Clu
     cluster.start_three()
     a, b, c = cluster.running
     second = cluster.member("second")
-    second.start("--bootstrap")
-    assert "the cluster already exists" in second.log
+    second.start()
+    assert second.call("init", "--alone").code == ExitCode.FAILED
     assert second.stop() == ExitCode.DONE
 
     broker.kill()

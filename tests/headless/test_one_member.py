@@ -92,7 +92,7 @@ def test_without_a_leader_only_local_reads_work(new_cluster: Cluster) -> None:
 @only_webrtc
 def test_a_single_member_works_without_an_introducer(new_cluster: Cluster) -> None:
     member = new_cluster.member("a")
-    member.start("--bootstrap")
+    member.start_alone()
     member.stop()
     index = member.options.index(new_cluster.introducer)
     member.options = (*member.options[:index], NOWHERE, *member.options[index + 1 :])
@@ -120,14 +120,14 @@ def run(new_cluster: Cluster, *options: str | Path) -> Result:
 
 
 @only_webrtc
-def test_a_member_that_waits_for_the_introducer_stops_at_a_signal(new_cluster: Cluster) -> None:
-    # Without a handler, the first process of a container would ignore the signal.
+def test_no_cluster_is_founded_while_the_introducer_is_down(new_cluster: Cluster) -> None:
     new_cluster.introducer = NOWHERE
     member = new_cluster.member("a")
-    member.start_without_waiting("--bootstrap")
-    wait_until(lambda: "waits for the introducer" in member.log)
+    member.start()
+    refused = member.call("init", "--alone", "--timeout", "0.3")
+    assert refused.code == ExitCode.FAILED
+    assert "only the introducer shows whether there is one already" in refused.error
     assert member.stop() == ExitCode.DONE
-    assert not member.directory.exists(), "it can still bootstrap"
 
 
 def test_a_data_directory_is_refused_for_another_state_or_cluster(

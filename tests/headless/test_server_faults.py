@@ -22,9 +22,10 @@ pytestmark = [
 
 def start_servers(new_cluster: Cluster) -> list[MemberProcess]:
     """Start three members with the same command."""
-    members = [new_cluster.member(name, "--bootstrap-expect", "3") for name in "abc"]
+    members = [new_cluster.member(name) for name in "abc"]
     for member in members:
         member.start_without_waiting()
+    members[0].init()
     for member in members:
         member.run("wait")
     return members

@@ -27,8 +27,9 @@ def test_certificates_are_replaced_while_the_cluster_runs(servers: Cluster) -> N
         folder = servers.directory / f"certificates-{name}"
         certificate, key, ca = map(str, authority.issue(folder))
         options = ("--tls-cert", certificate, "--tls-key", key, "--tls-ca", ca)
-        servers.member(name, *options, "--bootstrap-expect", "3").start()
+        servers.member(name, *options).start()
     a, b, c = servers.members
+    a.init()
     a.run("put", "colour", "red")
     for name in "abc":
         authority.issue(servers.directory / f"certificates-{name}")
@@ -48,7 +49,8 @@ def test_a_member_over_webrtc_joins_servers_that_use_both(
 ) -> None:
     introducer = ("--introducer", introducer_process.url)
     for name in "abc":
-        servers.member(name, *introducer, "--bootstrap-expect", "3").start_without_waiting()
+        servers.member(name, *introducer).start_without_waiting()
+    servers.members[0].init()
     for member in servers.members:
         member.run("wait")
     servers.members[0].run("put", "colour", "red")

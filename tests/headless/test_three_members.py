@@ -125,8 +125,10 @@ def test_the_cluster_key_is_in_no_log_or_data_directory(cluster: Cluster) -> Non
 
 def test_a_cluster_key_cannot_have_a_second_cluster(cluster: Cluster) -> None:
     member = cluster.member("second")
-    member.start("--bootstrap")
-    assert "the cluster already exists" in member.log
+    member.start()
+    refused = member.call("init", "--alone")
+    assert refused.code == ExitCode.FAILED
+    assert "cluster" in refused.error
     wait_until(lambda: member.node_id in cluster.running[0].status["learners"])
     assert member.stop() == ExitCode.DONE
 

@@ -43,15 +43,15 @@ def elsewhere(new_cluster: Cluster) -> Iterator[tuple[str, ...]]:
 def start_two_clusters(
     new_cluster: Cluster, elsewhere: tuple[str, ...]
 ) -> tuple[MemberProcess, MemberProcess]:
-    """Bootstrap twice with one key: the second member is first alone elsewhere."""
+    """Found two clusters with one key: the second member is first alone elsewhere."""
     one, other = new_cluster.member("one"), new_cluster.member("other")
-    one.start("--bootstrap")
+    one.start_alone()
     one.run("put", "colour", "red")
-    other.start("--bootstrap", *elsewhere)
+    other.start_alone(*elsewhere)
     other.run("put", "colour", "blue")
     other.run("put", "size", "big")
     other.stop()
-    other.start("--bootstrap")
+    other.start()
     wait_until(lambda: other.node_id in one.status["other_clusters"])
     wait_until(lambda: one.node_id in other.status["other_clusters"])
     return one, other
@@ -65,11 +65,11 @@ def test_a_cluster_without_data_gives_way_by_itself(
     (new_cluster.directory / "counter.py").write_text(COUNTER)
     one, other = (new_cluster.member(name, state="counter:in_tens") for name in ("one", "other"))
     one.program = other.program = new_cluster.directory
-    one.start("--bootstrap")
+    one.start_alone()
     one.run("propose", "2")
-    other.start("--bootstrap", *elsewhere)
+    other.start_alone(*elsewhere)
     other.stop()
-    other.start("--bootstrap")
+    other.start()
     wait_until(lambda: '"total":20' in other.call("state", "--local").out.replace(" ", ""))
     assert len(other.events("ClusterReplaced")) == 1
     assert one.events("ClusterReplaced") == []

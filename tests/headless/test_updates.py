@@ -67,7 +67,8 @@ def test_no_write_fails_while_all_servers_are_updated(
     members = [new_cluster.member(name, state="shop:Shop") for name in "abc"]
     for member in members:
         member.program = old
-        member.start(*(["--bootstrap"] if member is members[0] else []))
+        member.start()
+    members[0].init()
     for member in members:
         member.run("wait")
     take_back = '{"type": "take back", "item": "TEA"}'

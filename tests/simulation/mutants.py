@@ -20,7 +20,6 @@ import anyio
 import pytest
 
 from tests.simulation.amnesia_bugs import AMNESIA_BUGS
-from tests.simulation.bootstrap_bugs import BOOTSTRAP_BUGS
 from tests.simulation.client_bugs import CLIENT_BUGS
 from tests.simulation.clone_bugs import CLONE_BUGS
 from tests.simulation.cluster_bugs import CLUSTER_BUGS, RARE_BUGS
@@ -58,7 +57,6 @@ ALL_BUGS = (
     *CLUSTER_BUGS,
     *RARE_BUGS,
     *LOST_STORAGE_BUGS,
-    *BOOTSTRAP_BUGS,
     *GROWTH_BUGS,
     *QUEUE_BUGS,
     *TIMER_BUGS,

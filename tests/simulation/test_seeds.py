@@ -71,10 +71,6 @@ EXPECTED = {
         {"lost records": 200},
         stuck=3,
     ),
-    "bootstraps": Expected(
-        ("crash", "lost storage", "partition", "lost", "slow", "duplicate"),
-        {"acknowledged": 300},
-    ),
     "clones": Expected(
         (
             *("clone of a leader", "clone of a clone", "clone beside an old leader"),

@@ -46,7 +46,8 @@ class MixedCluster:
         self._cluster_key = new_cluster_key()
 
     def form(self) -> None:
-        self.first.start(self._cluster_key, "--bootstrap")
+        self.first.start(self._cluster_key)
+        self.first.command("init", "--alone")
         self.second.start(self._cluster_key)
         self.reset()
 

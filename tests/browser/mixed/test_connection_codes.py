@@ -47,7 +47,8 @@ def test_a_server_and_a_window_connect_by_codes(
     headless: Callable[[str], Headless],
 ) -> None:
     server, cluster_key = headless("server"), new_cluster_key()
-    server.start(cluster_key, "--bootstrap")
+    server.start(cluster_key)
+    server.command("init", "--alone")
     server.wait_for(role="leader")
     server.add(1, "from the server")
     introducer.kill()

@@ -21,6 +21,7 @@ from tests.chaos.history import Operation
 from tests.chaos.members.member import OPERATION_SECONDS, Invitation, Member, Unavailable
 from tests.chaos.members.throttle import Throttle
 from tests.chaos.plan import MemberKind
+from tests.headless.processes import init
 from tools.harness.processes import kill_tree, send_signal
 from tools.harness.repository import ROOT
 from wraft.core import Status
@@ -60,17 +61,18 @@ class Headless(Member):
 
     async def bootstrap(self) -> None:
         self._invitation.key = new_key(self._invitation.durability)
-        await self._start("--bootstrap")
+        await self._start()
+        await asyncio.to_thread(init, self._folder, alone=True)
 
     async def start(self) -> None:
         if self._process is None:
             await self._start()
 
-    async def _start(self, *options: str) -> None:
+    async def _start(self) -> None:
         command = [sys.executable, "-m", "tests.chaos.members.headless_process", "run"]
         command += ["--introducer", self._invitation.introducer, "--data", str(self._folder)]
         command += ["--state", reference_of(KeyValue()), "--target-size", str(self._target_size)]
-        command += ["--log-level", "warning", *options]
+        command += ["--log-level", "warning"]
         self._process = self._spawn(command)
         await self.block(self._blocked)
 

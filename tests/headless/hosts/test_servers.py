@@ -21,13 +21,12 @@ async def test_an_isolated_leader_is_replaced_and_returns(tmp_path: Path) -> Non
     async with network(*HOSTS) as hosts:
         join = ",".join(f"{hosts.address(host)}:7400" for host in HOSTS)
         options = ("--key-file", key, "--state", "coordination", "--join", join)
-        members = {
-            host: MemberProcess(tmp_path / host, *options, "--bootstrap-expect=3") for host in HOSTS
-        }
+        members = {host: MemberProcess(tmp_path / host, *options) for host in HOSTS}
         try:
             for host, member in members.items():
                 member.host = hosts.enter(host)
                 member.start_without_waiting()
+            members["one"].init()
             for member in members.values():
                 member.run("wait")
             leader = members["one"].status["leader"]

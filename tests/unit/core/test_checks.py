@@ -7,7 +7,6 @@ from typing import Any
 import pytest
 
 from wraft.core.checks import (
-    check_bootstrap,
     check_flag,
     check_methods,
     check_names,
@@ -26,12 +25,6 @@ from wraft.core.errors import InvalidConfig
         (lambda: check_number("n", True), "n is True, but must be a number above 0"),
         (lambda: check_number("n", -1, may_be_zero=True), "must be a number of 0 or more"),
         (lambda: check_number("n", 3.0, whole=True), "n is 3.0, but must be a whole number"),
-        (
-            lambda: check_bootstrap(False, "3"),
-            "bootstrap_expect is '3', but must be a whole number above 0",
-        ),
-        (lambda: check_bootstrap(False, 4), "bootstrap_expect is 4, but must be odd"),
-        (lambda: check_bootstrap(True, 3), "bootstrap and bootstrap_expect exclude each other"),
         (lambda: check_flag("f", "no"), "f is 'no', but must be True or False"),
         (lambda: check_methods("m", None, ("load", "close")), "an object with load, close"),
         (lambda: check_methods("m", dict, ("get",)), "m is <class 'dict'>, but must be an object"),
@@ -50,8 +43,6 @@ def test_right_values_pass() -> None:
     check_number("n", 0.5)
     check_number("n", 0, whole=True, may_be_zero=True)
     check_flag("f", False)
-    check_bootstrap(True, None)
-    check_bootstrap(False, 3)
     check_methods("m", {}, ("get", "pop"))
     check_node_id("anna")
     check_names("ids", {"anna"})

@@ -1,44 +1,40 @@
-"""Several new nodes start one cluster together."""
+"""`Admin.bootstrap` starts a cluster at a running node."""
 
 from contextlib import AsyncExitStack
 
-from tests.unit.core.cluster import QUICK, A, B, C, Member, eventually
+import pytest
+
+from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from wraft.core.errors import OperationRefused
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 
 
-def node(node_id: str, storage: MemoryStorage, network: MemoryNetwork) -> Member:
-    return Node(
-        KeyValue(),
-        node_id=node_id,
-        storage=storage,
-        transport=network.transport(),
-        config=QUICK,
-        bootstrap_expect=3,
-    )
-
-
-async def test_the_same_call_on_every_member_starts_one_cluster() -> None:
+async def test_a_cluster_is_started_once_and_survives_restarts() -> None:
     storages = {name: MemoryStorage() for name in (A, B, C)}
-    clusters = set()
+    clusters: set[str] = set()
     for _start in range(2):
         network = MemoryNetwork()
         async with AsyncExitStack() as stack:
-            one, two, three = [
-                await stack.enter_async_context(node(name, storage, network))
+            nodes = [
+                await stack.enter_async_context(
+                    Node(
+                        KeyValue(),
+                        node_id=name,
+                        storage=storage,
+                        transport=network.transport(),
+                        config=QUICK,
+                    )
+                )
                 for name, storage in storages.items()
             ]
-            await two.propose(Put("k", "v"))
-            for member in one, two, three:
-                await eventually(lambda member=member: member.status().applied_index > 2)  # type: ignore[misc]
-                assert member.status().voters == (A, B, C)
-                clusters.add(member.status().cluster)
-    assert len(clusters) == 1, "the second start changes nothing"
-
-
-async def test_a_member_waits_for_the_others() -> None:
-    network = MemoryNetwork()
-    async with node(A, MemoryStorage(), network) as one, node(B, MemoryStorage(), network):
-        await eventually(lambda: one.status().missing_members == 1)
-        assert one.status().voters == ()
+            if not clusters:
+                nodes[0].admin.bootstrap()
+            await nodes[1].propose(Put("k", "v"))
+            for node in nodes:
+                await eventually(lambda node=node: node.status().voters == (A, B, C))  # type: ignore[misc]
+                clusters.add(node.status().cluster)
+                with pytest.raises(OperationRefused, match=r"is in the cluster \w+ already"):
+                    node.admin.bootstrap()
+    assert len(clusters) == 1

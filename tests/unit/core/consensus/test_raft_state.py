@@ -13,7 +13,6 @@ from wraft.core.consensus.election import campaigns
 from wraft.core.consensus.faults.state_versions import exhausted_voters, may_lead
 from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.consensus.raft import Raft
-from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
@@ -98,13 +97,9 @@ def test_voters_campaign_until_their_removal_is_committed(
     assert campaigns(raft) is expected
 
 
-def test_a_new_member_campaigns_only_to_start_a_cluster() -> None:
+def test_a_new_member_does_not_campaign() -> None:
     raft = Member(configuration=None).raft
     assert not campaigns(raft)
-    raft.expected_bootstrap = ExpectedBootstrap(3, "c1")
-    assert campaigns(raft)
-    raft.connected, raft.headers = frozenset("b"), {"b": Header("c2"), "c": Header()}
-    assert not campaigns(raft), "the leader of c2 will add it"
 
 
 @pytest.mark.parametrize("attribute", ["removed", "recovering"])

@@ -8,7 +8,6 @@ from msgspec.structs import replace
 from tests.unit.core.rig import Rig
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import HeaderReceived, PeersChanged
-from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.errors import NoLeader, OperationRefused, Stopped
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
@@ -119,11 +118,7 @@ def test_a_stopped_member_refuses_operations() -> None:
 
 def test_without_a_cluster_an_error_says_how_to_start_one() -> None:
     error = NoLeader("no leader was found in time")
-    assert "start one member with `bootstrap`" in str(Rig("").driver.add_advice(error))
-    rig = Rig("")
-    rig.raft.truncate_from(1)
-    rig.raft.expected_bootstrap = ExpectedBootstrap(3, "c1")
-    assert "waits for 2 more to start a cluster of 3" in str(rig.driver.add_advice(error))
+    assert "start it once, with `wraft init`" in str(Rig("").driver.add_advice(error))
     assert Rig("abc").driver.add_advice(error) is error
     other = OperationRefused("too slow")
     assert Rig("").driver.add_advice(other) is other

@@ -7,7 +7,6 @@ from tests.unit.core.rig import Rig, alone
 from tests.unit.core.support import append, configured
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
-from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.errors import StorageFailed
 from wraft.core.observability.events import (
     Changes,
@@ -18,7 +17,6 @@ from wraft.core.observability.events import (
     MemberRecovered,
     MemberRecovering,
     MembersChanged,
-    MembersMissing,
     MessagesDropped,
     NameShared,
     OtherClusterFound,
@@ -35,7 +33,6 @@ from wraft.core.wire.messages import (
     Greeting,
     Header,
     Recovered,
-    RequestVote,
 )
 from wraft.core.wire.records import Incarnation
 
@@ -69,17 +66,6 @@ def test_members() -> None:
     entry = configured(2, 1, Configuration.of("ade", "x", "abc"))
     rig.deliver("b", AppendEntries(1, 1, 1, 0, (entry,)))
     assert changes.look() == [MembersChanged(("a", "d", "e"), ("x",), ("a", "b", "c"))]
-
-
-def test_a_new_member_waits_for_others_to_start_a_cluster() -> None:
-    rig = Rig("")
-    rig.raft.expected_bootstrap = ExpectedBootstrap(3, "c1")
-    changes = Changes(rig.driver)
-    assert changes.look() == [MembersMissing(2, expected=3)]
-    rig.driver.put(PeersChanged(frozenset("b")))
-    assert changes.look() == [ConnectionsChanged(("b",))], "b may not wait for the same"
-    rig.deliver("b", RequestVote(1, 0, 0, True, bootstrap_expect=3))
-    assert changes.look() == [MembersMissing(1, expected=3)]
 
 
 def test_connections() -> None:

@@ -63,21 +63,6 @@ FIVE = ("a", "b", "c", "d", "e")
             "2 of 3 members here: waiting for one more.",
         ),
         (
-            {"voters": (), "bootstrap_expect": 5, "missing_members": 2},
-            Level.FRAGILE,
-            "Waiting for two more members to start a cluster of 5.",
-        ),
-        (
-            {"voters": (), "bootstrap_expect": 3, "missing_members": 1},
-            Level.FRAGILE,
-            "Waiting for one more member to start a cluster of 3.",
-        ),
-        (
-            {"voters": (), "bootstrap_expect": 3},
-            Level.FRAGILE,
-            "Starting a cluster of 3.",
-        ),
-        (
             {"voters": ("a",), "connected": (), "fault_tolerance": 0, "target_size": 1},
             Level.FRAGILE,
             "A cluster of one: if this member fails, writes stop.",

@@ -9,7 +9,6 @@ from tests.unit.core.roles import ROLES, follower
 from tests.unit.core.support import Member, append
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import HeaderReceived, PeersChanged, Proposed
-from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.driver.peer_headers import OtherCluster
 from wraft.core.observability.status import (
     PeerLogSummary,
@@ -57,16 +56,6 @@ def test_a_follower() -> None:
         voter_priorities={"a": 2},
     )
     assert msgspec.convert(msgspec.to_builtins(status), Status) == status
-
-
-def test_a_new_member_shows_for_how_many_others_it_waits() -> None:
-    member = Member(configuration=None)
-    member.raft.expected_bootstrap = ExpectedBootstrap(3, "c1")
-    status = status_of(member.raft, None)
-    assert (status.bootstrap_expect, status.missing_members, status.cluster) == (3, 2, "")
-    member.follow()
-    status = status_of(member.raft, None)
-    assert (status.bootstrap_expect, status.missing_members) == (0, 0)
 
 
 def test_a_leader_shows_the_progress_of_its_followers() -> None:

@@ -40,7 +40,7 @@ from wraft.core.wire.messages import (
 )
 
 FORMS: list[tuple[AnyMessage, object]] = [
-    (RequestVote(3, 7, 2, pre=True), [1, 3, 7, 2, True, False, 0]),
+    (RequestVote(3, 7, 2, pre=True), [1, 3, 7, 2, True, False]),
     (VoteReply(3, granted=False, pre=True), [2, 3, False, True, False]),
     (VoteReply(3, False, True, True), [2, 3, False, True, True]),
     (

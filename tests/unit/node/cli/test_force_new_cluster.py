@@ -31,11 +31,11 @@ async def run_three_members(directory: Path) -> None:
             KEY,
             transport=network.transport(),
             data_directory=directory / name,
-            bootstrap=name == "a",
             config=FAST,
         )
 
     async with make("a") as a, make("b"), make("c") as c:
+        a.node.admin.bootstrap()
         await until(lambda: a.node.status().fault_tolerance == 1, "three voters", 60)
         await a.node.propose(Put("k", "v"))
         await until(lambda: c.node.state == KeyValue({"k": "v"}), "the value", 60)

@@ -35,7 +35,8 @@ def test_the_help_explains_every_exit_code(capsys: pytest.CaptureFixture[str]) -
         ["members", "replace", "a"],
         ["run", "--ice-server", "example.org"],
         ["run", "--metrics-port", "65536"],
-        ["run", "--bootstrap", "--bootstrap-expect", "3"],
+        ["run", "--bootstrap"],
+        ["run", "--bootstrap-expect", "3"],
     ],
 )
 def test_wrong_usage_has_its_own_exit_code(

@@ -39,11 +39,6 @@ def clean_environment(monkeypatch: pytest.MonkeyPatch) -> None:
             ExitCode.USAGE,
             "target_size",
         ),
-        (
-            [*KEY, *STATE, "--introducer", "ws://localhost/v1", "--bootstrap-expect", "2"],
-            ExitCode.USAGE,
-            "bootstrap_expect is 2, but must be odd",
-        ),
     ],
 )
 def test_invalid_options_are_refused(

@@ -20,7 +20,6 @@ def printed(changes: dict[str, Any] | None = None, **fields: Any) -> str:
         "safety": "",
         "cluster_name": "1" * 16,
         "state": "m:S",
-        "bootstrap": True,
         "pid": 7,
         "uptime": 3725.0,
         "introducer": "joined",

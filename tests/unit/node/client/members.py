@@ -26,9 +26,11 @@ class Members:
     async def add(self, state: State[Any, Any]) -> None:
         """Start a member. The first one starts the cluster."""
         transport = TcpTransport(KEY, listen="127.0.0.1:0", join=self.addresses)
-        member = Member(state, KEY, transport=transport, bootstrap=not self.members)
+        member = Member(state, KEY, transport=transport)
         stack = AsyncExitStack()
         await stack.enter_async_context(member)
+        if not self.members:
+            member.node.admin.bootstrap()
         self._stacks.append(stack)
         self.members.append(member)
         self.addresses.append(f"127.0.0.1:{transport.port}")

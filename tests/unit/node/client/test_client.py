@@ -136,7 +136,8 @@ async def test_without_a_block_a_client_connects_with_its_first_blocking_call() 
             with suppress(NotConnected, NoLeader):
                 return await asyncio.to_thread(program.add, "n")
 
-    async with Member(Coordination(), KEY, listen=f"127.0.0.1:{port}", bootstrap=True):
+    async with Member(Coordination(), KEY, listen=f"127.0.0.1:{port}") as member:
+        member.node.admin.bootstrap()
         assert sorted(await asyncio.gather(add(), add())) == [1, 2]
         await asyncio.to_thread(client.__exit__, None, None, None)
 
@@ -161,7 +162,8 @@ async def test_members_with_certificates_of_their_own_demand_one_of_the_client(
     files = Authority().issue(tmp_path)
     (port,) = free_ports(1)
     address = f"127.0.0.1:{port}"
-    async with Member(Coordination(), KEY, listen=address, certificates=files, bootstrap=True):
+    async with Member(Coordination(), KEY, listen=address, certificates=files) as member:
+        member.node.admin.bootstrap()
         async with Client(address, KEY, certificates=files) as client:
             assert await Cluster(client).add("n") == 1
         with pytest.raises(ClientRefused, match="certificate of another authority"):

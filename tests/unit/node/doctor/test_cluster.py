@@ -16,7 +16,6 @@ def report(**changes: Any) -> Report:
         safety="",
         cluster_name="",
         state="",
-        bootstrap=False,
         pid=1,
         uptime=1.0,
         introducer=None,

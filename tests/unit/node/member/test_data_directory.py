@@ -15,8 +15,8 @@ import pytest
 from wraft.node.data_directory import DataDirectory, Identity, read_identity
 from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
 
-MEMBER = Identity(node_id="a" * 16, cluster_name="1" * 16, state="m:S", bootstrap=True)
-JOINING = msgspec.structs.replace(MEMBER, bootstrap=False)
+MEMBER = Identity(node_id="a" * 16, cluster_name="1" * 16, state="m:S")
+NEW = msgspec.structs.replace(MEMBER, node_id="b" * 16)
 
 
 def test_the_first_member_keeps_the_directory(tmp_path: Path) -> None:
@@ -30,15 +30,14 @@ def test_the_first_member_keeps_the_directory(tmp_path: Path) -> None:
     directory.close()
 
     directory = DataDirectory.open(path, create=False)
-    assert directory.match_identity(msgspec.structs.replace(JOINING, node_id="b")) == MEMBER
-
-
-def test_a_member_without_a_journal_can_still_bootstrap(tmp_path: Path) -> None:
-    directory = DataDirectory.open(tmp_path, create=True)
-    directory.save_identity(JOINING)
-    assert directory.match_identity(MEMBER) == MEMBER
     directory.journal.touch()
-    assert directory.match_identity(MEMBER) == JOINING
+    assert directory.match_identity(NEW) == MEMBER
+
+
+def test_a_member_whose_journal_is_gone_does_not_keep_its_id(tmp_path: Path) -> None:
+    directory = DataDirectory.open(tmp_path, create=True)
+    directory.save_identity(MEMBER)
+    assert directory.match_identity(NEW) == NEW
 
 
 def test_one_process_at_a_time_can_open_a_directory(tmp_path: Path) -> None:
@@ -117,7 +116,7 @@ def test_the_data_of_a_replaced_cluster_is_kept(tmp_path: Path) -> None:
         assert (kept / "journal.sqlite").read_text() == "journal.sqlite"
         assert (kept / "journal.sqlite-wal").read_text() == "journal.sqlite-wal"
         assert read_identity(kept) == MEMBER
-        assert directory.match_identity(JOINING) == JOINING, "a new member starts here"
+        assert directory.match_identity(NEW) == NEW, "a new member starts here"
         directory.close()
 
 

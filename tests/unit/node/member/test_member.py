@@ -31,17 +31,14 @@ async def test_three_members_form_a_cluster() -> None:
     network = MemoryNetwork()
     async with AsyncExitStack() as stack:
         one, two, three = [
-            await stack.enter_async_context(
-                make_member(LINK, transport=network.transport(), bootstrap=number == 0)
-            )
-            for number in range(3)
+            await stack.enter_async_context(make_member(LINK, transport=network.transport()))
+            for _ in range(3)
         ]
+        one.node.admin.bootstrap()
         await until(lambda: one.node.status().fault_tolerance == 1, "three voters", 60)
         assert set(one.node.status().voters) == {one.node_id, two.node_id, three.node_id}
         await three.node.propose(Put("colour", "red"))
         assert await two.node.read(lambda state: state.items) == {"colour": "red"}
-    assert one.bootstrapped
-    assert not two.bootstrapped
     assert two.cluster_name == cluster_name(KEY)
     assert two.introducer_transport is None
     assert two.peer_stats() == {}
@@ -51,7 +48,8 @@ async def test_three_members_form_a_cluster() -> None:
 
 async def test_the_same_storage_and_id_are_the_same_member() -> None:
     options: dict[str, Any] = {"storage": MemoryStorage(), "node_id": "a" * 16}
-    async with make_member(**options, bootstrap=True) as member:
+    async with make_member(**options) as member:
+        await member.init(alone=True)
         await member.node.propose(Put("k", "v"))
     async with make_member(**options) as member:
         assert await member.node.read(lambda state: state.items) == {"k": "v"}
@@ -59,7 +57,8 @@ async def test_the_same_storage_and_id_are_the_same_member() -> None:
 
 
 async def test_a_data_directory_keeps_the_member_and_its_data(tmp_path: Path) -> None:
-    async with make_member(data_directory=tmp_path, bootstrap=True) as first:
+    async with make_member(data_directory=tmp_path) as first:
+        await first.init(alone=True)
         await first.node.propose(Put("k", "v"))
         with pytest.raises(DataDirectoryInUse):
             await make_member(data_directory=tmp_path).__aenter__()
@@ -67,7 +66,6 @@ async def test_a_data_directory_keeps_the_member_and_its_data(tmp_path: Path) ->
         await make_member(KEY[::-1], data_directory=tmp_path).__aenter__()
     async with make_member(data_directory=str(tmp_path)) as again:
         assert again.node_id == first.node_id
-        assert again.bootstrapped
         assert await again.node.read(lambda state: state.items) == {"k": "v"}
 
 
@@ -84,14 +82,6 @@ async def test_an_empty_data_directory_gives_a_new_member_of_the_same_name(tmp_p
         make_member(name="DB1")
     with pytest.raises(InvalidConfig, match="node_id excludes name"):
         make_member(name="db1", node_id="db1-12345678")
-
-
-async def test_a_member_that_waited_to_join_cannot_bootstrap_later(tmp_path: Path) -> None:
-    async with make_member(data_directory=tmp_path):
-        pass
-    async with make_member(data_directory=tmp_path, bootstrap=True) as again:
-        assert not again.bootstrapped
-        assert again.node.status().voters == ()
 
 
 class WithoutTypes:
@@ -119,7 +109,6 @@ def test_an_invalid_state_is_refused_before_anything_is_written(tmp_path: Path) 
         ({"transport": "x"}, "transport is 'x', but must be an object with start, send, stop"),
         ({"on_event": print}, "transport excludes all other options of the network"),
         ({"metrics": True}, "metrics is True, but must be a Metrics"),
-        ({"bootstrap": "yes"}, "bootstrap is 'yes', but must be True or False"),
         ({"storage": MemoryStorage(), "node_id": ""}, "node_id is '', but must be"),
     ],
 )

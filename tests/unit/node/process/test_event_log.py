@@ -29,7 +29,6 @@ EVENTS: list[tuple[Any, str]] = [
     (events.PeerIncompatible("b", "update it"), "b is incompatible: update it"),
     (events.NameShared("db1-9c81d2e0", "db1"), "db1-9c81d2e0 also has the name db1"),
     (events.OtherClusterFound("b", "c2", 3, 7), "b is in another cluster, c2, with 3 voters and 7"),
-    (events.MembersMissing(2, 3), "waiting for 2 more to start a cluster of 3"),
     (events.StorageSlow(1.0), "a write to the storage takes longer than 1 s"),
     (events.MemberRecovering("b"), "b may have lost its newest records"),
     (events.MemberRecovered("b"), "b has recovered and votes again"),

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
 from pathlib import Path
 from typing import Any
 
@@ -32,17 +33,19 @@ KEY = "0123456789abcdef0123456789abcdef"
 FAST = Config(heartbeat_interval=0.01, election_timeout=0.1, election_timeout_max=0.2)
 
 
-def make_member(
+@asynccontextmanager
+async def make_member(
     state: State[Any, Any],
     network: MemoryNetwork | None = None,
     *,
     bootstrap: bool = True,
     storage: MemoryStorage | None = None,
-) -> Member[Any, Any]:
+) -> AsyncIterator[Member[Any, Any]]:
     transport = (network or MemoryNetwork()).transport()
-    return Member(
-        state, KEY, transport=transport, bootstrap=bootstrap, storage=storage, config=FAST
-    )
+    async with Member(state, KEY, transport=transport, storage=storage, config=FAST) as member:
+        if bootstrap:
+            await member.init(alone=True)
+        yield member
 
 
 @pytest.fixture
@@ -89,7 +92,6 @@ async def test_the_report_describes_the_member_and_its_process(tmp_path: Path) -
         report = await result(RequestHandler(member, tmp_path), GetStatus())
     assert report.status.node_id == member.node_id
     assert report.cluster_name == member.cluster_name
-    assert report.bootstrap
     assert report.storage_bytes == 120
     assert report.introducer is None
     assert report.links == {}

@@ -36,9 +36,7 @@ from wraft.node.service.requests import (
 
 
 def make_server(directory: Path, handle: Callable[[Request], Awaitable[object]]) -> ControlServer:
-    clients = ClientServer()
-    clients.handle = handle
-    return ControlServer(directory, clients)
+    return ControlServer(directory, ClientServer(handle))
 
 
 class Handler:
@@ -168,7 +166,7 @@ def test_the_client_tells_a_stopped_member_from_a_missing_one(tmp_path: Path) ->
     with pytest.raises(RequestFailed, match="has no member") as caught:
         call_member(LocalConnector(tmp_path), GetStatus(), object)
     assert caught.value.code == ExitCode.NOT_RUNNING
-    identity = Identity(node_id="a", cluster_name="s", state="m:S", bootstrap=True)
+    identity = Identity(node_id="a", cluster_name="s", state="m:S")
     (tmp_path / "member.json").write_bytes(msgspec.json.encode(identity))
     with pytest.raises(RequestFailed, match="is not running: `wraft run --data"):
         call_member(LocalConnector(tmp_path), GetStatus(), object)

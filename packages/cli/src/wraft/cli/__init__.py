@@ -16,6 +16,7 @@ COMMANDS: Final = {
     "wraft-node": {
         "new": "create the cluster key of a new cluster",
         "run": "run a member until SIGTERM or Ctrl-C",
+        "init": "found the cluster, once, when its members run",
         "status": "show a member, live in a terminal",
         "wait": "wait until the cluster is complete",
         "connect": "connect a device without a network service, by codes",

@@ -61,7 +61,6 @@ if TYPE_CHECKING:
     from wraft.core.journal.startup import prepare_bootstrap
     from wraft.core.node import Node
     from wraft.core.observability.status import PeerLogSummary, PeerStatus, Status
-    from wraft.core.wire.codec import is_from_cluster
     from wraft.core.wire.decoding import MsgpackDecoder
 else:
     _LOADED_LATE = (
@@ -138,7 +137,6 @@ __all__ = [
     "WrongJournal",
     "WrongThread",
     "generation_of",
-    "is_from_cluster",
     "name_of",
     "prepare_bootstrap",
 ]

@@ -2,12 +2,15 @@
 
 import asyncio
 from collections.abc import Callable, Collection, Mapping
+from secrets import token_hex
 
 from wraft.core.checks import check_names, check_node_id, check_number, check_type
 from wraft.core.config import Config
+from wraft.core.consensus.effects import Bootstrap
+from wraft.core.consensus.membership import bootstrap
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.operations import OperationDone
-from wraft.core.errors import RaftError, StateFailed, Stopped
+from wraft.core.errors import OperationRefused, RaftError, StateFailed, Stopped
 from wraft.core.types import Index, NodeId
 from wraft.core.wire.messages import MembersChange
 
@@ -27,6 +30,21 @@ class Admin:
         self._config = config
         self._started = started
         self._running_loop = running_loop
+
+    def bootstrap(self) -> None:
+        """Start a new cluster with this member as its only voter. Its leader adds the others.
+
+        Call this once for a cluster, because a person asks for it. Never call it at each start of a
+        program: after the loss of its storage, that would start a second cluster.
+
+        :raises OperationRefused: this member is in a cluster, or knows of one
+        :raises Stopped: this member does not run
+        """
+        driver = self._started()
+        driver.require_running()
+        if (reason := bootstrap.why_refused(driver.raft)) is not None:
+            raise OperationRefused(reason)
+        driver.put(Bootstrap(token_hex(8)))
 
     async def change_members(
         self,

@@ -27,20 +27,6 @@ def check_flag(name: str, value: object) -> None:
     check_type(name, value, bool, "True or False")
 
 
-def check_bootstrap(bootstrap: object, expect: Any) -> None:
-    """:raises InvalidConfig: ``expect`` is not odd, or both are given, or of a wrong type"""
-    check_flag("bootstrap", bootstrap)
-    if expect is None:
-        return
-    check_number("bootstrap_expect", expect, whole=True)
-    if expect % 2 == 0:
-        raise InvalidConfig(
-            f"bootstrap_expect is {expect}, but must be odd: one more voter adds no fault tolerance"
-        )
-    if bootstrap:
-        raise InvalidConfig("bootstrap and bootstrap_expect exclude each other")
-
-
 def check_methods(name: str, value: object, methods: tuple[str, ...]) -> None:
     """:raises InvalidConfig: ``value`` lacks one of these methods, or is a class."""
     missing = [method for method in methods if not callable(getattr(value, method, None))]

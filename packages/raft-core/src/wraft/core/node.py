@@ -16,14 +16,13 @@ import anyio
 
 from wraft.core.admin import Admin
 from wraft.core.blocking import BlockingNode, NodeThread
-from wraft.core.checks import check_bootstrap, check_methods, check_node_id, check_type
+from wraft.core.checks import check_flag, check_methods, check_node_id, check_type
 from wraft.core.clients import ClientPort
 from wraft.core.config import Config
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.consensus.faults.amnesia import recovery_warning
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
-from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue, QueuedCommand
 from wraft.core.driver.proposals import Proposals
@@ -76,11 +75,9 @@ class Node(Generic[Command, Result]):
     :param node_id: identifies this member for ever. The journal must belong to it. The id can begin
         with a name, by which a new member replaces one that lost its storage (``types.name_of``)
     :param bootstrap: start a new cluster, if the journal is empty. Only one member of a cluster may
-        ever do this. All others wait until a leader adds them
-    :param bootstrap_expect: start a new cluster together with others, as soon as this number of
-        members are connected, an odd one. Give it to all of them, and to no more: see
-        ``consensus.membership.bootstrap``. Without effect on a member of a cluster. Excludes
-        ``bootstrap``
+        ever do this. All others wait until a leader adds them. Not for a program that is started
+        again with the same arguments: on an empty storage it would start a second cluster. That
+        calls ``Admin.bootstrap``, when a person asks for it
     :param queue: stores the commands of ``enqueue``; without it they do not survive a restart
     :param refusal: returns why the result of a queued command is a refusal, or "". Then the command
         ends with ``CommandFailed``, and stays in ``queued``
@@ -101,7 +98,6 @@ class Node(Generic[Command, Result]):
         transport: Transport,
         config: Config | None = None,
         bootstrap: bool = False,
-        bootstrap_expect: int | None = None,
         queue: QueueStorage | None = None,
         refusal: Callable[[Command, Result], str] = lambda _command, _result: "",
         rng: Random | None = None,
@@ -112,7 +108,7 @@ class Node(Generic[Command, Result]):
         check_methods("storage", storage, ("load", "append", "checkpoint", "close"))
         check_methods("transport", transport, ("start", "send", "stop"))
         check_type("config", config, Config | None, "a Config")
-        check_bootstrap(bootstrap, bootstrap_expect)
+        check_flag("bootstrap", bootstrap)
         if queue is not None:
             check_methods("queue", queue, ("items", "__setitem__", "__delitem__"))
         check_type("refusal", refusal, Callable, "a function")
@@ -128,9 +124,6 @@ class Node(Generic[Command, Result]):
         self._storage = storage
         self._transport = transport
         self._bootstrap = bootstrap
-        self._expected_bootstrap = (
-            None if bootstrap_expect is None else ExpectedBootstrap(bootstrap_expect, token_hex(8))
-        )
         self._queue_storage: QueueStorage = {} if queue is None else queue
         self._refusal = refusal
         self._rng = rng or Random()
@@ -534,7 +527,6 @@ class Node(Generic[Command, Result]):
             rng=self._rng,
             now=self._clock(),
             state_version=self._machine.supported_version,
-            expected_bootstrap=self._expected_bootstrap,
         )
         if raft.recovering or raft.amnesia.recovered_alone:
             _log.warning("member %s %s", self.node_id, recovery_warning(raft))

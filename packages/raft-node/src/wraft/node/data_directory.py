@@ -45,8 +45,6 @@ class Identity(msgspec.Struct, frozen=True, kw_only=True):
     """The cluster key is not stored."""
     state: str
     """The class of the state, "module:Class"."""
-    bootstrap: bool = msgspec.field(name="found")
-    """Whether this member bootstrapped the cluster."""
     replaced: bool = False
     """Another cluster goes on in place of the member's, so its data is being set aside."""
 
@@ -101,7 +99,8 @@ class DataDirectory:
     def match_identity(self, new: Identity) -> Identity:
         """Return the stored identity, or `new` if the directory is empty.
 
-        While there is no journal, `new` can still make the member bootstrap the cluster.
+        Without a journal the member is new, too: it must not vote again under an id whose votes and
+        entries are lost.
 
         :raises DataDirectoryRefused: the member has another cluster name or state than `new`
         """
@@ -119,9 +118,7 @@ class DataDirectory:
                 "use another directory or, if you renamed the class, change the name in "
                 f"{self.path / _IDENTITY}"
             )
-        if not self.journal.exists():
-            return msgspec.structs.replace(stored, bootstrap=stored.bootstrap or new.bootstrap)
-        return stored
+        return stored if self.journal.exists() else new
 
     def save_identity(self, identity: Identity) -> None:
         """Store the identity, if it changed. Call this before you create the journal.

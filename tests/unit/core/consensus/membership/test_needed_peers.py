@@ -5,7 +5,6 @@ import pytest
 from tests.unit.core.support import Member
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.membership.needed_peers import SMALL_CLUSTER, NeededPeers, needed_peers
-from wraft.core.consensus.state import ExpectedBootstrap
 
 LARGE = Configuration.of("abc", "defghijkl")
 ALL = NeededPeers(None, accept_others=True)
@@ -41,8 +40,6 @@ def test_in_a_small_cluster_all_are_connected() -> None:
     assert needed_peers(member.raft) == ALL
 
 
-def test_a_new_member_waits_for_the_voters_unless_it_may_start_a_cluster() -> None:
+def test_a_new_member_waits_for_the_voters() -> None:
     member = Member(configuration=None)
     assert needed_peers(member.raft) == NeededPeers(frozenset(), accept_others=True)
-    member.raft.expected_bootstrap = ExpectedBootstrap(3, "c1")
-    assert needed_peers(member.raft) == ALL

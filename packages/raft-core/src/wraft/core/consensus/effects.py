@@ -110,6 +110,12 @@ class Unreachable(Struct, frozen=True):
     offset: int | None = None
 
 
+class Bootstrap(Struct, frozen=True):
+    """Start a cluster with this id, unless one is known (``consensus.membership.bootstrap``)."""
+
+    cluster: str
+
+
 class StepDown(Struct, frozen=True):
     """This member is about to stop. If it leads, another voter starts an election at once.
 
@@ -133,6 +139,7 @@ Input: TypeAlias = (
     | PeersChanged
     | HeaderReceived
     | Unreachable
+    | Bootstrap
     | StepDown
     | CloneDetected
 )

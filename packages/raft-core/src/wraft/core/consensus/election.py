@@ -4,7 +4,6 @@ from math import inf
 
 from wraft.core.consensus import leader
 from wraft.core.consensus.faults import amnesia, state_versions
-from wraft.core.consensus.membership import bootstrap
 from wraft.core.consensus.quorum import Vote, vote_result
 from wraft.core.consensus.state import Candidacy, RaftState
 from wraft.core.types import NodeId, Role
@@ -17,15 +16,14 @@ def campaigns(raft: RaftState) -> bool:
     """Whether this member may start an election.
 
     A voter may, unless it recovers: it may lack entries that it helped to commit. So may a
-    member that starts a cluster with others. So may a voter that an uncommitted entry removes:
-    perhaps no other member has that entry, and then nobody else can be elected without this
-    member's vote (thesis, 4.2.2).
+    voter that an uncommitted entry removes: perhaps no other member has that entry, and then nobody
+    else can be elected without this member's vote (thesis, 4.2.2).
     """
     if raft.removed or raft.recovering:
         return False
     if not raft.can_apply and not state_versions.may_campaign(raft):
         return False
-    if raft.node_id in raft.configuration.all_voters or bootstrap.pending_bootstrap(raft):
+    if raft.node_id in raft.configuration.all_voters:
         return True
     return (
         raft.configuration_index > raft.commit_index
@@ -82,18 +80,12 @@ def on_timeout_now(raft: RaftState, sender: NodeId, _message: TimeoutNow) -> Non
 
 def _request_votes(raft: RaftState, *, pre: bool, transfer: bool = False) -> None:
     """Ask all other voters. A request for a vote waits until this member's own vote is durable."""
-    expected = bootstrap.pending_bootstrap(raft)
-    if expected is None:
-        voters = raft.configuration.all_voters
-    else:
-        voters = raft.connected if pre else expected.voters
-    others = tuple(sorted(voters - {raft.node_id}))
+    others = tuple(sorted(raft.configuration.all_voters - {raft.node_id}))
     if not others:
         return
     log = raft.log
     term = raft.term + 1 if pre else raft.term
-    count = 0 if expected is None else expected.count
-    message = RequestVote(term, log.last_index, log.last_term, pre, transfer, count)
+    message = RequestVote(term, log.last_index, log.last_term, pre, transfer)
     raft.send(others, message, durable=not pre)
 
 
@@ -116,11 +108,7 @@ def count_vote(raft: RaftState, candidacy: Candidacy, voter: NodeId, *, granted:
 
 def _finish_election(raft: RaftState, candidacy: Candidacy) -> bool:
     """Act on the result of the election. Returns False if there is none yet."""
-    expected = bootstrap.pending_bootstrap(raft)
-    if expected is None:
-        result = vote_result(raft.configuration, candidacy.votes)
-    else:
-        result = bootstrap.election_result(raft, expected, candidacy.votes)
+    result = vote_result(raft.configuration, candidacy.votes)
     if result is Vote.PENDING:
         return False
     if result is Vote.LOST:
@@ -129,8 +117,6 @@ def _finish_election(raft: RaftState, candidacy: Candidacy) -> bool:
         raft.become_candidate()
         _request_votes(raft, pre=False)
     else:
-        if expected is not None:
-            bootstrap.start_cluster(raft, expected)
         leader.start_term(raft, raft.become_leader())
     return True
 
@@ -150,8 +136,6 @@ def on_request_vote(raft: RaftState, sender: NodeId, message: RequestVote) -> No
         )
         return
     newer = raft.log.is_up_to_date(message.last_log_index, message.last_log_term)
-    if message.bootstrap_expect:
-        newer = newer and bootstrap.may_vote(raft, sender, message)
     if message.pre:
         granted = newer and message.term > raft.term
         term = message.term if granted else raft.term

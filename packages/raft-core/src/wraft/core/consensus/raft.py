@@ -23,6 +23,7 @@ from wraft.core.consensus import (
 from wraft.core.consensus.effects import (
     Applied,
     ApplyFailed,
+    Bootstrap,
     CloneDetected,
     HeaderReceived,
     Input,
@@ -39,8 +40,8 @@ from wraft.core.consensus.effects import (
 )
 from wraft.core.consensus.faults import amnesia, clones, state_versions
 from wraft.core.consensus.log import Restored
-from wraft.core.consensus.membership import changes, forcing, removal
-from wraft.core.consensus.state import ExpectedBootstrap, RaftState
+from wraft.core.consensus.membership import bootstrap, changes, forcing, removal
+from wraft.core.consensus.state import RaftState
 from wraft.core.types import (
     LEADER,
     NodeId,
@@ -87,8 +88,6 @@ class Raft(RaftState):
     :param rng: the only source of randomness, for election timeouts
     :param now: the time in seconds; it must never decrease between steps
     :param state_version: the latest version of the replicated state that this member can apply
-    :param expected_bootstrap: set if this member may start a cluster with others. It has no effect
-        on a member of a cluster
     """
 
     def __init__(
@@ -99,16 +98,8 @@ class Raft(RaftState):
         rng: Random,
         now: float,
         state_version: int = 0,
-        expected_bootstrap: ExpectedBootstrap | None = None,
     ) -> None:
-        super().__init__(
-            config,
-            restored,
-            rng=rng,
-            now=now,
-            state_version=state_version,
-            expected_bootstrap=expected_bootstrap,
-        )
+        super().__init__(config, restored, rng=rng, now=now, state_version=state_version)
         amnesia.on_start(self, restored.incarnation)
 
     def step(self, now: float, inputs: Sequence[Input]) -> Output:
@@ -308,6 +299,7 @@ INPUT_HANDLERS: Final[dict[type, Callable[[Raft, Any], None]]] = {
     PeersChanged: _on_peers_changed,
     HeaderReceived: _on_header_received,
     Unreachable: replication.on_unreachable,
+    Bootstrap: bootstrap.on_bootstrap,
     StepDown: _on_step_down,
     CloneDetected: lambda raft, _: clones.on_clone_detected(raft),
 }

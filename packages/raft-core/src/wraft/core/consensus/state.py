@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from math import inf
 from random import Random
 
-from msgspec import Struct, field
+from msgspec import Struct
 
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, decode_configuration
@@ -47,7 +47,6 @@ class RaftState:
         rng: Random,
         now: float,
         state_version: int,
-        expected_bootstrap: "ExpectedBootstrap | None",
     ) -> None:
         self.config = config
         self.rng = rng
@@ -114,7 +113,6 @@ class RaftState:
         """The latest that this member knows as committed, and that is not joint."""
         self.tombstones: frozenset[NodeId] = frozenset()
         """Members that a committed configuration has removed. Their messages are ignored."""
-        self.expected_bootstrap = expected_bootstrap
         self.removed = False
         """The cluster has removed this member, so it must stop."""
         self.replaced_by = ""
@@ -379,22 +377,6 @@ class Candidacy(Struct):
     """Whether each voter that has replied has granted its vote."""
     vote_write: WriteId = 0
     """The write that makes a candidate's own vote durable."""
-
-
-class ExpectedBootstrap(Struct):
-    """A cluster that this member may start with others (``consensus.membership.bootstrap``).
-
-    Nothing of it is durable.
-    """
-
-    count: int
-    """How many servers start it, this one included."""
-    cluster: str
-    """Its id, if this member becomes its first leader."""
-    voters: frozenset[NodeId] = frozenset()
-    """Its voters, once enough members are ready. Each of them must vote for this candidate."""
-    waiting: set[NodeId] = field(default_factory=set)
-    """The peers that wait for the same cluster, connected or not."""
 
 
 class Amnesia(Struct):

@@ -36,7 +36,6 @@ from wraft.core.consensus.faults.state_versions import (
     refuse_too_new,
 )
 from wraft.core.consensus.log import Restored
-from wraft.core.consensus.membership.bootstrap import missing_members, pending_bootstrap
 from wraft.core.consensus.membership.needed_peers import NeededPeers, needed_peers
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.raft import Raft
@@ -260,15 +259,9 @@ class Driver:
         """Return this error. If the member is in no cluster, the message says what it waits for."""
         if not isinstance(error, NoLeader) or self.raft.configuration.members:
             return error
-        missing, expected = missing_members(self.raft), pending_bootstrap(self.raft)
-        if missing is not None and expected is not None:
-            return NoLeader(
-                f"{error}; this member waits for {missing} more to start a cluster "
-                f"of {expected.count}"
-            )
         return NoLeader(
             f"{error}; this member is in no cluster yet: it waits until a leader adds it. If there "
-            "is no cluster, start one member with `bootstrap`, or several with `bootstrap_expect`"
+            "is no cluster, start it once, with `wraft init` or `Admin.bootstrap`"
         )
 
     def _schedule_step(self, now: float, *, at_once: bool) -> None:

@@ -10,7 +10,6 @@ from msgspec import Struct
 
 from wraft.core.consensus.faults.amnesia import known_recovering
 from wraft.core.consensus.faults.state_versions import outdated_members
-from wraft.core.consensus.membership.bootstrap import missing_members
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.peer_headers import OtherCluster
@@ -86,13 +85,6 @@ class OtherClusterFound(Struct, frozen=True):
     commit_index: Index
 
 
-class MembersMissing(Struct, frozen=True):
-    """This member waits for ``count`` more, to start a cluster of ``expected`` together."""
-
-    count: int
-    expected: int
-
-
 class StorageSlow(Struct, frozen=True):
     """A write has taken ``seconds`` already, which is ``Config.election_timeout``."""
 
@@ -143,7 +135,6 @@ Event: TypeAlias = (
     | PeerIncompatible
     | NameShared
     | OtherClusterFound
-    | MembersMissing
     | StorageSlow
     | MemberRecovering
     | MemberRecovered
@@ -156,14 +147,12 @@ Event: TypeAlias = (
 class Changes:
     """Finds the events of one member: what has changed since the latest ``look``.
 
-    A member that is recovering from the beginning is an event of the first ``look``, and so is one
-    that waits to start a cluster.
+    A member that is recovering from the beginning is an event of the first ``look``.
     """
 
     def __init__(self, driver: Driver) -> None:
         self.driver = driver
         self._was_slow = False
-        self._missing_members: int | None = None
         self._other_clusters: dict[NodeId, OtherCluster] = {}
         self._outdated: frozenset[NodeId] = frozenset()
         self._version = driver.raft.configuration.state_version
@@ -206,7 +195,6 @@ class Changes:
                 if peer not in self._other_clusters
             ]
             self._other_clusters = dict(other_clusters)
-        events += self._find_missing_members(raft)
         events += self._find_slow_storage(raft)
         if raft.recovering or raft.amnesia.recovering_members or self._recovering:
             events += self._find_recovering(raft)
@@ -216,14 +204,6 @@ class Changes:
         if events:
             self._remember()
         return events
-
-    def _find_missing_members(self, raft: Raft) -> list[Event]:
-        expected = raft.expected_bootstrap
-        if expected is None or raft.commit_index:
-            return []
-        before, missing = self._missing_members, missing_members(raft)
-        self._missing_members = missing
-        return [MembersMissing(missing, expected.count)] if missing and missing != before else []
 
     def _find_slow_storage(self, raft: Raft) -> list[Event]:
         timeout = raft.config.election_timeout

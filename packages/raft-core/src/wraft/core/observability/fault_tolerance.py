@@ -41,8 +41,6 @@ def describe_fault_tolerance(status: Status) -> FaultTolerance:
         )
     if status.recovering:
         return _of_a_recovering_member(status)
-    if status.bootstrap_expect:
-        return FaultTolerance(Level.FRAGILE, _waiting_to_bootstrap(status))
     if voters == 0:
         return FaultTolerance(Level.FRAGILE, "Not in a cluster yet: waiting for a leader.")
     if voters < status.target_size:
@@ -63,14 +61,6 @@ def _of_a_growing_cluster(status: Status) -> str:
     if present < status.target_size:
         return f"{here}: waiting for {_count(status.target_size - present)} more."
     return f"{here}: {_count(status.target_size - len(status.voters))} of them join now."
-
-
-def _waiting_to_bootstrap(status: Status) -> str:
-    cluster, missing = f"a cluster of {status.bootstrap_expect}", status.missing_members
-    if missing == 0:
-        return f"Starting {cluster}."
-    noun = "member" if missing == 1 else "members"
-    return f"Waiting for {_count(missing)} more {noun} to start {cluster}."
 
 
 def _of_a_recovering_member(status: Status) -> FaultTolerance:

@@ -6,7 +6,6 @@ from typing import Generic, ParamSpec, TypeVar
 
 from wraft.core.checks import check_type
 from wraft.core.consensus.faults.state_versions import outdated_members
-from wraft.core.consensus.membership.bootstrap import missing_members
 from wraft.core.driver.driver import Driver
 from wraft.core.observability.events import Changes, Event
 from wraft.core.observability.status import Status, status_of_member
@@ -133,7 +132,6 @@ class Notifications(Generic[Command, Result]):
             driver.state_problem,
             outdated_members(raft),
             (raft.recovering, len(raft.amnesia.recovering_members)),
-            None if raft.commit_index else missing_members(raft),
         )
         if status != self._last_status:
             self._last_status = status

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from wraft.core.consensus.faults.amnesia import known_recovering
 from wraft.core.consensus.faults.state_versions import members_versions, outdated_members
-from wraft.core.consensus.membership.bootstrap import missing_members
+from wraft.core.consensus.membership.bootstrap import peers_in_cluster
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.quorum import fault_tolerance
 from wraft.core.consensus.raft import Raft
@@ -102,10 +102,6 @@ class Status(Struct, frozen=True, kw_only=True):
     """The id of the cluster; "" if this member has none yet."""
     peers_in_cluster: tuple[NodeId, ...] = ()
     """Connected members of a cluster, while this member has none: it waits for their leader."""
-    bootstrap_expect: int = 0
-    """How many members start a cluster together, this one included. 0: it waits for no others."""
-    missing_members: int = 0
-    """How many of them are not here yet."""
     other_clusters: dict[NodeId, OtherCluster] = {}
     """Connected peers that are members of another cluster, and what it has. The two clusters ignore
     each other. ``Admin.replace_cluster`` lets one go on in place of the other."""
@@ -149,7 +145,6 @@ def status_of(raft: Raft, problem: str | None) -> Status:
     alive = raft.connected | {raft.node_id} if problem is None else raft.connected
     transfer = None if raft.leadership is None else raft.leadership.transfer
     recovering_members = known_recovering(raft)
-    expected, missing = raft.expected_bootstrap, missing_members(raft)
     return Status(
         node_id=raft.node_id,
         role=_role(raft),
@@ -175,9 +170,7 @@ def status_of(raft: Raft, problem: str | None) -> Status:
         replaced_by=raft.replaced_by,
         generation=generation_of(raft.term),
         cluster=own_header(raft).cluster_id,
-        peers_in_cluster=_peers_in_cluster(raft),
-        bootstrap_expect=0 if expected is None or missing is None else expected.count,
-        missing_members=missing or 0,
+        peers_in_cluster=peers_in_cluster(raft),
         log_terms=tuple(raft.log.terms()),
         state_version=configuration.state_version,
         state_versions=members_versions(raft),
@@ -198,13 +191,6 @@ def status_of(raft: Raft, problem: str | None) -> Status:
 def _role(raft: Raft) -> Role:
     votes = raft.node_id in raft.configuration.all_voters
     return Role.LEARNER if raft.role is Role.FOLLOWER and not votes else raft.role
-
-
-def _peers_in_cluster(raft: Raft) -> tuple[NodeId, ...]:
-    if raft.configuration.voters:
-        return ()
-    headers = raft.headers
-    return tuple(peer for peer in sorted(raft.connected & headers.keys()) if headers[peer].cluster)
 
 
 def _voter_priorities(raft: Raft) -> dict[NodeId, int]:

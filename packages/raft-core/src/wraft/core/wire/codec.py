@@ -11,7 +11,7 @@ from typing import Final, get_args
 
 import msgspec
 
-from wraft.core.errors import MalformedMessage, RaftError, UnsupportedVersion
+from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.core.wire.decoding import (
     ExtensibleField,
     MsgpackDecoder,
@@ -131,11 +131,3 @@ def decode_header(payload: bytes) -> Header:
         return _decode_header(memoryview(payload)[2:size])
     except msgspec.DecodeError as error:
         raise MalformedMessage(f"the header of a message cannot be decoded: {error}") from error
-
-
-def is_from_cluster(payload: bytes) -> bool:
-    """Whether a member of a cluster has sent this message."""
-    try:
-        return bool(decode_header(payload).cluster)
-    except RaftError:
-        return True  # of another version

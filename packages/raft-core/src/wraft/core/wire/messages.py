@@ -22,9 +22,7 @@ class RequestVote(Struct, frozen=True, array_like=True, tag=1, gc=False):
     """Asks for a vote in ``term``. A pre-vote (``pre``) asks whether the vote would be granted.
 
     A pre-vote changes no term (thesis, 9.6). ``transfer``: the leader asked for this election, so
-    the receiver votes although it hears from a leader (thesis, 3.10). ``bootstrap_expect``: the
-    candidate has no cluster, and starts one with this number of voters
-    (``consensus.membership.bootstrap``).
+    the receiver votes although it hears from a leader (thesis, 3.10).
     """
 
     term: Term
@@ -32,7 +30,6 @@ class RequestVote(Struct, frozen=True, array_like=True, tag=1, gc=False):
     last_log_term: Term
     pre: bool
     transfer: bool = False
-    bootstrap_expect: int = 0
 
 
 class VoteReply(Struct, frozen=True, array_like=True, tag=2, gc=False):

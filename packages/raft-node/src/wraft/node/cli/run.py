@@ -11,7 +11,6 @@ from pathlib import Path
 import msgspec
 
 from wraft.core import Config
-from wraft.core.checks import check_bootstrap
 from wraft.node.cli.options import (
     INTRODUCER_VARIABLE,
     KEY_VARIABLE,
@@ -59,13 +58,12 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         "must differ from that of all others (default: made from the host's name and the path of "
         "the data directory)",
     )
-    _add_bootstrap_arguments(parser)
     parser.add_argument(
         "--target-size",
         type=int,
         metavar="N",
-        help="voters that the cluster grows to by itself, an odd number (default: that of "
-        f"--bootstrap-expect, or {Config().target_size})",
+        default=Config().target_size,
+        help="voters that the cluster grows to by itself, an odd number (default: %(default)s)",
     )
     parser.add_argument(
         "--manual-upgrade",
@@ -76,23 +74,6 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     _add_tcp(parser)
     _add_webrtc(parser)
     _add_monitoring_arguments(parser)
-
-
-def _add_bootstrap_arguments(parser: argparse.ArgumentParser) -> None:
-    bootstrap = parser.add_mutually_exclusive_group()
-    bootstrap.add_argument(
-        "--bootstrap-expect",
-        type=int,
-        metavar="N",
-        help="start a new cluster together, as soon as N servers are running, an odd number. Give "
-        "the same command to all N of them. It has no effect on a member of a cluster",
-    )
-    bootstrap.add_argument(
-        "--bootstrap",
-        action="store_true",
-        help="start a new cluster at once. Give this to exactly one member: the others wait until "
-        "they are added. It has no effect on an existing member",
-    )
 
 
 def _add_monitoring_arguments(parser: argparse.ArgumentParser) -> None:
@@ -145,8 +126,6 @@ def run(options: argparse.Namespace) -> ExitCode:
         network=read_network(options),
         data_directory=directory,
         name=options.name,
-        bootstrap=options.bootstrap,
-        bootstrap_expect=options.bootstrap_expect,
         config=_config(options),
         metrics_host=options.metrics_host,
         metrics_port=options.metrics_port,
@@ -156,12 +135,7 @@ def run(options: argparse.Namespace) -> ExitCode:
 
 
 def _config(options: argparse.Namespace) -> Config:
-    target_size = options.target_size
-    if target_size is None:
-        # Otherwise an error would name the target size, which the user has not given.
-        check_bootstrap(options.bootstrap, options.bootstrap_expect)
-        target_size = options.bootstrap_expect or Config().target_size
-    return Config(target_size=target_size, manual_upgrade=options.manual_upgrade)
+    return Config(target_size=options.target_size, manual_upgrade=options.manual_upgrade)
 
 
 def _state_name(name: str | None, directory: Path) -> str:

@@ -150,6 +150,8 @@ def check_cluster(report: Report) -> Finding:
         advice = ""
     elif status.leader is None and status.voters:
         advice = "Wait a few seconds for an election, and look again."
+    elif not status.term and not status.peers_in_cluster:
+        advice = "Start the other members. If there has never been a cluster, run `wraft init`."
     else:
         advice = "Start the other members."
     return Finding("cluster", sentence, advice)

@@ -14,14 +14,16 @@ from types import TracebackType
 from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar
 
 from wraft.core import Config, InvalidConfig, Node, NodeId, State, Storage, Transport
-from wraft.core.checks import check_bootstrap, check_methods, check_node_id, check_type
+from wraft.core.checks import check_flag, check_methods, check_node_id, check_number, check_type
 from wraft.core.memory import MemoryStorage
 from wraft.core.observability.metrics import Metrics
 from wraft.core.state_machine.introspection import types_of_apply
 from wraft.node.data_directory import ADDRESSES, DataDirectory, Identity, default_name
+from wraft.node.member.founding import found_cluster
 from wraft.node.member.network import IntroducerTransport, Network, TransportWithStats, parts_of
 from wraft.node.member.state_loader import reference_of
-from wraft.node.service.client_server import ClientServer
+from wraft.node.service.client_server import ClientServer, refuse_request
+from wraft.node.service.requests import Init, Request
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.common import NAME_DESCRIPTION, is_member_name, new_member_id
 from wraft.transport.common.cluster_key import cluster_name, parse_invitation
@@ -41,6 +43,9 @@ class Member(Generic[Command, Result]):
     A `Member` runs once, in one event loop. To run the member again, make a new object with the
     same `data_directory`, or with the same `storage` and `node_id`.
 
+    A new member waits until a leader adds it. To found the cluster, run `wraft init --server` once
+    with its address, or call `init`.
+
     :param state: a new, empty state. The member replicates it
     :param cluster_key: the cluster key, or any member's link
     :param listen: where to accept TCP connections, "0.0.0.0:7400"; with `join` alone, port 7400 of
@@ -59,10 +64,6 @@ class Member(Generic[Command, Result]):
     :param node_id: the member that `storage` belongs to. None: a new member
     :param name: the name of a new member. If a member loses its storage, a new one with its name
         takes its place. None: it is made from the names of the host and the data directory
-    :param bootstrap: start a new cluster, if this is a new member. Do this with exactly one member:
-        the others wait until its leader adds them
-    :param bootstrap_expect: start a new cluster together with others, as soon as this number of
-        members are here. Give all of them the same number. A member of a cluster ignores it
     :param ice_servers: STUN and TURN servers besides those of the introducer
     :param introducer_token_file: a file with the token that the introducer needs, read before each
         connection
@@ -93,8 +94,6 @@ class Member(Generic[Command, Result]):
         storage: Storage | None = None,
         node_id: NodeId | None = None,
         name: str | None = None,
-        bootstrap: bool = False,
-        bootstrap_expect: int | None = None,
         config: Config | None = None,
         ice_servers: Sequence[IceServer] = (),
         introducer_token_file: str | os.PathLike[str] | None = None,
@@ -102,7 +101,6 @@ class Member(Generic[Command, Result]):
         metrics: Metrics | None = None,
     ) -> None:
         check_type("cluster_key", cluster_key, str, "a cluster key or a member's link")
-        check_bootstrap(bootstrap, bootstrap_expect)
         check_type("config", config, Config | None, "a Config")
         check_type("metrics", metrics, Metrics | None, "a Metrics")
         _check_storage(data_directory, storage, node_id)
@@ -111,19 +109,16 @@ class Member(Generic[Command, Result]):
         network = Network(listen, join, advertise, certificates, *webrtc, discover=discover)
         self.cluster_name = cluster_name(key)
         """Derived from the cluster key, for logs. It does not let anyone join."""
-        self.bootstrapped = bootstrap
-        """Whether this member has ever started the cluster. Final once the block is entered."""
         self.command_type: Any = types_of_apply(state)[0]
         """The type of the commands that the state's `apply` takes."""
         self.state_reference = reference_of(state)
         """The class of the state, "module:Class"."""
         self.transport = _transport(network, transport, key, data_directory, on_event)
-        self.client_server = ClientServer()
+        self.client_server = ClientServer(self._handle)
         """Serves programs that are not members."""
         self._state, self._storage = state, storage
         self._data_directory = None if data_directory is None else Path(data_directory)
         self._new_id = _new_id(node_id, name, self._data_directory)
-        self._bootstrap_expect = bootstrap_expect
         self._config, self._metrics = config, metrics
         self._exit = AsyncExitStack()
 
@@ -140,7 +135,6 @@ class Member(Generic[Command, Result]):
                 node_id=self._new_id,
                 cluster_name=self.cluster_name,
                 state=self.state_reference,
-                bootstrap=self.bootstrapped,
             )
             if self._data_directory is not None:
                 directory = DataDirectory.open(self._data_directory, create=True)
@@ -152,15 +146,12 @@ class Member(Generic[Command, Result]):
                 )
                 stack.push_async_callback(storage.close)
             self.node_id = identity.node_id
-            self.bootstrapped = identity.bootstrap
             self.node = Node(
                 self._state,
                 node_id=identity.node_id,
                 storage=MemoryStorage() if storage is None else storage,
                 transport=self.transport,
                 config=self._config,
-                bootstrap=identity.bootstrap,
-                bootstrap_expect=None if identity.bootstrap else self._bootstrap_expect,
                 metrics=self._metrics,
             )
             await stack.enter_async_context(self.node)
@@ -176,6 +167,33 @@ class Member(Generic[Command, Result]):
     ) -> None:
         """Stop. A leader first transfers its leadership, for at most one election timeout."""
         await self._exit.__aexit__(kind, error, trace)
+
+    async def init(
+        self,
+        *,
+        alone: bool = False,
+        timeout: float = 60.0,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> str:
+        """Found the cluster, as `wraft init` does, and return its id when all members vote.
+
+        It first waits until `Config.target_size` members are connected. Call it once, because a
+        person asks for it, and never at each start of the program.
+
+        :param alone: do not wait for the other members. If they have a cluster already and are out
+            of reach, this makes a second one
+        :param timeout: in seconds
+        :raises OperationRefused: there is a cluster, or members are missing; nothing was changed
+        :raises OutcomeUnknown: the cluster was begun, but was not complete in time
+        :raises Stopped: this member does not run
+        """
+        check_flag("alone", alone)
+        check_number("timeout", timeout)
+        return await found_cluster(self.node, self.transport, alone=alone, seconds=timeout)
+
+    async def _handle(self, request: Request) -> object:
+        if isinstance(request, Init):
+            return await self.init(alone=request.alone, timeout=request.timeout)
+        return await refuse_request(request)
 
     @property
     def introducer_transport(self) -> IntroducerTransport | None:

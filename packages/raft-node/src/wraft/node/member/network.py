@@ -85,13 +85,11 @@ class Network(msgspec.Struct, frozen=True):
         *,
         addresses: Path | None = None,
         on_event: Callable[[Event], None] | None = None,
-        accepts: bool = True,
     ) -> Transport:
         """Make the transport, which prefers TCP.
 
         :param key: the cluster key
         :param addresses: the file that keeps the members' addresses
-        :param accepts: whether others can connect to an address of this member
         :raises InvalidConfig: options are missing, malformed, or exclude each other
         :raises ValueError: an introducer's address is malformed
         """
@@ -101,7 +99,7 @@ class Network(msgspec.Struct, frozen=True):
             raise InvalidConfig("ice_servers and introducer_token_file are for an introducer")
         parts: list[PartTransport] = []
         if self.uses_tcp:
-            parts.append(self._tcp(key, addresses, on_event, accepts=accepts))
+            parts.append(self._tcp(key, addresses, on_event))
         if self.introducers:
             parts.append(self._webrtc(key, on_event))
         if not parts:
@@ -113,8 +111,6 @@ class Network(msgspec.Struct, frozen=True):
         key: str,
         addresses: Path | None,
         on_event: Callable[[Event], None] | None,
-        *,
-        accepts: bool,
     ) -> TcpTransport:
         # The transports take long to load, and most commands do not need them.
         from wraft.transport.tcp import CertificateFiles, TcpTransport  # noqa: PLC0415  see above
@@ -125,7 +121,7 @@ class Network(msgspec.Struct, frozen=True):
         try:
             return TcpTransport(
                 key,
-                listen=(self.listen or DEFAULT_LISTEN) if accepts else None,
+                listen=self.listen or DEFAULT_LISTEN,
                 advertise=self.advertise,
                 join=self.join,
                 discover=self.discover,

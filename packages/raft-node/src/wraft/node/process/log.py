@@ -134,8 +134,6 @@ def message_of(event: events.Event | TransportEvent) -> str:  # noqa: C901, PLR0
                 f"{commit_index} committed entries. The two ignore each other: `wraft status` "
                 "says how to choose one"
             )
-        case events.MembersMissing(count, expected):
-            return f"waiting for {count} more to start a cluster of {expected}"
         case events.StorageSlow(seconds):
             return f"a write to the storage takes longer than {seconds:g} s"
         case events.MemberRecovering(member):

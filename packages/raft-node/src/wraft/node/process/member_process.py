@@ -16,12 +16,11 @@ import msgspec
 from wraft.core import Config, State, Status, name_of
 from wraft.core.observability.events import Event, Halted
 from wraft.core.observability.metrics import Metrics
-from wraft.node.data_directory import ADDRESSES, JOURNAL, DataDirectory, default_name, read_identity
+from wraft.node.data_directory import ADDRESSES, DataDirectory, read_identity
 from wraft.node.errors import DataDirectoryRefused, ExitCode
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network
 from wraft.node.member.state_loader import load_state
-from wraft.node.process.existing_cluster import find_cluster
 from wraft.node.process.log import TransportEvent, log_event
 from wraft.node.process.metrics_server import MetricsServer
 from wraft.node.process.request_handler import RequestHandler
@@ -45,8 +44,6 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     network: Network
     data_directory: Path
     name: str | None = None
-    bootstrap: bool = False
-    bootstrap_expect: int | None = None
     config: Config = Config()
     metrics_host: str = "127.0.0.1"
     metrics_port: int | None = None
@@ -67,11 +64,6 @@ async def run_member(settings: Settings) -> ExitCode:
         DataDirectory.open(settings.data_directory, create=False).close()  # sets the rest aside
     shutdown = Shutdown()
     shutdown.handle_signals()
-    if settings.bootstrap and not (settings.data_directory / JOURNAL).exists():
-        check = asyncio.create_task(_may_bootstrap(settings))
-        if not await shutdown.wait_for(check):
-            return shutdown.exit_code
-        settings = msgspec.structs.replace(settings, bootstrap=check.result())
     while True:
         await _run_until_shutdown(settings, shutdown)
         reason = shutdown.restart()
@@ -82,7 +74,6 @@ async def run_member(settings: Settings) -> ExitCode:
                 reason = None
         elif reason is Restart.CLUSTER_REPLACED:
             _set_data_aside(settings.data_directory)
-            settings = msgspec.structs.replace(settings, bootstrap=False, bootstrap_expect=None)
         if reason is None:
             _log.info("stopped", extra={"fields": {"event": "Stopped"}})
             return shutdown.exit_code
@@ -123,8 +114,6 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
         ),
         data_directory=settings.data_directory,
         name=settings.name,
-        bootstrap=settings.bootstrap,
-        bootstrap_expect=settings.bootstrap_expect,
         config=settings.config,
         metrics=metrics,
     )
@@ -152,22 +141,6 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
         await control.close(REQUEST_GRACE)
 
 
-async def _may_bootstrap(settings: Settings) -> bool:
-    """Whether no cluster has this key. A member that lost its data joins the present one."""
-    found = await find_cluster(
-        settings.cluster_key,
-        settings.network,
-        name=settings.name or default_name(settings.data_directory),
-    )
-    if found is not None:
-        _log.warning(
-            "--bootstrap has no effect: the cluster already exists, with the member %s. "
-            "This member joins it",
-            found,
-        )
-    return found is None
-
-
 def _log_start(member: Member[Any, Any], settings: Settings) -> None:
     fields = {
         "event": "Started",
@@ -175,7 +148,6 @@ def _log_start(member: Member[Any, Any], settings: Settings) -> None:
         "cluster_name": member.cluster_name,
         "state": member.state_reference,
         "data": str(settings.data_directory),
-        "bootstrap": member.bootstrapped,
     }
     _log.info(
         "started member %s of the cluster %s with the state %s in %s",
@@ -190,11 +162,10 @@ def _log_start(member: Member[Any, Any], settings: Settings) -> None:
             "--name has no effect: the member in %s already exists and keeps its id",
             settings.data_directory,
         )
-    if settings.bootstrap and not member.bootstrapped and not member.node.status().voters:
-        _log.warning(
-            "--bootstrap has no effect: the member in %s already exists and waits to join a "
-            "cluster. To bootstrap a new cluster, use an empty directory",
-            settings.data_directory,
+    if not member.node.status().voters:
+        _log.info(
+            "this member is in no cluster yet, and waits until a leader adds it. To found a new "
+            "cluster, run `wraft init` once, at one member"
         )
 
 

@@ -24,6 +24,7 @@ from wraft.node.service.requests import (
     ChangeMembers,
     GetState,
     GetStatus,
+    Init,
     MakeCode,
     ProbeAddresses,
     Propose,
@@ -58,12 +59,14 @@ class RequestHandler:
         self._directory = directory
         self._started = time.monotonic()
 
-    async def handle(self, request: Request) -> Any:  # noqa: C901, PLR0911  one case a request
+    async def handle(self, request: Request) -> Any:  # noqa: C901, PLR0911, PLR0912  one case each
         """Carry out a request. Returns its result, or raises why it failed."""
         name = type(request).__name__
         fields = {"event": "RequestReceived", "request": name}
         _log.debug("request: %s", name, extra={"fields": fields})
         match request:
+            case Init(timeout, alone):
+                return await self._member.init(alone=alone, timeout=timeout)
             case GetStatus():
                 return self._report()
             case ProbeAddresses():
@@ -104,7 +107,6 @@ class RequestHandler:
             safety=describe_fault_tolerance(status).sentence,
             cluster_name=member.cluster_name,
             state=member.state_reference,
-            bootstrap=member.bootstrapped,
             pid=os.getpid(),
             uptime=time.monotonic() - self._started,
             introducer=best,

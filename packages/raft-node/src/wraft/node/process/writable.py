@@ -25,8 +25,7 @@ async def wait_until_writable(directory: Path) -> None:
 
     Meanwhile, requests to the member get the reason why it does not run.
     """
-    clients = ClientServer()  # Without a node it sends clients away, to another member.
-    clients.handle = _refuse
+    clients = ClientServer(_refuse)  # Without a node it sends clients away, to another member.
     control = ControlServer(directory, clients)
     with suppress(DataDirectoryRefused):  # The disk may not even take a socket.
         await control.start()

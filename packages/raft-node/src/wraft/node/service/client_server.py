@@ -50,12 +50,20 @@ class ServingTransport(Protocol):
         """Call `serve` with each client that connects."""
 
 
-class ClientServer:
-    """Serves all clients of a member, in the event loop of its node."""
+async def refuse_request(_request: Request) -> object:
+    """What a member in a program answers to a command."""
+    text = "this member runs in a program, which takes no requests of the command line but init"
+    raise RequestFailed(ExitCode.FAILED, "Refused", text)
 
-    def __init__(self) -> None:
-        self.handle: Callable[[Request], Awaitable[object]] = _refuse_request
-        """Carries out the request of a command, and returns its result. A program takes none."""
+
+class ClientServer:
+    """Serves all clients of a member, in the event loop of its node.
+
+    :param handle: carries out the request of a command, and returns its result
+    """
+
+    def __init__(self, handle: Callable[[Request], Awaitable[object]] = refuse_request) -> None:
+        self.handle = handle
         self._node: Node[Any, Any] | None = None
         self._served: set[ServedClient] = set()
         self._leader: str | None = None
@@ -254,8 +262,3 @@ def _read_request(data: bytes) -> Request:
         text = f"the member does not know this request, perhaps it has another version: {error}"
         raise RequestFailed(ExitCode.FAILED, "UnknownRequest", text) from error
     return request
-
-
-async def _refuse_request(_request: Request) -> object:
-    text = "this member runs in a program, which takes no requests of the command line"
-    raise RequestFailed(ExitCode.FAILED, "Refused", text)

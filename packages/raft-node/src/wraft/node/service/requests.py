@@ -13,6 +13,13 @@ from wraft.transport.webrtc import IntroducerStatus
 # Every `timeout` is in seconds.
 
 
+class Init(msgspec.Struct, frozen=True, tag="init"):
+    """Calls `Member.init`. Returns the id of the new cluster."""
+
+    timeout: float
+    alone: bool = False
+
+
 class GetStatus(msgspec.Struct, frozen=True, tag="status"):
     """Returns a `Report`."""
 
@@ -100,7 +107,8 @@ class TakenCode(msgspec.Struct, frozen=True):
 
 
 Request = (
-    GetStatus
+    Init
+    | GetStatus
     | ProbeAddresses
     | Propose
     | GetState
@@ -128,8 +136,6 @@ class Report(msgspec.Struct, frozen=True, kw_only=True):
     """Derived from the cluster key. It does not let anyone join."""
     state: str
     """The class of the state, "module:Class"."""
-    bootstrap: bool
-    """Whether this member bootstrapped the cluster."""
     pid: int
     uptime: float
     """Seconds since the process started the member."""

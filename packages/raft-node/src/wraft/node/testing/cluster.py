@@ -102,7 +102,8 @@ class Cluster(Generic[Command, Result]):
             await self._server.__aenter__()
         try:
             for _ in range(self._size):
-                await self.add()
+                if await self.add() == 0:
+                    self[0].admin.bootstrap()  # only now: not if it restarts without its data
             await self.wait_for(self._is_complete, "a complete cluster")
         except BaseException:
             await self._stop()
@@ -219,7 +220,6 @@ class Cluster(Generic[Command, Result]):
             self.cluster_key,
             transport=PartitionedTransport(transport, self._partitions),
             data_directory=self._directory / f"member-{number}",
-            bootstrap=number == 0,
             config=self._config,
         )
         running = RunningMember(member)

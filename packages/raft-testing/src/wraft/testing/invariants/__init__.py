@@ -25,7 +25,7 @@ from wraft.testing.invariants.logs import (
     LogMatching,
     StateMachineSafety,
 )
-from wraft.testing.invariants.membership import ConfigurationSafety, OneCluster
+from wraft.testing.invariants.membership import ConfigurationSafety
 from wraft.testing.invariants.persistence import DurableBeforeSend, Monotonic
 from wraft.testing.invariants.promptness import Promptness
 from wraft.testing.invariants.quorums import Quorums
@@ -49,7 +49,6 @@ class Invariants:
             Monotonic(),
             ElectionSafety(),
             Quorums(durable),
-            OneCluster(),
             ConfigurationSafety(),
             LeadershipTransfer(members, durable),
             LeaderAppendOnly(),

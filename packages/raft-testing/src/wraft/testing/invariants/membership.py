@@ -150,29 +150,6 @@ class ConfigurationSafety(Invariant):
                     raise self.fail(f"{member.node_id} replies to removed members: {sorted(heard)}")
 
 
-class OneCluster(Invariant):
-    """Members that are started to form one cluster never start two.
-
-    Source: ``wraft.core.consensus.membership.bootstrap``.
-
-    A member that crashes before its first configuration is durable has started nothing. So a
-    cluster exists once a member has its configuration and knows that its log is durable.
-    """
-
-    name = "one cluster"
-
-    def __init__(self) -> None:
-        self._cluster = ""
-
-    def stepped(self, member: MemberView, output: Output) -> None:
-        cluster = member.configuration.cluster
-        if cluster == self._cluster or not cluster or not member.durable_index:
-            return
-        if self._cluster:
-            raise self.fail(f"{member.node_id} is in cluster {cluster}, not in {self._cluster}")
-        self._cluster = cluster
-
-
 def check_forced_cluster(before: Restored, after: Durable) -> None:
     """Forcing a new cluster keeps the survivor's journal and adds one configuration.
 

@@ -109,11 +109,6 @@ class SimulatedCluster:
         for _ in range(profile.members + rng.randint(0, profile.spare_members)):
             self._add_member()
         names = list(self.members)
-        if self.events.rng("bootstraps").random() < profile.bootstraps:
-            for member in self.members.values():
-                member.bootstrap_expect = len(names)
-                self.schedule.at(rng.random() * 2.0, self.start, member.node_id)
-            return
         established = rng.random() < profile.established
         voters = names[: profile.config.target_size if established else 1]
         self._bootstrap(voters)
@@ -162,8 +157,6 @@ class SimulatedCluster:
         else:
             # If a session also expired, a command could be applied twice: see ``QueueStorage``.
             member.queue_storage.lossy = self.profile.lossy_queues
-        if returning is not None:
-            member.bootstrap_expect = self.members[returning].bootstrap_expect
         self.members[name] = member
         self._durable[name] = member.storage.durable
         self._timers[name] = MemberTimer(member, self.schedule, self.profile, self.events)

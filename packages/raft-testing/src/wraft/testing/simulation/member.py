@@ -12,7 +12,6 @@ from wraft.core.config import Config
 from wraft.core.consensus.effects import Input, Output, Proposed
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
-from wraft.core.consensus.state import ExpectedBootstrap
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
@@ -159,8 +158,6 @@ class SimulatedMember:
         """How many client sessions it stores: the same for all members of a cluster."""
         self.counts_starts = False
         """Its journal counts starts, as with a transport that detects clones."""
-        self.bootstrap_expect = 0
-        """With how many members, itself included, it may bootstrap a cluster; 0: it may not."""
         self.undetected_clone = False
         """Its journal is a clone, and it does not know that."""
         self.queue_storage = SimulatedQueueStorage()
@@ -230,9 +227,6 @@ class SimulatedMember:
             now=self.clock.now(),
             state_version=self._machine.supported_version,
         )
-        if self.bootstrap_expect:
-            cluster = f"{self.node_id}.{self.incarnation}"
-            raft.expected_bootstrap = ExpectedBootstrap(self.bootstrap_expect, cluster)
         raft.environment = self._environment
         self.queue = self._new_queue()
         self.driver = PausableDriver(

@@ -72,8 +72,6 @@ class Profile(Struct, frozen=True, kw_only=True):
     """Leaders are thrifty; see ``Config.thrifty``."""
     established: float = 0.75
     """The cluster starts with all its voters, and not with its first member alone."""
-    bootstraps: float = 0.0
-    """No member has a configuration at first: they bootstrap the cluster together."""
 
     low_priority: float = 0.0
     """A member has a lower ``Config.voter_priority`` than others, as windows and phones have."""
@@ -541,22 +539,6 @@ _PROFILES: Final = (
         write_every=0.4,
         read_every=0.8,
         config=replace(CONFIG, replacement_timeout=0.3, learner_timeout=1.5),
-    ),
-    # New members start at different times, and bootstrap their cluster in spite of all faults.
-    Profile(
-        name="bootstraps",
-        bootstraps=1.0,
-        loss=0.08,
-        duplicate=0.15,
-        slow=0.1,
-        reorder=0.1,
-        crash_every=0.6,
-        down_time=0.2,
-        partition_every=2.0,
-        pause_every=2.0,
-        asynchronous_storage=1.0,
-        write_delay=0.05,
-        lose_storage_every=1.5,
     ),
     # Clients add commands to their members' queues, also without a majority.
     Profile(

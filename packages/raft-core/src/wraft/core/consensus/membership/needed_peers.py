@@ -30,8 +30,7 @@ def needed_peers(raft: RaftState) -> NeededPeers:
     """Return to whom this member must be connected now."""
     configuration = raft.configuration
     if not configuration.members:
-        starts_cluster = raft.expected_bootstrap is not None
-        return NeededPeers(None if starts_cluster else frozenset(), accept_others=True)
+        return NeededPeers(frozenset(), accept_others=True)
     if raft.node_id in configuration.all_voters or len(configuration.members) <= SMALL_CLUSTER:
         return NeededPeers(None, accept_others=True)
     if raft.leader is None:

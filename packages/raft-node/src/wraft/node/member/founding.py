@@ -1,0 +1,109 @@
+"""Founds a cluster at a running member: `wraft init` and `Member.init`.
+
+Nothing else does, so no command that a service manager repeats can found a second cluster. A person
+can repeat `init` by mistake. So the member first waits for all others, and listens: members of a
+cluster greet each new peer at once, also without a leader.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from random import SystemRandom
+from typing import Any, Final
+
+from wraft.core import Node, OperationRefused, OutcomeUnknown, SelectiveTransport, Status, Transport
+from wraft.node.member.introducer_problems import for_operator
+from wraft.node.member.network import IntroducerTransport, TransportWithStats, parts_of
+from wraft.transport.common import PeerState
+from wraft.transport.webrtc import IntroducerState
+
+CONNECT_TIMEOUT: Final = 10.0
+"""Seconds to connect to the peers that are known, beyond those that the cluster needs."""
+LISTEN_SECONDS: Final = (0.5, 1.5)
+"""How long to listen to connected peers. Random, so that of two members that are asked at the same
+time one hears the other."""
+
+_POLL_INTERVAL: Final = 0.02
+
+
+async def found_cluster(
+    node: Node[Any, Any], transport: Transport, *, alone: bool, seconds: float
+) -> str:
+    """See `Member.init`."""
+    clock = asyncio.get_running_loop().time
+    end = clock() + seconds
+    await _look_for_cluster(node, transport, 1 if alone else node.config.target_size, end)
+    node.admin.bootstrap()
+    status = node.status()
+    voters = 1 if alone else status.target_size
+    while not (status.settled and len(status.voters) >= voters):
+        if status.replaced_by:
+            raise OperationRefused(
+                f"another member has founded the cluster {status.replaced_by} at the same time"
+            )
+        if status.problem is not None or clock() >= end:
+            raise OutcomeUnknown(
+                f"the cluster {status.cluster} was begun, but is not complete: "
+                f"{status.problem or '`wraft status` shows what it waits for'}"
+            )
+        await asyncio.sleep(_POLL_INTERVAL)
+        status = node.status()
+    return status.cluster
+
+
+async def _look_for_cluster(
+    node: Node[Any, Any], transport: Transport, size: int, end: float
+) -> None:
+    """Return when a cluster is known, or `size` members are here and nobody has told of one.
+
+    :raises OperationRefused: neither is so at the time `end`
+    """
+    clock = asyncio.get_running_loop().time
+    if isinstance(transport, SelectiveTransport) and not node.status().cluster:
+        transport.choose_peers(None, accept_others=True)  # A new member only waits for voters.
+    patient_until = (clock() + min(end, clock() + 2 * CONNECT_TIMEOUT)) / 2
+    listen = SystemRandom().uniform(*LISTEN_SECONDS)
+    quiet_since, connected = clock(), node.status().connected
+    while not _is_decided(status := node.status()):
+        obstacle = _obstacle(status, transport, size, is_patient=clock() < patient_until)
+        if obstacle is not None or status.connected != connected:
+            quiet_since, connected = clock(), status.connected
+        if obstacle is None and (not connected or clock() >= quiet_since + listen):
+            return
+        if clock() >= end:
+            obstacle = obstacle or "the time was too short to hear the others"
+            raise OperationRefused(f"no cluster was founded: {obstacle}")
+        await asyncio.sleep(_POLL_INTERVAL)
+
+
+def _is_decided(status: Status) -> bool:
+    """Whether `Admin.bootstrap` will refuse."""
+    return bool(status.term or status.peers_in_cluster or status.problem)
+
+
+def _obstacle(status: Status, transport: Transport, size: int, *, is_patient: bool) -> str | None:
+    """Return why a cluster might exist unseen, or None."""
+    for part in parts_of(transport):
+        if (
+            isinstance(part, IntroducerTransport)
+            and part.introducer_state is not IntroducerState.JOINED
+        ):
+            problems = (for_operator(one).problem or "" for one in part.introducers)
+            return f"only the introducer shows whether there is one already. {' '.join(problems)}"
+    for peer, problem in status.incompatible.items():
+        return f"{peer} may be in one: {problem}"
+    if (present := 1 + len(status.connected)) < size:
+        return (
+            f"{present} of {size} members are here. Start the others: they may have a cluster "
+            "already. If they come later, and there has never been a cluster, give --alone"
+        )
+    if is_patient and _is_connecting(transport):
+        return "not all addresses were tried yet"
+    return None
+
+
+def _is_connecting(transport: Transport) -> bool:
+    peers = transport.stats() if isinstance(transport, TransportWithStats) else {}
+    return any(getattr(part, "is_searching", False) for part in parts_of(transport)) or any(
+        peer.state is not PeerState.CONNECTED for peer in peers.values()
+    )

@@ -1,0 +1,71 @@
+"""Only `wraft init` founds a cluster, and only where none can be seen."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from tests.headless.conftest import only_tcp
+from tests.headless.processes import Cluster, MemberProcess, wait_until, wraft_process
+from wraft.node.errors import ExitCode
+
+pytestmark = pytest.mark.slow
+
+
+def cluster_of(members: list[MemberProcess]) -> str:
+    """Wait until all members are voters of one cluster, and return its id."""
+    for member in members:
+        member.run("wait")
+    (cluster,) = {member.status["cluster"] for member in members}
+    return str(cluster)
+
+
+def test_init_waits_for_all_members_and_works_once(new_cluster: Cluster) -> None:
+    a, b, c = members = [new_cluster.member(name) for name in "abc"]
+    a.start()
+    early = a.call("init", "--timeout", "0.3")
+    assert early.code == ExitCode.FAILED
+    assert "no cluster was founded" in early.error
+    b.start_without_waiting()
+    c.start_without_waiting()
+    cluster = json.loads(c.run("init", "--json"))["cluster"]
+    assert len(c.status["voters"]) == 3
+    assert cluster_of(members) == cluster
+    for member in members:
+        again = member.call("init")
+        assert again.code == ExitCode.FAILED
+        assert f"is in the cluster {cluster} already" in again.error
+
+
+@only_tcp
+def test_empty_disks_that_hear_no_member_found_no_cluster(new_cluster: Cluster) -> None:
+    a, b, c = members = [new_cluster.member(name) for name in "abc"]
+    for member in members:
+        member.start_without_waiting()
+    a.init()
+    a.run("put", "colour", "red")
+    new_cluster.kill()
+    for member in a, b:
+        shutil.rmtree(member.directory)
+        member.start()
+    wait_until(lambda: a.status["connected"] == [b.node_id])
+    assert a.call("put", "colour", "blue", "--timeout", "2").code == ExitCode.NO_LEADER
+    assert "2 of 3 members are here" in a.call("init", "--timeout", "0.3").error
+
+    c.start()
+    assert f"the cluster already exists, with the member {c.node_id}" in a.call("init").error
+    assert a.status["voters"] == b.status["voters"] == []
+
+
+@only_tcp
+def test_init_at_all_members_at_once_leaves_one_cluster(new_cluster: Cluster) -> None:
+    members = [new_cluster.member(name) for name in "abc"]
+    for member in members:
+        member.start_without_waiting()
+    with ThreadPoolExecutor() as threads:
+        results = threads.map(lambda one: wraft_process("init", "--data", one.directory), members)
+        assert [result.code for result in results].count(ExitCode.DONE) == 1
+    cluster_of(members)
