@@ -9,6 +9,7 @@ import threading
 from collections.abc import Callable, Coroutine, Sequence
 from concurrent.futures import Future
 from contextlib import AbstractAsyncContextManager, suppress
+from dataclasses import dataclass, field
 from functools import cache
 from itertools import count
 from pathlib import Path
@@ -39,6 +40,8 @@ from wraft.node.service.messages import (
     Forget,
     Hello,
     LeaderChanged,
+    NextPage,
+    Page,
     Refused,
     Rejected,
     SnapshotInstalled,
@@ -73,7 +76,8 @@ class Client:
     :param certificates: as for `Member`, if the members have certificates of their own
     :param name: that of the `Coordination`, if the members have `NamedStates`
     :param owner: the name under which this program has locks; the default is "host:process id"
-    :param timeout: seconds that each call may take, also the first connection
+    :param timeout: seconds that each call may take, also the first connection. A large answer
+        comes in pages, and each has this time
     :raises ValueError: the address or the cluster key is malformed
     :raises OSError: a certificate cannot be used
     """
@@ -206,10 +210,15 @@ class Client:
         self._require_running()
         reason = "no answer in time"
         try:
-            async with asyncio.timeout(self._timeout):
+            async with asyncio.timeout(self._timeout) as limit:
+
+                def on_page() -> None:
+                    if not limit.expired():
+                        limit.reschedule(asyncio.get_running_loop().time() + self._timeout)
+
                 while True:
                     try:
-                        answer: T = await self._queries.ask(query, wait=False)
+                        answer: T = await self._queries.ask(query, wait=False, on_page=on_page)
                     except NoLeader as error:
                         reason = str(error)
                     else:
@@ -265,6 +274,8 @@ class Client:
                 self._batches.on_applied(applied)
             case Answered() | Refused() as answer:
                 self._queries.on_answer(answer)
+            case Page() as page:
+                self._queries.on_page(page)
             case Answers() as message:
                 self._batches.on_answers(message)
             case LeaderChanged() as change:
@@ -320,6 +331,14 @@ _ERRORS: Final[dict[str, Callable[[str], Exception]]] = {
 }
 
 
+@dataclass
+class _PendingQuery:
+    message: bytes
+    answered: asyncio.Future[bytes]
+    on_page: Callable[[], None]
+    pages: bytearray = field(default_factory=bytearray)
+
+
 class PendingQueries:
     """Asks each query until there is an answer: again at each member that the client connects to.
 
@@ -330,17 +349,18 @@ class PendingQueries:
         self._send = send
         self._is_connected = False
         self._numbers = count()
-        self._pending: dict[int, tuple[bytes, asyncio.Future[bytes]]] = {}
+        self._pending: dict[int, _PendingQuery] = {}
 
-    async def ask(self, query: Any, *, wait: bool) -> Any:
+    async def ask(self, query: Any, *, wait: bool, on_page: Callable[[], None] = lambda: None) -> Any:
         """Return the answer. See `Ask`.
 
+        :param on_page: called when a part of a large answer has come
         :raises NoLeader: the member has found no leader for a while
         """
         number = next(self._numbers)
         message = encode(Ask(number, encode(query), wait))
-        answered: asyncio.Future[bytes] = asyncio.get_running_loop().create_future()
-        self._pending[number] = (message, answered)
+        answered = asyncio.get_running_loop().create_future()
+        self._pending[number] = _PendingQuery(message, answered, on_page)
         if self._is_connected:
             self._send(message)
         try:
@@ -359,26 +379,37 @@ class PendingQueries:
 
     def fail_all(self, error: Callable[[], errors.RaftError]) -> None:
         """End all queries."""
-        for _, answered in self._pending.values():
-            if not answered.done():
-                answered.set_exception(error())
+        for pending in self._pending.values():
+            if not pending.answered.done():
+                pending.answered.set_exception(error())
 
     def on_welcome(self) -> None:
         """A member is connected: ask it everything."""
         self._is_connected = True
-        for message, _ in self._pending.values():
-            self._send(message)
+        for pending in self._pending.values():
+            pending.pages = bytearray()  # This member answers at another revision.
+            self._send(pending.message)
 
     def on_answer(self, answer: Answered | Refused) -> None:
         """Take an answer."""
-        _, answered = self._pending.get(answer.number, (b"", None))
-        if answered is None or answered.done():
+        pending = self._pending.get(answer.number)
+        if pending is None or pending.answered.done():
             return
         if isinstance(answer, Answered):
-            answered.set_result(answer.answer)
+            pending.answered.set_result(answer.answer)
         else:
             error = _ERRORS.get(answer.error, errors.RaftError)
-            answered.set_exception(error(answer.message))
+            pending.answered.set_exception(error(answer.message))
+
+    def on_page(self, page: Page) -> None:
+        """Take a part of an answer."""
+        self._send(encode(NextPage()))
+        pending = self._pending.get(page.number)
+        if pending is not None and not pending.answered.done():
+            pending.pages += page.data
+            pending.on_page()
+            if page.is_last:
+                pending.answered.set_result(bytes(pending.pages))
 
 
 _decode_number: Final = MsgpackDecoder(int).decode

@@ -10,7 +10,7 @@ from wraft.core import MsgpackDecoder
 from wraft.node.client.reconnection import Connector
 from wraft.node.errors import DataDirectoryRefused, ExitCode, RequestFailed
 from wraft.node.service.control_socket import MAX_REQUEST_BYTES, NotRunning
-from wraft.node.service.messages import Answered, Call, Refused, decode_from_member, encode
+from wraft.node.service.messages import Answered, Call, NextPage, Page, Refused, decode_from_member, encode
 from wraft.node.service.requests import GetState, GetStatus, Request
 
 T = TypeVar("T")
@@ -67,12 +67,19 @@ class CommandConnection:
             raise RequestFailed(ExitCode.FAILED, "TooLarge", "the request is too large")
         if not self._link.send(message):
             raise _no_response(request, "the connection has ended")
+        pages = bytearray()
         with suppress(TimeoutError):
-            async with asyncio.timeout(getattr(request, "timeout", 0.0) + _EXTRA_TIMEOUT):
+            async with asyncio.timeout(getattr(request, "timeout", 0.0) + _EXTRA_TIMEOUT) as limit:
                 while isinstance(data := await self._received.get(), bytes):
                     match decode_from_member(data):
                         case Answered(_, answer):
                             return MsgpackDecoder(kind).decode(answer)
+                        case Page(_, part, is_last):
+                            self._link.send(encode(NextPage()))
+                            pages += part
+                            if is_last:
+                                return MsgpackDecoder(kind).decode(bytes(pages))
+                            limit.reschedule(asyncio.get_running_loop().time() + _EXTRA_TIMEOUT)
                         case Refused(_, error, text, exit_code):
                             raise RequestFailed(exit_code, error, text)
                 raise _no_response(request, str(data))

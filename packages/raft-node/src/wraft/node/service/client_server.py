@@ -14,7 +14,7 @@ from wraft.core import MsgpackDecoder, Node, Overloaded, RaftError, StateFailed,
 from wraft.core.clients import EXPIRED, Answer, ClientPort, Outcome, RequestId
 from wraft.node.errors import ExitCode, NodeError, RequestFailed, exit_code_of, name_of_error
 from wraft.node.service.messages import (
-    MAX_MESSAGE,
+    PAGE_BYTES,
     Answered,
     Answers,
     Applied,
@@ -25,6 +25,8 @@ from wraft.node.service.messages import (
     Hello,
     LeaderChanged,
     Link,
+    NextPage,
+    Page,
     Propose,
     Refused,
     Rejected,
@@ -77,14 +79,9 @@ class ClientServer:
             if isinstance(transport, ServingTransport):
                 transport.serve_clients(self.serve)
 
-    def serve(self, link: Link, *, is_local: bool = False) -> ServedClient:
-        """Serve a client that has connected. Before `start`, only commands are served.
-
-        :param is_local: the link is the Unix socket, which takes results of any size
-        """
-        served = ServedClient(
-            self._node, link, self.handle, self._served.discard, is_local=is_local
-        )
+    def serve(self, link: Link) -> ServedClient:
+        """Serve a client that has connected. Before `start`, only commands are served."""
+        served = ServedClient(self._node, link, self.handle, self._served.discard)
         self._served.add(served)
         return served
 
@@ -113,18 +110,17 @@ class ServedClient:
         link: Link,
         handle: Callable[[Request], Awaitable[object]],
         forget: Callable[[ServedClient], None],
-        *,
-        is_local: bool,
     ) -> None:
         self._node = node
         self._link = link
         self._handle_request = handle
-        self._is_local = is_local
         self._is_closing = False
         self._forget = forget
         self._port: ClientPort | None = None
         self._connection: NodeConnection | None = None
         self._queries: dict[int, asyncio.Task[None]] = {}
+        self._paging = asyncio.Lock()
+        self._page_received = asyncio.Event()
 
     @property
     def is_client(self) -> bool:
@@ -187,6 +183,8 @@ class ServedClient:
                 task = self._queries.get(number)
                 if task is not None:
                     task.cancel()
+            case NextPage():
+                self._page_received.set()
             case other:
                 self.close(f"an unexpected {type(other).__name__}")
 
@@ -201,17 +199,9 @@ class ServedClient:
     async def _respond(self, number: int, request: bytes) -> None:
         try:
             result = await self._handle_request(_read_request(request))
-            message = encode(Answered(number, encode(result)))
-            if len(message) > MAX_MESSAGE and not self._is_local:
-                raise RequestFailed(
-                    ExitCode.FAILED,
-                    "TooLarge",
-                    f"the response has {len(message)} bytes, and a connection over the network "
-                    f"takes {MAX_MESSAGE}: use the member's data directory on its machine",
-                )
+            await self._send_answer(number, result)
         except (RaftError, NodeError, TypeError, ValueError) as error:
-            message = encode(_refuse(number, error))
-        await self._send_answer(message)
+            await self._send_when_possible(_refuse(number, error))
         if self._is_closing:
             self.close("this member stops")
 
@@ -219,17 +209,30 @@ class ServedClient:
         try:
             query: Any = _decode_query(ask.query)
             answer = await (connection.wait(query) if ask.wait else connection.query(query))
-            message = encode(Answered(ask.number, encode(answer)))
-            if len(message) > MAX_MESSAGE:
-                raise ValueError(f"the answer has {len(message)} bytes: ask for fewer keys")
+            await self._send_answer(ask.number, answer)
         except (Stopped, StateFailed) as error:
             self.close(str(error))  # Another member can answer.
-            return
         except (RaftError, ValueError) as error:  # ValueError: also an unknown query
-            message = encode(_refuse(ask.number, error))
-        await self._send_answer(message)
+            await self._send_when_possible(_refuse(ask.number, error))
 
-    async def _send_answer(self, message: bytes) -> None:
+    async def _send_answer(self, number: int, answer: object) -> None:
+        """Send an answer, which must never change. Large ones go in pages, one after the other."""
+        data = encode(answer)
+        if len(data) <= PAGE_BYTES:
+            await self._send_when_possible(Answered(number, data))
+            return
+        if self._paging.locked():
+            data = b""  # Many may wait. Unlike these bytes, they share the values of the state.
+        async with self._paging:
+            data = data or encode(answer)
+            for start in range(0, len(data), PAGE_BYTES):
+                end = start + PAGE_BYTES
+                self._page_received.clear()
+                await self._send_when_possible(Page(number, data[start:end], end >= len(data)))
+                await self._page_received.wait()
+
+    async def _send_when_possible(self, answer: Answered | Page | Refused) -> None:
+        message = encode(answer)
         while not self._link.send(message):  # noqa: ASYNC110 - nothing reports it
             await asyncio.sleep(_SECONDS_UNTIL_SENT_AGAIN)
 

@@ -162,7 +162,7 @@ class ControlServer:
 
     def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         link = LocalLink(reader, writer)
-        served = self._clients.serve(link, is_local=True)
+        served = self._clients.serve(link)
         task = asyncio.create_task(link.receive(served.on_message, MAX_REQUEST_BYTES))
         self._served[task] = served
         task.add_done_callback(lambda _: self._served.pop(task).close("the connection has ended"))

@@ -57,7 +57,11 @@ class Call(msgspec.Struct, frozen=True, array_like=True, tag=5):
     request: bytes
 
 
-FromClient: TypeAlias = Hello | Propose | Ask | Forget | Call
+class NextPage(msgspec.Struct, frozen=True, array_like=True, tag=20):
+    """The client has received a `Page`."""
+
+
+FromClient: TypeAlias = Hello | Propose | Ask | Forget | Call | NextPage
 
 # --- from the member ------------------------------------------------------------------------------
 
@@ -104,6 +108,17 @@ class Answered(msgspec.Struct, frozen=True, array_like=True, tag=6):
     answer: bytes
 
 
+class Page(msgspec.Struct, frozen=True, array_like=True, tag=20):
+    """A part of an `Answered.answer` above `PAGE_BYTES`. The next one waits for `NextPage`.
+
+    All pages are of one answer, so of one revision. After a lost connection the client asks again.
+    """
+
+    number: int
+    data: bytes
+    is_last: bool
+
+
 class Refused(msgspec.Struct, frozen=True, array_like=True, tag=7):
     """A query has no answer, or a request has failed."""
 
@@ -121,15 +136,15 @@ class Rejected(msgspec.Struct, frozen=True, array_like=True, tag=8):
 
 
 FromMember: TypeAlias = (
-    Welcome | LeaderChanged | Applied | Answers | SnapshotInstalled | Answered | Refused | Rejected
+    Welcome | LeaderChanged | Applied | Answers | SnapshotInstalled | Answered | Page | Refused | Rejected
 )
 
 encode: Final = msgspec.msgpack.Encoder().encode
 decode_from_client: Final = MsgpackDecoder(FromClient).decode
 decode_from_member: Final = MsgpackDecoder(FromMember).decode
 
-MAX_MESSAGE: Final = 4 * 2**20 - 1024
-"""Bytes of the largest answer. `LinkSettings.max_payload` allows a little more."""
+PAGE_BYTES: Final = 256 * 1024
+"""A page leaves room for other messages within `LinkSettings.send_limit`."""
 
 
 class Link(Protocol):
