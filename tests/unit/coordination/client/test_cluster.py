@@ -34,6 +34,7 @@ async def test_a_key_has_a_value_and_a_revision() -> None:
             await cluster.delete("colour", revision=99)
         assert await cluster.delete("colour")
         assert not await cluster.delete("colour")
+        assert not await cluster.delete("colour", revision=0), "the condition is true"
 
 
 async def test_a_transaction_moves_a_value() -> None:

@@ -3,14 +3,20 @@
 from __future__ import annotations
 
 import asyncio
+from typing import TypeVar
 
 import pytest
 
 from tests.unit.coordination.client.members import alone, member, three
 from tests.unit.core.cluster import eventually
-from wraft.coordination import BlockingCluster, Delete, Put
+from wraft.coordination import BlockingCluster, Cluster, Delete, Mirror, MirrorStopped, Put
 from wraft.coordination.client import watches
+from wraft.coordination.client.connection import NodeConnection
 from wraft.coordination.state import store
+from wraft.coordination.state.queries import Query
+from wraft.core import StateFailed
+
+T = TypeVar("T")
 
 
 async def test_it_follows_the_keys_with_its_prefix() -> None:
@@ -44,11 +50,62 @@ async def test_it_goes_on_when_there_is_a_majority_again(monkeypatch: pytest.Mon
             await eventually(lambda: copy["a"] == "20")
 
 
-async def test_it_ends_with_its_member() -> None:
+def problem_of(copy: Mirror) -> Exception | None:
+    try:
+        copy.get("a")
+    except MirrorStopped as error:
+        return error
+    return None
+
+
+async def test_when_its_member_has_stopped_reads_say_so() -> None:
     async with alone() as cluster:
         copy = cluster.mirror()
         await copy.acquire()
+    await eventually(lambda: "has stopped" in str(problem_of(copy)))
     await copy.__aexit__(None, None, None)
+
+
+class Failing(NodeConnection):
+    error: Exception | None = None
+
+    async def query(self, query: Query[T], /) -> T:
+        return self._unless_failing(await super().query(query))
+
+    async def wait(self, query: Query[T | None], /) -> T:
+        return self._unless_failing(await super().wait(query))
+
+    def _unless_failing(self, answer: T) -> T:
+        if self.error is not None:
+            raise self.error
+        return answer
+
+
+@pytest.mark.parametrize("error", [StateFailed("out of date"), ValueError("out of date")])
+async def test_reads_fail_as_long_as_it_cannot_follow(
+    error: Exception, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(watches, "_RETRY_DELAY", 0.01)
+    async with member() as node:
+        connection = Failing(node, None)
+        async with Cluster(connection).mirror() as copy:
+            connection.error = error
+            await Cluster(node).put("a", "1")
+            await eventually(lambda: "out of date" in str(problem_of(copy)))
+            connection.error = None
+            await eventually(lambda: problem_of(copy) is None)
+            assert copy == {"a": "1"}
+
+
+async def test_a_loop_over_it_sees_one_revision() -> None:
+    async with alone() as cluster:
+        await cluster.transaction(Put("a", "1"), Put("b", "1"))
+        async with cluster.mirror() as copy:
+            items = iter(copy.items())
+            assert next(items) == ("a", "1")
+            await cluster.delete("b")
+            await eventually(lambda: "b" not in copy)
+            assert next(items) == ("b", "1")
 
 
 async def test_threads_can_read_it() -> None:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from random import Random
+
 import pytest
 
 from tests.unit.coordination.state.rules import State
@@ -94,10 +96,37 @@ def test_the_history_is_limited_and_says_so(
     assert state.store.characters == sum(len(one.key) + len(one.value or "") for one in history)
     compacted = state.store.compacted
     assert history[0].revision == compacted + 1, "no transaction was cut"
-    assert GetChanges("", compacted - 1).answer(state) == Changes((), compacted, compacted=True)
+    gap = f"the changes after revision {compacted - 1} are gone"
+    assert GetChanges("", compacted - 1).answer(state) == Changes((), state.revision, gap)
     complete = GetChanges("", compacted).answer(state)
     assert complete is not None
     assert complete.events == tuple(history)
+
+
+@pytest.mark.parametrize("limit", [1, 3, 1000])
+def test_a_watch_gets_all_its_changes_or_is_told(
+    limit: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(store, "MAX_EVENTS", 6)
+    monkeypatch.setattr(store, "MAX_DROPPED", limit)
+    rng, state = Random(limit), State()
+    changes: list[Entry] = []
+
+    def text() -> str:
+        return "".join(rng.choices("ab/", k=rng.randint(0, 3)))
+
+    for _ in range(300):
+        keys = [text() for _ in range(rng.choice([1, 1, 5]))]
+        revision = state.do(Transaction(tuple(Put(key, "") for key in keys)))
+        changes += [Entry(key, "", revision) for key in keys]
+        assert len(state.store.dropped) <= limit
+        prefix, after = text(), revision - rng.randint(0, 8)
+        wanted = [one for one in changes if one.revision > after and one.key.startswith(prefix)]
+        answer = GetChanges(prefix, after).answer(state) or Changes((), revision)
+        if answer.gap:
+            assert wanted or limit < 1000, "with room for all keys, other keys never end a watch"
+        else:
+            assert list(answer.events) == wanted
 
 
 def test_other_changes_are_not_in_the_history() -> None:

@@ -18,6 +18,8 @@ class LeaseLost(CoordinationError):
 class LockLost(LeaseLost):
     """The lock was lost before the end of the block: others may have it.
 
+    For an item of a queue also: the cluster has not confirmed that the item is removed.
+
     :param claim: the `Lock` or `TakenItem` that was lost
     """
 
@@ -27,7 +29,12 @@ class LockLost(LeaseLost):
 
 
 class Compacted(CoordinationError):
-    """The history no longer has all changes after the revision at which a watch should start.
+    """A watch cannot go on without a gap. The message says why.
 
-    Read the keys again with `Cluster.entries`, and start a watch after its revision.
+    The cluster keeps only the latest changes, or it has continued from a backup. Read the keys
+    again with `Cluster.entries`, and start a watch after its revision.
     """
+
+
+class MirrorStopped(CoordinationError):
+    """A mirror cannot follow the changes, so its values may be wrong. The message says why."""

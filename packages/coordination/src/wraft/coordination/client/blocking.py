@@ -48,25 +48,26 @@ class BlockingBlock(Generic[B]):
         self._block = block
         self._connection = connection
         self._timeout = timeout
-        self._is_interrupted = False
 
     def __enter__(self) -> B:
         """Wait for it.
 
         :raises TimeoutError: it did not come in time
         """
+        interruptions: list[KeyboardInterrupt] = []
+
+        async def acquire() -> None:
+            async with asyncio.timeout(self._timeout):
+                await self._block.acquire()
+            if interruptions:  # As a failure: an item is not done.
+                await self._block.__aexit__(KeyboardInterrupt, interruptions[0], None)
+
         try:
-            self._connection.call(self._acquire)
-        except KeyboardInterrupt:  # The call goes on in the thread of the member.
-            self._is_interrupted = True
+            self._connection.call(acquire)
+        except KeyboardInterrupt as error:  # The call goes on in the thread of the member.
+            interruptions.append(error)
             raise
         return self._block
-
-    async def _acquire(self) -> None:
-        async with asyncio.timeout(self._timeout):
-            await self._block.acquire()
-        if self._is_interrupted:
-            await self._block.__aexit__(None, None, None)
 
     def __exit__(
         self,
@@ -132,10 +133,8 @@ class BlockingCluster:
 
     def watch(self, prefix: str = "", *, after: int | None = None) -> Iterator[Entry]:
         """See `Cluster.watch`. The thread waits for each change."""
-        events = self._cluster.watch(prefix, after=after)
-
-        while True:
-            yield self._connection.call(events.__anext__)
+        # Not a generator: after an exception it would end, and so would a loop, without one.
+        return iter(self._cluster.watch(prefix, after=after).wait_in_thread, None)
 
     def mirror(self, prefix: str = "") -> BlockingBlock[Mirror]:
         """See `Cluster.mirror`: `with cluster.mirror("settings/") as settings`."""

@@ -80,8 +80,8 @@ class Claim(ABC, Generic[T]):
                 self._lease, self._number = lease, number
                 return answer
 
-    async def _release(self, *, done: bool = True) -> None:
-        """Give it back.
+    async def _release(self, *, done: bool = True) -> bool:
+        """Give it back. Return whether the cluster has confirmed that.
 
         :raises LockLost: it was lost before
         """
@@ -91,8 +91,10 @@ class Claim(ABC, Generic[T]):
         lease.remove_user(self)
         was_alive = lease.is_alive
         ended = lease.finish(self._end(lease.number, self._number, done=done))
-        if await asyncio.shield(ended) == LEASE_GONE or not was_alive:
+        is_confirmed = await asyncio.shield(ended)
+        if is_confirmed is False or not was_alive:
             raise self._lost()
+        return bool(is_confirmed)
 
     def _lost(self) -> LockLost:
         return LockLost(
@@ -155,7 +157,7 @@ class Lock(Claim[int]):
         return self.token
 
     async def release(self) -> None:
-        """Give the lock back.
+        """Give the lock back. If no majority is reached, others get it when its lease ends.
 
         :raises LockLost: another program may have had it meanwhile
         """
@@ -195,9 +197,19 @@ class TakenItem(Claim[Item]):
     async def release(self, *, done: bool = True) -> None:
         """Remove the item, or put it back if it is not done.
 
-        :raises LockLost: another program may have taken it meanwhile
+        :raises LockLost: another program may have taken it meanwhile, or may get it again
         """
         await self._release(done=done)
+
+    async def _release(self, *, done: bool = True) -> bool:
+        is_confirmed = await super()._release(done=done)
+        if done and not is_confirmed:
+            raise LockLost(
+                "the cluster has not confirmed the removal of this item while its lease lasted: "
+                "it may be delivered again",
+                self,
+            )
+        return is_confirmed
 
     async def __aenter__(self) -> Self:
         """Wait for an item."""
@@ -220,7 +232,8 @@ class Queue:
     An item is removed when the worker's block ends. It returns to its place if the block raises an
     exception, or if the program stops or is paused for longer than its lease. So an item is done at
     least once, and in rare cases twice: a worker can die, or continue after a pause, when it has
-    done its work.
+    done its work. An item whose block ends without an error is never delivered again. If no
+    majority confirms its removal, the block raises `LockLost`.
     """
 
     def __init__(self, shared: SharedLease, name: str) -> None:

@@ -10,7 +10,7 @@ from wraft.coordination.client.connection import MemberConnection, connect
 from wraft.coordination.client.leases import Lease, SharedLease
 from wraft.coordination.client.watches import Mirror, Watch
 from wraft.coordination.errors import Conflict, LockLost
-from wraft.coordination.state.commands import CONFLICT, Add, Delete, Operation, Put, Transaction
+from wraft.coordination.state.commands import CONFLICT, Add, Check, Delete, Operation, Put, Transaction
 from wraft.coordination.state.queries import Entries, GetEntries, GetEntry, GetHolders, Holder
 from wraft.coordination.state.store import Entry
 from wraft.core import NoLeader, OutcomeUnknown
@@ -77,6 +77,9 @@ class Cluster:
         :param revision: only if the key still has this revision
         :raises Conflict: it has another revision
         """
+        if revision == 0:  # The result of `Delete` would not say whether the condition was true.
+            await self.transaction(Check(key, 0))
+            return False
         deleted = await self._connection.propose(Delete(key, revision)) != CONFLICT
         return deleted if revision is None else bool(_require(deleted))
 
@@ -93,18 +96,21 @@ class Cluster:
     async def add(self, key: str, amount: int = 1) -> int:
         """Add to the whole number in a key, 0 if it does not exist. Return the sum.
 
-        :raises CommandFailed: the value is no whole number
+        :raises CommandFailed: the value is no whole number, or the sum is not within -2**63 and
+            2**64 - 1. Nothing was changed
         """
         return await self._connection.propose(Add(key, amount))
 
     def watch(self, prefix: str = "", *, after: int | None = None) -> Watch:
         """Follow the changes of keys that begin with `prefix`: `async for change in watch`.
 
-        They come in order and without gaps. A deleted key has the value None.
+        Each comes once and in order, also if the program changes to another member. A deleted key
+        has the value None. The cluster keeps about 5,000 to 10,000 changes, or fewer large ones.
+        A watch that is further behind raises `Compacted`, unless the changes that are gone were
+        of other keys. Of very many keys the cluster remembers only how they begin.
 
         :param after: start after this revision, for example that of `entries`. The default is now,
-            when the loop begins. `Compacted` is raised if the cluster no longer has all changes
-            since then
+            when the loop begins
         """
         return Watch(self._connection, prefix, after)
 

@@ -4,17 +4,21 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Coroutine
-from typing import TYPE_CHECKING, Any, Protocol, TypeVar, runtime_checkable
+from contextlib import suppress
+from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar, cast, runtime_checkable
 
 from wraft.coordination.named_states import NamedNode
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.coordination import Coordination
-from wraft.coordination.state.queries import GetChanges, Query
-from wraft.core import RaftError, StateFailed, Stopped
+from wraft.coordination.state.queries import Changes, GetChanges, GetRevision, Query
+from wraft.core import NoLeader, RaftError, StateFailed, Stopped
 
 if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
     from wraft.core import Node, Status
 T = TypeVar("T")
+
+PROGRESS_INTERVAL: Final = 1000
+"""After so many revisions without a change for it, a watch is told how far it has come."""
 
 
 @runtime_checkable
@@ -94,6 +98,20 @@ class NodeConnection:
 
     async def wait(self, query: Query[T | None], /) -> T:
         """See `MemberConnection`."""
+        if isinstance(query, GetChanges):
+            return cast("T", await self._wait_for_changes(query))
+        return await self._wait(query)
+
+    async def _wait_for_changes(self, query: GetChanges) -> Changes:
+        while self._state.revision < query.after:  # This member is behind, or the watch is wrong.
+            with suppress(NoLeader):
+                revision = await self.query(GetRevision())
+                if revision < query.after:
+                    gap = f"this cluster has not reached revision {query.after}, only {revision}"
+                    return Changes((), revision, gap)
+        return await self._wait(_ChangesOrProgress(query))
+
+    async def _wait(self, query: Query[T | None]) -> T:
         while (answer := query.answer(self._state)) is None:
             if problem := _problem_of(self._node.status()):
                 raise problem
@@ -107,7 +125,7 @@ class NodeConnection:
             try:
                 await changed
             finally:
-                query = self._waiting.pop(changed)
+                del self._waiting[changed]
                 if not self._waiting:
                     for stop in self._stop_observing:
                         stop()
@@ -120,18 +138,32 @@ class NodeConnection:
     def _on_state(self) -> None:
         state = self._state
         for changed, query in self._waiting.items():
-            if changed.done():
-                continue
-            if query.answer(state) is not None:
+            if not changed.done() and query.answer(state) is not None:
                 changed.set_result(None)
-            elif isinstance(query, GetChanges):  # Do not look at the same changes again.
-                self._waiting[changed] = GetChanges(query.prefix, state.revision)
 
     def _on_status(self, status: Status) -> None:
         for changed in self._waiting:
             problem = _problem_of(status)
             if problem is not None and not changed.done():
                 changed.set_exception(problem)
+
+
+class _ChangesOrProgress:
+    """A `GetChanges` that looks at each change once, and is also answered without events.
+
+    So an idle watch knows a recent revision when it has to ask another member.
+    """
+
+    def __init__(self, query: GetChanges) -> None:
+        self._query = query
+        self._progress_at = query.after + PROGRESS_INTERVAL
+
+    def answer(self, state: Coordination, /) -> Changes | None:
+        changes = self._query.answer(state)
+        if changes is not None:
+            return changes
+        self._query = GetChanges(self._query.prefix, max(self._query.after, state.revision))
+        return Changes((), state.revision) if state.revision >= self._progress_at else None
 
 
 def _problem_of(status: Status) -> RaftError | None:

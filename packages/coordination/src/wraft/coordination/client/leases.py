@@ -15,7 +15,7 @@ from typing import Any, Final, Self, TypeVar
 from wraft.coordination.client.connection import MemberConnection
 from wraft.coordination.errors import LeaseLost
 from wraft.coordination.state.commands import LEASE_GONE, Finish, Grant, Release, Renew, Revoke
-from wraft.core import RaftError, Stopped
+from wraft.core import NoLeader, RaftError, Stopped
 
 
 class Lease:
@@ -49,7 +49,7 @@ class Lease:
         self._lease.add_user(self, self._block.cancel)
 
     async def release(self) -> None:
-        """Delete the keys.
+        """Delete the keys. If no majority is reached, they are deleted when the lease ends.
 
         :raises LeaseLost: they were deleted before
         """
@@ -58,7 +58,7 @@ class Lease:
             lease.remove_user(self)
             was_alive = lease.is_alive
             ended = lease.finish(Revoke(lease.number))
-            if await asyncio.shield(ended) == LEASE_GONE or not was_alive:
+            if await asyncio.shield(ended) is False or not was_alive:
                 raise LeaseLost("the lease was not renewed in time: its keys were deleted")
 
     async def __aenter__(self) -> Self:
@@ -131,20 +131,29 @@ class RenewedLease:
         for on_lost in users.values():
             on_lost()
 
-    def finish(self, command: Release | Finish | Revoke) -> asyncio.Task[int | None]:
+    def finish(self, command: Release | Finish | Revoke) -> asyncio.Task[bool | None]:
         """Propose a command that gives something back, in a task that goes on by itself.
 
-        Without a leader it waits until there is one. It returns None if the lease ends before that.
+        Without a leader it waits until there is one, or the lease ends. The task returns True: it
+        was given back; False: the cluster had ended the lease before its time; None: the lease has
+        ended or will end, perhaps before the command.
         """
         return self._start(self._repeat(command))
 
-    async def _repeat(self, command: Release | Finish | Revoke) -> int | None:
+    async def _repeat(self, command: Release | Finish | Revoke) -> bool | None:
+        may_be_applied = False
         while self.is_alive:
             try:
-                return await self._connection.propose(command)
+                if await self._connection.propose(command):
+                    return True
+                if not may_be_applied:
+                    return False if self._clock() < self._end else None
+                # If the lease still exists, only an earlier attempt can have ended the claim.
+                return await self._connection.propose(Renew(self.number)) != LEASE_GONE or None
             except Stopped:
                 break
-            except RaftError:
+            except RaftError as error:
+                may_be_applied = may_be_applied or not isinstance(error, NoLeader)
                 await asyncio.sleep(self._ttl / 10)
         return None
 
@@ -163,7 +172,7 @@ class RenewedLease:
                             break
                     except Stopped:
                         break
-                    except RaftError:
+                    except Exception:  # noqa: BLE001 - the users must learn it if the lease ends
                         pause = self._ttl / 10
                         continue
                     pause = self._ttl / _RENEWALS

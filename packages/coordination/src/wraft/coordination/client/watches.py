@@ -3,22 +3,23 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from collections import deque
-from collections.abc import Iterator, Mapping
+from collections.abc import ItemsView, Iterator, Mapping, ValuesView
 from types import TracebackType
 from typing import Final, Self
 
 from wraft.coordination.client.connection import MemberConnection
-from wraft.coordination.errors import Compacted
+from wraft.coordination.errors import Compacted, MirrorStopped
 from wraft.coordination.state.queries import GetChanges, GetEntries, GetRevision
 from wraft.coordination.state.store import Entry
-from wraft.core import RaftError, Stopped
+from wraft.core import RaftError, StateFailed, Stopped
 
 
 class Watch:
-    """Each change of keys with a prefix, in order and without gaps: `async for change in watch`.
+    """Each change of keys with a prefix, once and in order: `async for change in watch`.
 
-    A deleted key has the value None.
+    A deleted key has the value None. After a cancellation or `NoLeader` it goes on where it was.
     """
 
     def __init__(self, connection: MemberConnection, prefix: str, after: int | None) -> None:
@@ -26,6 +27,7 @@ class Watch:
         self._prefix = prefix
         self._after = after
         self._events: deque[Entry] = deque()
+        self._asking = asyncio.Lock()
 
     def __aiter__(self) -> Self:
         """Return the watch."""
@@ -36,18 +38,31 @@ class Watch:
 
         :raises Compacted: the cluster no longer has all changes since the last one
         """
-        if self._after is None:
-            self._after = await self._connection.query(GetRevision())
-        while not self._events:
-            changes = await self._connection.wait(GetChanges(self._prefix, self._after))
-            if changes.compacted:
-                raise Compacted(
-                    f"the changes after revision {self._after} are gone: read the entries again, "
-                    "and watch after their revision"
-                )
-            self._events.extend(changes.events)
-            self._after = changes.revision
+        await self._receive()
         return self._events.popleft()
+
+    def wait_in_thread(self) -> Entry:
+        """Wait for the next change in another thread. If that is interrupted, none is lost."""
+        while True:
+            try:
+                return self._events.popleft()
+            except IndexError:
+                pass
+            self._connection.call(self._receive)
+
+    async def _receive(self) -> None:
+        """Wait until there are events."""
+        async with self._asking:
+            if self._after is None:
+                self._after = await self._connection.query(GetRevision())
+            while not self._events:
+                changes = await self._connection.wait(GetChanges(self._prefix, self._after))
+                if changes.gap:
+                    raise Compacted(
+                        f"{changes.gap}: read the entries again, and watch after their revision"
+                    )
+                self._events.extend(changes.events)
+                self._after = changes.revision
 
 
 _RETRY_DELAY: Final = 1.0
@@ -56,9 +71,13 @@ _RETRY_DELAY: Final = 1.0
 class Mirror(Mapping[str, str]):
     """Follows all changes of keys: `async with cluster.mirror("settings/") as settings`.
 
-    It maps the keys with a prefix to their values. Reads never wait or fail, also in other threads.
-    They may be a little old: while this program reaches no working member, nothing changes here.
-    What one transaction has changed appears at once. To write, use the calls of the cluster.
+    It maps the keys with a prefix to their values. Reads never wait, also in other threads. The
+    values may be old: while this program reaches no majority, nothing changes here. They never
+    return to an earlier revision. What one transaction has changed appears at once. After a restore
+    of the cluster, the mirror reads all keys again. To write, use the calls of the cluster.
+
+    Reads raise `MirrorStopped` if waiting does not help: the member has stopped or cannot apply the
+    log, the client is closed, or this process was forked from the one that has the mirror.
     """
 
     def __init__(self, connection: MemberConnection, prefix: str) -> None:
@@ -66,21 +85,40 @@ class Mirror(Mapping[str, str]):
         self._prefix = prefix
         self._values: dict[str, str] = {}
         self._following: asyncio.Task[None] | None = None
+        self._process = 0
+        self._problem = "it has not started: use it in a `with` block"
 
     def __getitem__(self, key: str) -> str:
         """Return a value."""
-        return self._values[key]
+        return self._current()[key]
 
     def __iter__(self) -> Iterator[str]:
         """Iterate over the keys that exist now."""
-        return iter(self._values)
+        return iter(self._current())
 
     def __len__(self) -> int:
         """Return the number of keys."""
-        return len(self._values)
+        return len(self._current())
+
+    def items(self) -> ItemsView[str, str]:
+        """Return the keys and values as they are now. Later changes do not appear in them."""
+        return self._current().items()
+
+    def values(self) -> ValuesView[str]:
+        """Return the values as they are now."""
+        return self._current().values()
+
+    def _current(self) -> dict[str, str]:
+        problem = self._problem
+        if not problem and os.getpid() != self._process:
+            problem = "it runs in the process that this one was forked from: make one here"
+        if problem:
+            raise MirrorStopped(f"the mirror of {self._prefix!r} follows no changes: {problem}")
+        return self._values
 
     async def acquire(self) -> None:
         """Read all keys, and follow their changes. Raises what `Cluster.entries` raises."""
+        self._process = os.getpid()
         revision = await self._read()
         self._following = asyncio.create_task(self._follow(revision))
 
@@ -95,29 +133,41 @@ class Mirror(Mapping[str, str]):
         error: BaseException | None,
         trace: TracebackType | None,
     ) -> None:
-        """Follow the changes no longer."""
-        if self._following is not None:
-            self._following.cancel()
-            await asyncio.wait([self._following])
+        """Follow the changes no longer. The last values stay."""
+        following, self._following = self._following, None
+        if following is not None:
+            following.cancel()
+            await asyncio.wait([following])
 
     async def _read(self) -> int:
         found = await self._connection.query(GetEntries(self._prefix))
         self._values = _changed({}, found.entries)
+        self._problem = ""
         return found.revision
 
     async def _follow(self, revision: int) -> None:
-        while True:
-            try:
-                changes = await self._connection.wait(GetChanges(self._prefix, revision))
-                if changes.compacted:
-                    revision = await self._read()
+        must_read = False
+        try:
+            while True:
+                try:
+                    if must_read:
+                        revision = await self._read()
+                    changes = await self._connection.wait(GetChanges(self._prefix, revision))
+                except Stopped as error:
+                    self._problem = str(error)
+                    return
+                except Exception as error:  # noqa: BLE001 - reads raise it
+                    if isinstance(error, StateFailed) or not isinstance(error, RaftError):
+                        self._problem = f"{type(error).__name__}: {error}"
+                    must_read = True
+                    await asyncio.sleep(_RETRY_DELAY)
                 else:
-                    self._values = _changed(self._values, changes.events)
-                    revision = changes.revision
-            except Stopped:
-                return
-            except RaftError:  # There is no leader, or this member cannot apply an entry.
-                await asyncio.sleep(_RETRY_DELAY)
+                    must_read, revision = bool(changes.gap), changes.revision
+                    if changes.events:
+                        self._values = _changed(self._values, changes.events)
+        finally:
+            if self._following is not None and not self._problem:
+                self._problem = "its event loop has ended"
 
 
 def _changed(values: dict[str, str], changes: tuple[Entry, ...]) -> dict[str, str]:

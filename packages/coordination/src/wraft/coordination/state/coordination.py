@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Mapping
 from typing import Any, Final
 
@@ -34,6 +35,9 @@ from wraft.coordination.state.queues import Item, Queues, Taker
 from wraft.coordination.state.store import Store
 from wraft.core import MsgpackDecoder
 
+_WHOLE_NUMBER: Final = re.compile(r"\s*[+-]?[0-9]{1,100}\s*", re.ASCII)
+"""What `int` accepts beyond this depends on the version and the settings of Python."""
+
 
 class Coordination(Struct):
     """A replicated key/value store with leases, locks and queues. Use it through `Cluster`.
@@ -51,7 +55,8 @@ class Coordination(Struct):
     def apply(self, command: Command) -> int:
         """Apply a command. Its own description says what it returns.
 
-        :raises ValueError: a number of the command is invalid, or `Add` finds no number
+        :raises ValueError: a number of the command is invalid, or `Add` has no valid sum. Nothing
+            was changed
         """
         return _HANDLERS[type(command)](self, command)
 
@@ -62,7 +67,7 @@ class Coordination(Struct):
         if (
             command.revision is not None
             and not self.store.has_revision(command.key, command.revision)
-        ) or (command.lease and command.lease not in self.leases.by_number):
+        ) or (command.lease and self.leases.granted(command.lease) is None):
             return CONFLICT
         if command.ttl is not None:
             _require_ttl(command)
@@ -116,7 +121,7 @@ class Coordination(Struct):
         if isinstance(operation, Put):
             if operation.ttl is not None:
                 _require_ttl(operation)
-            if operation.lease and operation.lease not in self.leases.by_number:
+            if operation.lease and self.leases.granted(operation.lease) is None:
                 return False
         return operation.revision is None or self.store.has_revision(
             operation.key, operation.revision
@@ -125,10 +130,12 @@ class Coordination(Struct):
     def add(self, command: Add) -> int:
         """See `Add`."""
         entry = self.store.entries.get(command.key)
-        try:
-            total = command.amount + (0 if entry is None else int(entry.value or ""))
-        except ValueError:
-            raise ValueError(f"the value of {command.key!r} is no whole number") from None
+        value = "0" if entry is None else entry.value or ""
+        if not _WHOLE_NUMBER.fullmatch(value):
+            raise ValueError(f"the value of {command.key!r} is no whole number")
+        total = int(value) + command.amount
+        if not -(2**63) <= total < 2**64:  # MessagePack has no others.
+            raise ValueError(f"the sum {total} is out of range: -2**63 to 2**64 - 1")
         self.revision += 1
         self.store.put(command.key, str(total), self.revision)
         return total
@@ -159,7 +166,7 @@ class Coordination(Struct):
         for key in tuple(lease.keys):
             self._delete(key, self.revision)
         for name in lease.locks:
-            self.locks.end_lease(name, command.lease, self.revision)
+            self.revision = self.locks.end_lease(name, command.lease, self.revision)
         for name in lease.queues:
             self.queues.end_lease(name, command.lease)
         self.leases.by_number.pop(command.lease, None)
@@ -195,7 +202,7 @@ class Coordination(Struct):
             self.revision += 1
             add_claim(lease.locks, name)
             claim = Claim(command.lease, number, command.limit, command.owner)
-            self.locks.add(name, claim, self.revision)
+            self.revision = self.locks.add(name, claim, self.revision)
         return claim.token or -self.revision
 
     def release(self, command: Release) -> int:
@@ -206,7 +213,7 @@ class Coordination(Struct):
             return 0
         self.revision += 1
         remove_claim(self.leases.by_number[command.lease].locks, command.name)
-        self.locks.remove(command.name, claim, self.revision)
+        self.revision = self.locks.remove(command.name, claim, self.revision)
         return 1 if claim.token else 0
 
     def push(self, command: Push) -> int:
@@ -241,7 +248,7 @@ class Coordination(Struct):
         return 0 if taker.item is None else 1
 
     def _lease_for_claim(self, number: int, claim: int) -> Lease | None:
-        lease = self.leases.by_number.get(number)
+        lease = self.leases.granted(number)
         return None if lease is None or claim in lease.refused else lease
 
     def _refuse(self, number: int, claim: int) -> None:
@@ -267,7 +274,9 @@ _decode: Final = MsgpackDecoder(Coordination).decode
 
 
 def _require_ttl(command: Put | Grant) -> None:
-    """:raises ValueError: the duration is not above 0, or not finite"""
+    """:raises ValueError: the duration is not above 0, or not finite, or there is a lease too"""
+    if isinstance(command, Put) and command.lease:
+        raise ValueError("a key can have either a lease or a ttl")
     if command.ttl is None or not 0 < command.ttl < float("inf"):
         raise ValueError(f"ttl is {command.ttl}, but must be above 0 seconds")
 

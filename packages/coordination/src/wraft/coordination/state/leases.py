@@ -45,6 +45,11 @@ class Leases(Struct):
         """Return the timers of all leases. A renewal starts another one."""
         return {(number, lease.renewals): lease.ttl for number, lease in self.by_number.items()}
 
+    def granted(self, number: int) -> Lease | None:
+        """Return a lease that a program can use, or None. That of one key ends without notice."""
+        lease = self.by_number.get(number)
+        return None if lease is None or lease.of_key else lease
+
     def attach(self, key: str, number: int) -> None:
         """Let a key belong to a lease, after `detach`."""
         self.by_number[number].keys[key] = None

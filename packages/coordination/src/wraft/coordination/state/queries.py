@@ -33,8 +33,8 @@ class Changes(Struct, frozen=True, array_like=True):
 
     events: tuple[Entry, ...]
     revision: int
-    compacted: bool = False
-    """Earlier changes are missing."""
+    gap: str = ""
+    """Why changes are missing, if some may be. There are no events then."""
 
 
 class Holder(Struct, frozen=True, array_like=True):
@@ -84,8 +84,8 @@ class GetChanges(Struct, frozen=True, array_like=True, tag="changes"):
     def answer(self, state: Coordination, /) -> Changes | None:
         """Return all changes after the revision `after`, or None if there are none yet."""
         store = state.store
-        if self.after < store.compacted:
-            return Changes((), store.compacted, compacted=True)
+        if store.may_lack_events(self.prefix, self.after):
+            return Changes((), state.revision, f"the changes after revision {self.after} are gone")
         events = store.events(self.prefix, self.after)
         return Changes(events, state.revision) if events else None
 

@@ -11,6 +11,10 @@ class Item(Struct, frozen=True, array_like=True, gc=False):
     number: int
     value: str
 
+    def __bool__(self) -> bool:
+        """The number 0 stands for no item."""
+        return self.number != 0
+
 
 class Taker(Struct, array_like=True, gc=False):
     """A claim to the next item, by a lease."""

@@ -6,6 +6,7 @@ no longer has is compacted.
 
 from __future__ import annotations
 
+from bisect import bisect_right
 from typing import Final
 
 from msgspec import Struct
@@ -16,6 +17,9 @@ MAX_EVENTS: Final = 10_000
 """How many changes the history can have. Half of them are dropped then."""
 MAX_EVENT_CHARACTERS: Final = 4 * 1024 * 1024
 """How many characters their keys and values can have."""
+MAX_DROPPED: Final = 1000
+"""How many beginnings of keys `Store.dropped` can have."""
+_DROPPED_LENGTH: Final = 127
 
 
 class Entry(Struct, frozen=True, array_like=True, gc=False):
@@ -40,6 +44,11 @@ class Store(Struct):
     """The size of the history."""
     compacted: int = 0
     """The revision of the latest change that the history no longer has."""
+    dropped: dict[str, int] = {}
+    """The same for the keys that begin with each text, so that watches of other keys can go on.
+
+    A whole key ends with a zero character here. If there are too many, all are cut shorter.
+    """
 
     def put(self, key: str, value: str, revision: int) -> None:
         """Set a key."""
@@ -54,7 +63,7 @@ class Store(Struct):
         del self.entries[key]
         self.history.append(Entry(key, None, revision))
         self.characters += len(key)
-        if len(self.history) > MAX_EVENTS:
+        if len(self.history) > MAX_EVENTS or self.characters > MAX_EVENT_CHARACTERS:
             self._compact()
 
     def has_revision(self, key: str, revision: int) -> bool:
@@ -72,6 +81,13 @@ class Store(Struct):
                 found.append(entry)
         return tuple(reversed(found))
 
+    def may_lack_events(self, prefix: str, after: int) -> bool:
+        """Whether the history may have dropped a change that `events` would return."""
+        return after < self.compacted and any(
+            revision > after and (start.startswith(prefix) or prefix.startswith(start))
+            for start, revision in self.dropped.items()
+        )
+
     def _compact(self) -> None:
         """Drop the older half of the history, but no part of a transaction."""
         history = self.history
@@ -79,6 +95,19 @@ class Store(Struct):
         self.compacted = history[count - 1].revision
         while count < len(history) and history[count].revision == self.compacted:
             count += 1
+        dropped = self.dropped
         for entry in history[:count]:
+            dropped[entry.key + "\0"] = entry.revision
             self.characters -= len(entry.key) + len(entry.value or "")
         del history[:count]
+        self.dropped = _shortened(dropped)
+
+
+def _shortened(revisions: dict[str, int]) -> dict[str, int]:
+    """Cut all texts to the greatest length at which `MAX_DROPPED` are left at most."""
+    length = bisect_right(
+        range(1, _DROPPED_LENGTH + 1),
+        MAX_DROPPED,
+        key=lambda length: len({text[:length] for text in revisions}),
+    )
+    return {text[:length]: revisions[text] for text in sorted(revisions, key=revisions.__getitem__)}

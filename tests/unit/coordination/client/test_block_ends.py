@@ -1,0 +1,124 @@
+"""The end of a block reports no failure as success, and no success as failure."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+import pytest
+
+from tests.unit.coordination.client.members import member
+from tests.unit.coordination.client.test_blocking import Interrupted
+from tests.unit.coordination.client.test_leases import revoke
+from tests.unit.core.cluster import eventually
+from wraft.coordination import BlockingCluster, Cluster, LeaseLost, LockLost
+from wraft.coordination.client.connection import NodeConnection
+from wraft.coordination.state.commands import Command, Finish, Release, Renew, Revoke
+from wraft.core import Node, NoLeader, OutcomeUnknown, Stopped
+
+
+class Failing(NodeConnection):
+    """While it has an error, all commands end with it."""
+
+    error: Exception | None = None
+
+    async def propose(self, command: Command, /) -> int:
+        if self.error is not None:
+            raise self.error
+        return await super().propose(command)
+
+
+class LosesAnswer(NodeConnection):
+    """The first command that gives something back gets no answer."""
+
+    def __init__(self, node: Node[Any, Any], *, is_applied: bool = True) -> None:
+        super().__init__(node, None)
+        self.node = node
+        self.is_applied = is_applied
+        self.has_lost = False
+
+    async def propose(self, command: Command, /) -> int:
+        if self.has_lost or not isinstance(command, Release | Finish | Revoke):
+            return await super().propose(command)
+        self.has_lost = True
+        await (super().propose(command) if self.is_applied else revoke(self.node))
+        raise OutcomeUnknown("no answer in time")
+
+
+@pytest.mark.parametrize("error", [NoLeader("none"), OutcomeUnknown("none"), Stopped("stopped")])
+async def test_an_item_that_may_not_be_removed_is_an_error(error: Exception) -> None:
+    async with member() as node:
+        connection = Failing(node, None)
+        await Cluster(node).queue("mail").put("a")
+        with pytest.raises(LockLost, match="may be delivered again"):
+            async with Cluster(connection, ttl=0.3).queue("mail").take():
+                connection.error = error
+        assert await Cluster(node).queue("mail").take().acquire() == "a"
+
+
+async def test_a_lock_that_was_held_to_the_end_is_no_error_without_a_majority() -> None:
+    async with member() as node:
+        connection = Failing(node, None)
+        cluster = Cluster(connection)
+        async with cluster.lock("lock"), cluster.lease():
+            connection.error = Stopped("stopped")
+
+
+@pytest.mark.parametrize("kind", ["lock", "lease", "item"])
+async def test_a_lost_answer_is_no_lost_lease(kind: str) -> None:
+    """The command is repeated, and finds nothing to give back."""
+    async with member() as node:
+        connection = LosesAnswer(node)
+        cluster = Cluster(connection, ttl=3.0)
+        await cluster.queue("mail").put("a")
+        blocks: dict[str, Any] = {
+            "lock": cluster.lock("lock"),
+            "lease": cluster.lease(),
+            "item": cluster.queue("mail").take(),
+        }
+        async with blocks[kind]:
+            pass
+        assert connection.has_lost
+
+
+async def test_a_lost_answer_does_not_hide_that_an_item_has_returned() -> None:
+    async with member() as node:
+        queue = Cluster(LosesAnswer(node, is_applied=False), ttl=3.0).queue("mail")
+        await queue.put("a")
+        with pytest.raises(LockLost):
+            async with queue.take():
+                pass
+
+
+async def test_a_worker_whose_lease_ends_while_it_waits_gets_no_empty_item() -> None:
+    async with member() as node:
+        state: Any = node.state
+        queue = Cluster(node).queue("mail")
+        taking = asyncio.create_task(queue.take().acquire())
+        await eventually(lambda: bool(state.queues.by_name))
+        await revoke(node)
+        await queue.put("a")
+        assert await taking == "a"
+
+
+async def test_an_item_for_which_an_interrupted_thread_waited_is_not_done() -> None:
+    async with member() as node:
+        connection, queue = Interrupted(node), Cluster(node).queue("mail")
+        with pytest.raises(KeyboardInterrupt):
+            BlockingCluster(connection).take("mail").__enter__()
+        await queue.put("a")
+        await connection.calls[0]
+        assert await queue.take(wait=False).acquire() == "a"
+
+
+async def test_a_block_is_cancelled_whatever_ends_the_renewals() -> None:
+    class Broken(NodeConnection):
+        async def propose(self, command: Command, /) -> int:
+            if isinstance(command, Renew):
+                raise OSError("not an error of the cluster")
+            return await super().propose(command)
+
+    async with member() as node:
+        with pytest.raises(LeaseLost):
+            async with asyncio.timeout(10), Cluster(Broken(node, None)).lease(0.3):
+                await asyncio.Event().wait()
