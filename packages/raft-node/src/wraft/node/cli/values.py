@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+from contextlib import suppress
 
 import msgspec
 
 from wraft.coordination import Cluster
-from wraft.coordination.state.queries import GetEntry
+from wraft.coordination.state.queries import GetEntry, GetRevision
 from wraft.coordination.state.store import Entry
 from wraft.node.cli.options import (
     REQUEST_TIMEOUT,
@@ -121,22 +122,21 @@ def watch(options: argparse.Namespace) -> ExitCode:
 
     async def work() -> None:
         async with make_client(options) as client:
-            async for entry in Cluster(client).watch(options.prefix, after=options.after):
-                if options.json:
-                    write_json(msgspec.structs.asdict(entry))
-                elif entry.value is None:
-                    write_line(f"delete {entry.key}")
-                else:
-                    write_line(f"put {entry.key} {entry.value}")
+            # Before the time begins: its end is a success, and a missing cluster is none.
+            after = await client.query(GetRevision()) if options.after is None else options.after
+            with suppress(TimeoutError):
+                async with asyncio.timeout(options.duration):
+                    async for entry in Cluster(client).watch(options.prefix, after=after):
+                        _write_change(entry, as_json=options.json)
 
-    async def work_until_timeout() -> None:
-        limit = asyncio.timeout(options.duration)
-        try:
-            async with limit:
-                await work()
-        except TimeoutError:
-            if not limit.expired():
-                raise
-
-    asyncio.run(work_until_timeout())
+    asyncio.run(work())
     return ExitCode.DONE
+
+
+def _write_change(entry: Entry, *, as_json: bool) -> None:
+    if as_json:
+        write_json(msgspec.structs.asdict(entry))
+    elif entry.value is None:
+        write_line(f"delete {entry.key}")
+    else:
+        write_line(f"put {entry.key} {entry.value}")
