@@ -181,9 +181,6 @@ def test_a_cluster_continues_from_one_survivor(cluster: Cluster) -> None:
     recovered = survivor.call("force-new-cluster", "--yes", "--json")
     assert recovered.code == ExitCode.DONE, recovered.error
     assert json.loads(recovered.out)["generation"] == 1
-    assert survivor.call("force-new-cluster", "--yes").code == ExitCode.FAILED, (
-        "it is the only voter already"
-    )
 
     survivor.start()
     assert survivor.run("get", "k") == "v\n"

@@ -101,7 +101,6 @@ async def test_a_recovery_must_be_confirmed() -> None:
     [
         ([], "was never in a cluster"),
         ([first_record(A)], "was never in a cluster"),
-        ([first_record(A), bootstrap_record(A, "c1")], "the only voter already"),
         (journal(replace(Configuration.of([B, C]), tombstones=(A,))), "was removed"),
     ],
 )

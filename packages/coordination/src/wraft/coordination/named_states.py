@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar
 import msgspec
 from msgspec import Raw, Struct
 
-from wraft.core import MsgpackDecoder, State, TimedState
+from wraft.core import ForcedState, MsgpackDecoder, State, TimedState
 from wraft.core.state_machine.introspection import serializer_of, takes_version, types_of_apply
 
 if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
@@ -127,6 +127,12 @@ class NamedStates:
         """See `TimedState`."""
         name, own_key = key
         return self.wrap(name, self[name].on_timer(own_key))
+
+    def on_forced(self, forced_at: int) -> None:
+        """See `ForcedState`."""
+        for part in self._parts.values():
+            if isinstance(part.state, ForcedState):
+                part.state.on_forced(forced_at)
 
     def snapshot(self) -> bytes:
         """See `SnapshotState`."""

@@ -37,6 +37,7 @@ from wraft.core.errors import (
     WrongThread,
 )
 from wraft.core.interfaces import (
+    ForcedState,
     BoundedStorage,
     FencingTransport,
     Journal,
@@ -130,6 +131,7 @@ __all__ = [
     "Superseded",
     "TearingStorage",
     "TimedState",
+    "ForcedState",
     "TooLarge",
     "Transport",
     "UnsupportedVersion",

@@ -354,6 +354,24 @@ class TimedState(Protocol[Command_co]):
 
 
 @runtime_checkable
+class ForcedState(Protocol):
+    """A State that must know when its cluster goes on from a backup or a survivor.
+
+    Commands may be lost then (``journal.forcing``). A State that hands out rising numbers, such as
+    fencing tokens, would hand out theirs again.
+    """
+
+    def on_forced(self, forced_at: int, /) -> None:
+        """Change the state after the survivor's last command. It must be deterministic.
+
+        :param forced_at: microseconds since 1970, by the clock of the machine that forced the new
+            cluster. Let numbers go on from there: they are then above all lost ones, also if one
+            backup is restored twice, as long as they rise less than a million times a second
+        """
+        ...
+
+
+@runtime_checkable
 class SnapshotState(Protocol):
     """A State that defines what its snapshots contain."""
 

@@ -78,6 +78,11 @@ def next_generation(term: Term) -> Term:
     return (generation_of(term) + 1) << GENERATION_BITS
 
 
+def begins_generation(term: Term) -> bool:
+    """Whether ``next_generation`` returned this term. Only the entry of a forcing has it."""
+    return term > 0 and term == generation_of(term) << GENERATION_BITS
+
+
 def is_credible(term: Term, own: Term) -> bool:
     """Whether a message can have this term if the receiver has the term ``own``.
 

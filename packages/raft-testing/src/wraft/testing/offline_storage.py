@@ -66,7 +66,7 @@ def recover(storage: OfflineStorage, node_id: NodeId) -> NewCluster:
 
     :raises OperationRefused: see ``force_new_cluster``
     """
-    return _run(force_new_cluster(storage, node_id, others_are_gone_for_ever=True))
+    return _run(force_new_cluster(storage, node_id, others_are_gone_for_ever=True, now=0))
 
 
 def count_start(storage: OfflineStorage, restored: Restored, nonce: str) -> None:

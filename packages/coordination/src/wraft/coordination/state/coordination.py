@@ -46,11 +46,13 @@ class Coordination(Struct):
     """
 
     revision: int = 0
-    """Counts the changes."""
+    """Counts the changes. It jumps ahead when a new cluster is forced."""
     store: Store = msgspec.field(default_factory=Store)
     leases: Leases = msgspec.field(default_factory=Leases)
     locks: Locks = msgspec.field(default_factory=Locks)
     queues: Queues = msgspec.field(default_factory=Queues)
+    forced_revision: int = 0
+    """The revision after the latest jump. Changes before it may be lost."""
 
     def apply(self, command: Command) -> int:
         """Apply a command. Its own description says what it returns.
@@ -256,6 +258,20 @@ class Coordination(Struct):
         lease = self.leases.by_number.get(number)
         if lease is not None and claim not in lease.refused:
             lease.refused.append(claim)
+
+    # --- backups and survivors --------------------------------------------------------------------
+
+    def on_forced(self, forced_at: int) -> None:
+        """See `ForcedState`. Revisions jump ahead, and with them tokens and numbers of leases.
+
+        The leases of programs end: they may have claims that are lost, or have given back some that
+        are still here.
+        """
+        self.revision = max(self.revision + 1, forced_at)
+        for number in tuple(self.leases.by_number):
+            if self.leases.granted(number) is not None:
+                self.revoke(Revoke(number))
+        self.forced_revision = self.revision
 
     # --- snapshots --------------------------------------------------------------------------------
 

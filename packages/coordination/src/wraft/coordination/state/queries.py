@@ -84,6 +84,12 @@ class GetChanges(Struct, frozen=True, array_like=True, tag="changes"):
     def answer(self, state: Coordination, /) -> Changes | None:
         """Return all changes after the revision `after`, or None if there are none yet."""
         store = state.store
+        if self.after < state.forced_revision:
+            gap = (
+                f"the cluster has gone on from a backup or a survivor since revision {self.after}, "
+                "so changes may be undone"
+            )
+            return Changes((), state.revision, gap)
         if store.may_lack_events(self.prefix, self.after):
             return Changes((), state.revision, f"the changes after revision {self.after} are gone")
         events = store.events(self.prefix, self.after)

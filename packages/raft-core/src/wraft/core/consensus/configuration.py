@@ -52,6 +52,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     ``state_version`` is the version of the replicated state that every member can apply.
     ``chosen`` are the members that a client has made voters or learners, the newest last: the
     leader does not change that by itself (``consensus.membership.automatic``).
+    ``forced_at`` is when this generation began (``interfaces.ForcedState``).
     """
 
     voters: tuple[NodeId, ...] = ()
@@ -68,6 +69,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     state_version: int = 0
     precedence: int = 0
     chosen: tuple[NodeId, ...] = ()
+    forced_at: int = 0
 
     @classmethod
     def of(

@@ -11,7 +11,7 @@ from wraft.core.driver.remote_clients import RemoteClients
 from wraft.core.errors import StateFailed, UnsupportedVersion
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import NodeId, RequestId
+from wraft.core.types import NodeId, RequestId, begins_generation
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
 from wraft.core.wire.messages import EXPIRED, Answer, Forward
 
@@ -45,7 +45,7 @@ def apply_committed(
     for entry in out.apply:
         try:
             if entry.kind != COMMAND:
-                _take_version(entry, machine)
+                _take_configuration(entry, machine)
                 continue
             skipped = entry.index in out.skipped
             client, first, outcomes = machine.apply(entry.data, skipped=skipped)
@@ -88,10 +88,13 @@ def _prepare(out: Output, machine: StateMachine[Any, Any]) -> None:
     machine.restore(out.install.data, out.install.configuration.state_version)
 
 
-def _take_version(entry: Entry, machine: StateMachine[Any, Any]) -> None:
-    """A configuration says in which version of the state the next commands are applied."""
+def _take_configuration(entry: Entry, machine: StateMachine[Any, Any]) -> None:
+    """A configuration has the state's version for the next commands, and may begin a generation."""
     if entry.kind == CONFIGURATION:
-        machine.use_version(decode_configuration(entry.data).state_version)
+        configuration = decode_configuration(entry.data)
+        machine.use_version(configuration.state_version)
+        if begins_generation(entry.term):
+            machine.on_forced(configuration.forced_at)
 
 
 def _answers(item: Resolved, outcomes: Sequence[Outcome]) -> Iterable[tuple[NodeId, Answer]]:

@@ -1,6 +1,7 @@
 """Forces a new cluster from one survivor, after the majority of the voters is lost for ever."""
 
 import logging
+import time
 
 from msgspec import Struct
 from msgspec.structs import replace
@@ -71,13 +72,14 @@ async def survey(storage: Storage, node_id: NodeId) -> Survivor:
 
 
 async def force_new_cluster(
-    storage: Storage, node_id: NodeId, *, others_are_gone_for_ever: bool
+    storage: Storage, node_id: NodeId, *, others_are_gone_for_ever: bool, now: float | None = None
 ) -> NewCluster:
     """Make the member that owns this journal the only voter of a new cluster with its data.
 
     Use this only if more voters are lost than the cluster tolerates, or if so many are recovering
     (``Status.recovering_members``) that no leader can be elected. While there is a leader, use
-    ``Admin.change_members``: it loses nothing.
+    ``Admin.change_members``: it loses nothing. Also use it to go on from a backup, even of a
+    cluster with one member.
 
     1. Stop all members. Of several survivors choose the one with the most data (``survey``).
     2. Call this with its storage. It writes one record and logs a warning.
@@ -85,7 +87,8 @@ async def force_new_cluster(
     4. Start all other members with empty storages and new ids. They join.
 
     Commands can be lost that were acknowledged only by lost members. On the other hand, all entries
-    of this journal become committed, also those whose proposers got no answer.
+    of this journal become committed, also those whose proposers got no answer. A
+    ``ForcedState`` is told, so that it hands out no number of the lost commands again.
 
     The other members must never run again with their old journals: together they still have a
     majority of the old cluster, and would continue it separately. To limit the harm, the new
@@ -94,6 +97,7 @@ async def force_new_cluster(
 
     :param storage: the survivor's, not loaded yet. It is closed on return
     :param others_are_gone_for_ever: pass True to confirm that you have read this
+    :param now: seconds since 1970, for a ``ForcedState``. The default is this machine's clock
     :raises OperationRefused: not confirmed, or there is nothing to recover; nothing was changed
     :raises StorageError: the journal is damaged, belongs to another member, or cannot be written
     :raises UnsupportedVersion: a later version wrote the journal
@@ -105,7 +109,7 @@ async def force_new_cluster(
         )
     try:
         restored = restore(await storage.load(), node_id)
-        record, recovery = _plan(restored)
+        record, recovery = _plan(restored, time.time() if now is None else now)
         if restored.torn and isinstance(storage, TearingStorage):
             storage.drop_last()
         await append_and_wait(storage, record)
@@ -127,7 +131,7 @@ def _warn(recovery: NewCluster) -> None:
     )
 
 
-def _plan(restored: Restored) -> tuple[bytes, NewCluster]:
+def _plan(restored: Restored, now: float) -> tuple[bytes, NewCluster]:
     """Return the record to write: what the leader of a new term with all votes would write."""
     node_id = restored.node_id
     before = _recoverable_configuration(restored)
@@ -140,6 +144,7 @@ def _plan(restored: Restored) -> tuple[bytes, NewCluster]:
         change=f"{node_id} recovered, generation {generation}",
         generation=generation,
         survivor=node_id,
+        forced_at=int(now * 1e6),
     )
     last = restored.base_index + len(restored.entries)
     entry = Entry(last + 1, term, CONFIGURATION, encode_configuration(configuration))
@@ -162,7 +167,7 @@ def _record(restored: Restored, term: Term, entry: Entry) -> bytes:
 
 
 def _recoverable_configuration(restored: Restored) -> Configuration:
-    """:raises OperationRefused: this member does not need to be recovered, or must not be"""
+    """:raises OperationRefused: this member has nothing to recover, or must not be recovered"""
     node_id = restored.node_id
     check_cluster_id(restored)
     configuration = latest_configuration(restored)
@@ -170,11 +175,6 @@ def _recoverable_configuration(restored: Restored) -> Configuration:
         raise OperationRefused(f"member {node_id} was never in a cluster: start it as a new one")
     if node_id in configuration.tombstones:
         raise OperationRefused(f"member {node_id} was removed from the cluster: choose another one")
-    incarnation = restored.incarnation
-    if configuration.all_voters == {node_id} and not (
-        incarnation.recovering or incarnation.superseded
-    ):
-        raise OperationRefused(f"member {node_id} is the only voter already: just start it")
     return configuration
 
 

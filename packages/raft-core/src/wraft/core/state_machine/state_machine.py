@@ -7,7 +7,7 @@ from typing import Any, Final, Generic, TypeVar
 import msgspec
 
 from wraft.core.errors import CommandFailed, InvalidState, StateFailed, UnsupportedVersion
-from wraft.core.interfaces import State
+from wraft.core.interfaces import ForcedState, State
 from wraft.core.state_machine.introspection import (
     serializer_of,
     supported_version,
@@ -210,6 +210,19 @@ class StateMachine(Generic[Command, Result]):
                 f"version {self.supported_version}: update this member"
             )
         self.version = version
+
+    def on_forced(self, forced_at: int) -> None:
+        """A new cluster was forced after the last command. See ``ForcedState``.
+
+        :raises StateFailed: the State has raised an exception
+        """
+        # Clients have seen the counts of lost commands. A ``proposed_at`` must not be ahead.
+        self.sessions.command_count = max(self.sessions.command_count, forced_at)
+        if isinstance(self.state, ForcedState):
+            try:
+                self.state.on_forced(forced_at)
+            except Exception as error:
+                raise StateFailed(f"on_forced has raised {error!r}: correct it") from error
 
     def restore(self, data: bytes, version: int = 0) -> None:
         """Replace the state and the sessions with a snapshot, perhaps of another member.

@@ -1,4 +1,4 @@
-"""`wraft force-new-cluster` continues with one survivor, when a majority is lost for ever."""
+"""`wraft force-new-cluster` continues from a backup, or from the survivor of a lost majority."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import argparse
 import asyncio
 import logging
 import sys
+import time
 from pathlib import Path
 from typing import Final
 
@@ -80,11 +81,13 @@ def _describe(survivor: Survivor) -> None:
         f"{survivor.last_term}. {survivor.known_committed} of them are known to be committed.\n"
         f"The voters of its cluster were {', '.join(survivor.voters)}.\n"
         f"These members will be removed, and must NEVER start again with their data: "
-        f"{', '.join(survivor.gone)}.\n"
+        f"{', '.join(survivor.gone) or 'none'}.\n"
         "Entries that this member has not received are LOST, also if they were acknowledged. If a "
         "majority of the voters can still be started, start it instead: nothing is lost then.\n"
         "If there are several survivors, use the one whose last entry has the highest term, "
-        "and among those the one with most entries. Start all others with empty directories."
+        "and among those the one with most entries. Start all others with empty directories.\n"
+        "All locks and leases end. Revisions and fencing tokens jump ahead by this machine's "
+        f"clock, which must be right: {time.strftime('%Y-%m-%d %H:%M:%S UTC', time.gmtime())}."
     )
 
 

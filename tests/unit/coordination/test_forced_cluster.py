@@ -1,0 +1,149 @@
+"""A cluster goes on from a backup: numbers jump ahead, and running programs are told."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+from copy import copy
+from random import Random
+from typing import Any
+
+import pytest
+
+from tests.unit.core.cluster import QUICK, A, B, eventually
+from tests.unit.node.client.memory_links import MemoryConnector
+from wraft.coordination import (
+    Cluster,
+    Compacted,
+    Conflict,
+    Coordination,
+    Holds,
+    LockLost,
+    NamedStates,
+)
+from wraft.core import Node
+from wraft.core.journal.forcing import force_new_cluster
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.node import Client
+
+
+def node_of(
+    storage: MemoryStorage, state: Any = None, network: MemoryNetwork | None = None, name: str = A
+) -> Node[Any, Any]:
+    return Node(
+        state or Coordination(),
+        node_id=name,
+        storage=storage,
+        transport=(network or MemoryNetwork()).transport(),
+        config=QUICK,
+        bootstrap=name == A and not storage.records,
+    )
+
+
+def copy_of(storage: MemoryStorage) -> MemoryStorage:
+    backup = copy(storage)
+    backup.records = [*storage.records]
+    return backup
+
+
+async def forced(backup: MemoryStorage) -> MemoryStorage:
+    storage = copy_of(backup)
+    await force_new_cluster(storage, A, others_are_gone_for_ever=True)
+    return storage
+
+
+async def token_of(cluster: Cluster) -> int:
+    async with cluster.lock("lock") as lock:
+        return lock.token
+
+
+@pytest.mark.parametrize("name", [None, "locks"])
+async def test_tokens_rise_also_if_one_backup_is_restored_twice(name: str | None) -> None:
+    def state() -> Any:
+        return Coordination() if name is None else NamedStates({name: Coordination()})
+
+    storage, tokens = MemoryStorage(), []
+    async with node_of(storage, state()) as node:
+        cluster = Cluster(node, name=name)
+        tokens.append(await token_of(cluster))
+        backup = copy_of(storage)
+        tokens += [await token_of(cluster) for _ in range(10)]
+    for _ in range(2):
+        async with node_of(await forced(backup), state()) as node:
+            tokens += [await token_of(Cluster(node, name=name)) for _ in range(10)]
+    assert tokens == sorted(set(tokens))
+    assert tokens[-1] < 2**53, "JavaScript and jq read it exactly"
+
+
+async def test_the_jump_happens_once_and_on_all_members_alike() -> None:
+    storage, network = MemoryStorage(), MemoryNetwork()
+    async with node_of(storage) as node:
+        await Cluster(node).put("a", "1")
+    storage = await forced(storage)
+    async with node_of(storage, network=network) as node:
+        cluster = Cluster(node)
+        async with cluster.lock("lock"), node_of(MemoryStorage(), None, network, B) as joined:
+            revision = await cluster.put("a", "2")
+            await eventually(lambda: joined.state == node.state)
+        await node.admin.change_members(remove=[B])
+    async with node_of(storage) as node:
+        assert (await Cluster(node).entry("a")).revision == revision
+
+
+@asynccontextmanager
+async def client_of(node: Node[Any, Any]) -> AsyncIterator[tuple[Cluster, Callable[[Any], None]]]:
+    """Return the calls of a client, and what moves it to another node."""
+    client = Client(data_directory="")
+    client._connector = links = MemoryConnector([node], Random(1))
+
+    def move(other: Node[Any, Any]) -> None:
+        links._servers = MemoryConnector([other], Random(1))._servers
+        links.break_link()
+
+    async with client:
+        yield Cluster(client), move
+
+
+async def test_running_programs_are_told() -> None:
+    storage = MemoryStorage()
+    async with node_of(storage) as old, client_of(old) as (cluster, move):
+        await cluster.put("colour", "red")
+        await cluster.queue("mail").put("a")
+        item, earlier, later = cluster.queue("mail").take(), cluster.lock("l"), cluster.lock("l")
+        await item.acquire()
+        await earlier.acquire()
+        backup = copy_of(storage)
+        await earlier.release()
+        await later.acquire()
+        revision = await cluster.put("colour", "blue")
+        watching = asyncio.ensure_future(anext(cluster.watch("colour", after=revision)))
+        async with cluster.mirror() as mirror, node_of(await forced(backup)) as new:
+            move(new)
+            with pytest.raises(Compacted, match=r"from a backup.*read the entries again"):
+                await asyncio.wait_for(watching, 10)
+            await eventually(lambda: mirror == {"colour": "red"})
+            for lock in earlier, later:
+                with pytest.raises(Conflict):
+                    await cluster.transaction(Holds("l", lock.token))
+            for claim in later, item:
+                with pytest.raises(LockLost):
+                    await claim.release()
+            assert await cluster.queue("mail").take().acquire() == "a"
+            assert await cluster.put("colour", "green") > revision
+            await eventually(lambda: mirror == {"colour": "green"})
+
+
+async def test_a_state_that_fails_at_the_jump_stops_only_its_reads() -> None:
+    class Failing(Coordination):
+        def on_forced(self, forced_at: int) -> None:
+            raise ZeroDivisionError(forced_at)
+
+    storage = MemoryStorage()
+    async with node_of(storage) as node:
+        await Cluster(node).put("a", "1")
+    storage = await forced(storage)
+    async with node_of(storage, Failing()) as node:
+        await eventually(lambda: "on_forced has raised" in (node.status().state_problem or ""))
+    async with node_of(storage) as node:
+        assert await Cluster(node).get("a") == "1"
