@@ -31,6 +31,7 @@ class Program:
             stdout=subprocess.PIPE,
             stderr=subprocess.PIPE,
             text=True,
+            start_new_session=True,  # Without a terminal, as in cron.
         )
 
     def line(self) -> str:
@@ -82,7 +83,7 @@ def test_the_exit_code_is_that_of_the_command(member: MemberProcess) -> None:
 def test_one_program_at_a_time_has_the_lock(member: MemberProcess, programs: list[Program]) -> None:
     first = lock(programs, member)
     refused = member.call("lock backup --wait 0.1 true")
-    assert refused.code == ExitCode.FAILED
+    assert refused.code == ExitCode.LOCK_HELD, "1 would be that of a command that failed"
     assert "the lock backup is held by " in refused.error
 
     assert member.call("lock backup --wait 0 true") == refused
@@ -98,6 +99,30 @@ def test_a_lost_lock_ends_the_command(member: MemberProcess, programs: list[Prog
     code, error = holder.end()
     assert code == ExitCode.LOCK_LOST
     assert "the lock backup is lost: sh is terminated" in error
+
+
+def test_a_lost_lock_also_ends_what_a_script_has_started(
+    member: MemberProcess, programs: list[Program]
+) -> None:
+    script = ("sh", "-c", "sh -c 'echo started; exec sleep 100'; echo done")
+    holder = Program("lock", "backup", "--data", member.directory, "--ttl", "1", "--", *script)
+    programs.append(holder)
+    assert holder.line() == "started\n"
+    member.kill()
+    assert holder.end()[0] == ExitCode.LOCK_LOST  # Until then, `sleep` has the end of the pipe.
+
+
+def test_a_command_that_ends_without_a_majority_keeps_its_exit_code(member: MemberProcess) -> None:
+    """It had the lock to its end."""
+    script = f"kill -KILL {member.report['pid']}; exit 17"
+    ended = wraft(
+        "lock", "backup", "--data", member.directory, "--ttl", "3", "--", "sh", "-c", script
+    )
+    assert (ended.code, ended.error) == (17, "")
+
+
+def test_a_watch_that_reaches_nobody_fails(tmp_path: Path) -> None:
+    assert wraft("watch", "--data", tmp_path, "--timeout", "0.001").code == ExitCode.NOT_RUNNING
 
 
 def test_a_killed_program_takes_its_command_with_it(

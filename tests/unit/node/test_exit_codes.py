@@ -36,4 +36,5 @@ def test_the_numbers_never_change() -> None:
         "NO_SUCH_KEY": 7,
         "SUPERSEDED": 8,
         "LOCK_LOST": 9,
+        "LOCK_HELD": 20,
     }

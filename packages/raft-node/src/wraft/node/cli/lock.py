@@ -8,21 +8,21 @@ import ctypes
 import os
 import signal
 import sys
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections.abc import Callable, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Any, Final
 
 from wraft.coordination import Cluster, LockLost
+from wraft.core import NoLeader, OutcomeUnknown
 from wraft.node.cli.options import add_request_options, make_client, seconds
 from wraft.node.cli.subcommand import subcommand
-from wraft.node.errors import ExitCode, NodeError
+from wraft.node.errors import ExitCode, RequestFailed
 
 TOKEN_VARIABLE: Final = "WRAFT_LOCK_TOKEN"  # noqa: S105 - a fencing token is no secret
 _GRACE: Final = 10.0
 """Seconds that the command has to end after SIGTERM."""
-_PASSED_ON: Final = (signal.SIGTERM, signal.SIGHUP)
-"""A terminal sends Ctrl-C to the command as well."""
+_PASSED_ON: Final = (signal.SIGTERM, signal.SIGHUP, signal.SIGINT)
 _PR_SET_PDEATHSIG: Final = 1
 
 
@@ -49,12 +49,13 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         default=10.0,
         metavar="SECONDS",
         help="others get the lock after this time if this machine is cut off. The command gets "
-        "SIGTERM before (default: %(default)g)",
+        "SIGTERM before; without a terminal, so do the processes that it has started "
+        "(default: %(default)g)",
     )
     add_request_options(parser)
     parser.epilog = (
         "For a cron job that only one of several machines shall run: `wraft lock backup --data "
-        "DIR --wait 0 -- sh -c './backup.sh; sleep 60'`. The others end with exit code 1. Without "
+        "DIR --wait 0 -- sh -c './backup.sh; sleep 60'`. The others end with exit code 20. Without "
         "the `sleep`, a machine whose clock is behind could run a short job again."
     )
 
@@ -95,7 +96,10 @@ async def _run_with_lock(options: argparse.Namespace) -> int:
                 return await _run_command(options.name, options.command_line, lock.token)
         except TimeoutError:
             owners = ", ".join(holder.owner for holder in await cluster.holders(options.name))
-            raise NodeError(f"the lock {options.name} is held by {owners or 'others'}") from None
+            message = f"the lock {options.name} is held by {owners or 'others'}"
+            raise RequestFailed(ExitCode.LOCK_HELD, "LockHeld", message) from None
+        except OutcomeUnknown as error:  # Only that of the claim, which is given up.
+            raise NoLeader("no majority has answered, so the command was not run") from error
         except LockLost as error:
             _say(str(error))
             return ExitCode.LOCK_LOST
@@ -103,52 +107,55 @@ async def _run_with_lock(options: argparse.Namespace) -> int:
 
 async def _run_command(name: str, command: Sequence[str], token: int) -> int:
     """Run a command until it ends. If this is cancelled, terminate it."""
+    # In a group of its own, signals also reach what a script has started. But such a group could
+    # not read from a terminal.
+    has_group = not _has_terminal()
     try:
         process = await asyncio.create_subprocess_exec(
             *command,
             env={**os.environ, TOKEN_VARIABLE: str(token)},
             preexec_fn=_make_end_with_parent(),
+            process_group=0 if has_group else None,
         )
     except OSError as error:
         _say(f"{command[0]}: {error.strerror}")
         return 127 if isinstance(error, FileNotFoundError) else 126
-    with _signals_passed_to(process):
+
+    def send(number: signal.Signals) -> None:
+        with suppress(ProcessLookupError, PermissionError):
+            if has_group:
+                os.killpg(process.pid, number)
+            elif number != signal.SIGINT:  # The terminal has sent Ctrl-C to the command as well.
+                process.send_signal(number)
+
+    loop = asyncio.get_running_loop()
+    for number in _PASSED_ON:
+        loop.add_signal_handler(number, send, number)
+    try:
+        code = await process.wait()
+    except asyncio.CancelledError:
+        _say(f"the lock {name} is lost: {command[0]} is terminated")
+        send(signal.SIGTERM)
         try:
-            code = await process.wait()
-        except asyncio.CancelledError:
-            _say(f"the lock {name} is lost: {command[0]} is terminated")
-            await _terminate(process)
-            raise
+            async with asyncio.timeout(_GRACE):
+                await process.wait()
+        except TimeoutError:
+            send(signal.SIGKILL)
+            await process.wait()
+        raise
+    finally:
+        # The exit code is known now. No signal shall replace it while the lock is given back.
+        for number in _PASSED_ON:
+            loop.add_signal_handler(number, lambda: None)
     return 128 - code if code < 0 else code
 
 
-async def _terminate(process: asyncio.subprocess.Process) -> None:
-    with suppress(ProcessLookupError):
-        process.terminate()
+def _has_terminal() -> bool:
     try:
-        async with asyncio.timeout(_GRACE):
-            await process.wait()
-    except TimeoutError:
-        process.kill()
-        await process.wait()
-
-
-@contextmanager
-def _signals_passed_to(process: asyncio.subprocess.Process) -> Iterator[None]:
-    loop = asyncio.get_running_loop()
-
-    def pass_on(number: signal.Signals) -> None:
-        with suppress(ProcessLookupError):
-            process.send_signal(number)
-
-    for number in _PASSED_ON:
-        loop.add_signal_handler(number, pass_on, number)
-    loop.add_signal_handler(signal.SIGINT, lambda: None)
-    try:
-        yield
-    finally:
-        for number in (*_PASSED_ON, signal.SIGINT):
-            loop.remove_signal_handler(number)
+        os.close(os.open("/dev/tty", os.O_RDONLY))
+    except OSError:
+        return False
+    return True
 
 
 def _make_end_with_parent() -> Callable[[], Any] | None:
