@@ -121,8 +121,9 @@ def test_a_command_that_ends_without_a_majority_keeps_its_exit_code(member: Memb
     assert (ended.code, ended.error) == (17, "")
 
 
-def test_a_watch_that_reaches_nobody_fails(tmp_path: Path) -> None:
-    assert wraft("watch", "--data", tmp_path, "--timeout", "0.001").code == ExitCode.NOT_RUNNING
+def test_a_watch_that_reaches_nobody_fails(member: MemberProcess) -> None:
+    member.kill()
+    assert member.call("watch", "--timeout", "0.000001").code == ExitCode.NOT_RUNNING
 
 
 def test_a_killed_program_takes_its_command_with_it(

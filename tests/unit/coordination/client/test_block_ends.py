@@ -106,6 +106,7 @@ async def test_an_item_for_which_an_interrupted_thread_waited_is_not_done() -> N
         connection, queue = Interrupted(node), Cluster(node).queue("mail")
         with pytest.raises(KeyboardInterrupt):
             BlockingCluster(connection).take("mail").__enter__()
+        await eventually(lambda: bool(connection.calls))
         await queue.put("a")
         await connection.calls[0]
         assert await queue.take(wait=False).acquire() == "a"

@@ -31,6 +31,7 @@ async def test_a_member_that_is_behind_repeats_no_change(monkeypatch: pytest.Mon
         monkeypatch.setattr(node, "read", read)
         following = asyncio.ensure_future(anext(cluster.watch("n", after=20)))
         for _ in range(20):
+            await asyncio.sleep(0)
             await cluster.add("n")
         caught_up.set()
         await cluster.add("n")
@@ -49,8 +50,9 @@ async def test_two_tasks_of_one_watch_share_its_changes() -> None:
     async with alone() as cluster:
         watch = cluster.watch("n", after=0)
         tasks = [asyncio.ensure_future(anext(watch)) for _ in range(2)]
-        await cluster.add("n")
-        await cluster.add("n")
+        for _ in range(2):
+            await asyncio.sleep(0)
+            await cluster.add("n")
         assert sorted(event.revision for event in await asyncio.gather(*tasks)) == [1, 2]
 
 
@@ -71,6 +73,10 @@ class Breaking(NodeConnection):
                 answer: T = self._answer.result()
                 return answer
 
+    @property
+    def is_waiting(self) -> bool:
+        return self._answer is not None and not self._answer.done()
+
     def reconnect(self) -> None:
         assert self._answer is not None
         self._answer.cancel()
@@ -79,14 +85,16 @@ class Breaking(NodeConnection):
 async def test_an_idle_watch_survives_changes_of_its_neighbours_and_a_reconnection(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(store, "MAX_EVENTS", 20)
+    monkeypatch.setattr(store, "MAX_EVENTS", 40)
     monkeypatch.setattr(store, "MAX_DROPPED", 1)
     monkeypatch.setattr(connection, "PROGRESS_INTERVAL", 2)
     async with member() as node:
         cluster, breaking = Cluster(node), Breaking(node)
         following = asyncio.ensure_future(anext(Cluster(breaking).watch("users/7/", after=0)))
-        for number in range(10, 60):
+        for number in range(10, 200):
             await cluster.put(f"users/{number}/name", "")
+            await asyncio.sleep(0)
+        await eventually(lambda: breaking.is_waiting)
         breaking.reconnect()
         await cluster.put("users/7/name", "Ann")
         assert (await following).value == "Ann"

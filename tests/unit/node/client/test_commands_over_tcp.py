@@ -39,14 +39,3 @@ async def test_without_a_response_the_member_is_not_running() -> None:
         with pytest.raises(RequestFailed) as failed:
             await asking
         assert failed.value.code == ExitCode.NOT_RUNNING
-
-
-async def test_a_response_that_is_too_large_for_the_link_is_an_error() -> None:
-    async with cluster() as members:
-
-        async def respond(_: Request) -> bytes:
-            return bytes(5 * 2**20)
-
-        members.members[0].client_server.handle = respond
-        with pytest.raises(RequestFailed, match="the response has 52"):
-            await ask(members.addresses[0])

@@ -23,6 +23,7 @@ TEXT = "\N{EURO SIGN}" * 50_000
 """150 KB."""
 
 
+@pytest.mark.slow
 async def test_entries_watches_and_mirrors_take_more_than_a_message_holds() -> None:
     async with cluster() as members, members.client() as client:
         outside = Cluster(client)

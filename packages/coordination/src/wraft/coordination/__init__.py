@@ -9,7 +9,14 @@ from wraft.coordination.client.cluster import Cluster
 from wraft.coordination.client.connection import MemberConnection
 from wraft.coordination.client.leases import Lease
 from wraft.coordination.client.watches import Mirror
-from wraft.coordination.errors import Compacted, Conflict, CoordinationError, LeaseLost, LockLost, MirrorStopped
+from wraft.coordination.errors import (
+    Compacted,
+    Conflict,
+    CoordinationError,
+    LeaseLost,
+    LockLost,
+    MirrorStopped,
+)
 from wraft.coordination.named_states import NamedNode, NamedStates
 from wraft.coordination.state.commands import Check, Delete, Holds, Put
 from wraft.coordination.state.coordination import Coordination

@@ -37,9 +37,9 @@ from wraft.core.errors import (
     WrongThread,
 )
 from wraft.core.interfaces import (
-    ForcedState,
     BoundedStorage,
     FencingTransport,
+    ForcedState,
     Journal,
     LoadedJournal,
     LossyJournal,
@@ -93,6 +93,7 @@ __all__ = [
     "CommandFailed",
     "Config",
     "FencingTransport",
+    "ForcedState",
     "InvalidConfig",
     "InvalidState",
     "InvariantBroken",
@@ -131,7 +132,6 @@ __all__ = [
     "Superseded",
     "TearingStorage",
     "TimedState",
-    "ForcedState",
     "TooLarge",
     "Transport",
     "UnsupportedVersion",

@@ -10,7 +10,15 @@ from wraft.coordination.client.connection import MemberConnection, connect
 from wraft.coordination.client.leases import Lease, SharedLease
 from wraft.coordination.client.watches import Mirror, Watch
 from wraft.coordination.errors import Conflict, LockLost
-from wraft.coordination.state.commands import CONFLICT, Add, Check, Delete, Operation, Put, Transaction
+from wraft.coordination.state.commands import (
+    CONFLICT,
+    Add,
+    Check,
+    Delete,
+    Operation,
+    Put,
+    Transaction,
+)
 from wraft.coordination.state.queries import Entries, GetEntries, GetEntry, GetHolders, Holder
 from wraft.coordination.state.store import Entry
 from wraft.core import NoLeader, OutcomeUnknown

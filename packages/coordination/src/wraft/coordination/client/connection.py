@@ -98,8 +98,9 @@ class NodeConnection:
 
     async def wait(self, query: Query[T | None], /) -> T:
         """See `MemberConnection`."""
-        if isinstance(query, GetChanges):
-            return cast("T", await self._wait_for_changes(query))
+        asked: object = query
+        if isinstance(asked, GetChanges):
+            return cast("T", await self._wait_for_changes(asked))
         return await self._wait(query)
 
     async def _wait_for_changes(self, query: GetChanges) -> Changes:

@@ -84,7 +84,7 @@ class GetChanges(Struct, frozen=True, array_like=True, tag="changes"):
     def answer(self, state: Coordination, /) -> Changes | None:
         """Return all changes after the revision `after`, or None if there are none yet."""
         store = state.store
-        if self.after < state.forced_revision:
+        if state.forced_revision and self.after < state.forced_revision:
             gap = (
                 f"the cluster has gone on from a backup or a survivor since revision {self.after}, "
                 "so changes may be undone"

@@ -351,7 +351,9 @@ class PendingQueries:
         self._numbers = count()
         self._pending: dict[int, _PendingQuery] = {}
 
-    async def ask(self, query: Any, *, wait: bool, on_page: Callable[[], None] = lambda: None) -> Any:
+    async def ask(
+        self, query: Any, *, wait: bool, on_page: Callable[[], None] = lambda: None
+    ) -> Any:
         """Return the answer. See `Ask`.
 
         :param on_page: called when a part of a large answer has come

@@ -10,7 +10,15 @@ from wraft.core import MsgpackDecoder
 from wraft.node.client.reconnection import Connector
 from wraft.node.errors import DataDirectoryRefused, ExitCode, RequestFailed
 from wraft.node.service.control_socket import MAX_REQUEST_BYTES, NotRunning
-from wraft.node.service.messages import Answered, Call, NextPage, Page, Refused, decode_from_member, encode
+from wraft.node.service.messages import (
+    Answered,
+    Call,
+    NextPage,
+    Page,
+    Refused,
+    decode_from_member,
+    encode,
+)
 from wraft.node.service.requests import GetState, GetStatus, Request
 
 T = TypeVar("T")

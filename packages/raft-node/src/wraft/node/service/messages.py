@@ -136,7 +136,15 @@ class Rejected(msgspec.Struct, frozen=True, array_like=True, tag=8):
 
 
 FromMember: TypeAlias = (
-    Welcome | LeaderChanged | Applied | Answers | SnapshotInstalled | Answered | Page | Refused | Rejected
+    Welcome
+    | LeaderChanged
+    | Applied
+    | Answers
+    | SnapshotInstalled
+    | Answered
+    | Page
+    | Refused
+    | Rejected
 )
 
 encode: Final = msgspec.msgpack.Encoder().encode
