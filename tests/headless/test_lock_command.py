@@ -115,9 +115,8 @@ def test_a_lost_lock_also_ends_what_a_script_has_started(
 def test_a_command_that_ends_without_a_majority_keeps_its_exit_code(member: MemberProcess) -> None:
     """It had the lock to its end."""
     script = f"kill -KILL {member.report['pid']}; exit 17"
-    ended = wraft(
-        "lock", "backup", "--data", member.directory, "--ttl", "3", "--", "sh", "-c", script
-    )
+    options = ("--ttl", "3", "--timeout", "3")
+    ended = wraft("lock", "backup", "--data", member.directory, *options, "--", "sh", "-c", script)
     assert (ended.code, ended.error) == (17, "")
 
 

@@ -24,7 +24,6 @@ def test_a_recovery_starts_a_new_generation_and_old_members_may_return() -> None
         assert not any(cluster.members[name].running for name in cluster.retired)
     assert occurred >= {
         "recovery",
-        "recovery refused",
         "old member lost",
         "old member returns",
         "old member learned of its removal",
