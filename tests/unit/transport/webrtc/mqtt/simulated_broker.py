@@ -32,7 +32,7 @@ class SimulatedBroker:
         """Unequal delays reorder messages."""
         self.retained: dict[str, bytes] = {}
         self.connections: list[BrokerConnection] = []
-        self._published: list[Publish] = []
+        self.published: list[Publish] = []
 
     def kill(self) -> None:
         """Kill it. The retained messages survive, and the last wills do not."""
@@ -58,12 +58,12 @@ class SimulatedBroker:
             self.retained[message.topic] = message.payload
         elif message.retain:
             self.retained.pop(message.topic, None)
-        self._published.append(message)
+        self.published.append(message)
         messages = [message]
         if self.rng.random() < self.duplicates:
             messages.append(message)
         if self.rng.random() < self.inventions:
-            old = self.rng.choice(self._published)
+            old = self.rng.choice(self.published)
             messages.append(Publish(old.topic, self.rng.choice([old.payload, b""])))
         for one in messages:
             for connection in self.connections:
