@@ -12,7 +12,6 @@ from contextlib import suppress
 from random import Random
 from typing import Final
 
-from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.webrtc import IntroducerState
 from wraft.transport.webrtc.signalling.client import (
     Action,
@@ -57,7 +56,6 @@ class Member:
             member,
             f"{number // _ROOM:064x}",
             rng=Random(number),
-            incarnation=Incarnation(1, member, "0" * 64),
         )
 
     def start(self) -> None:

@@ -25,11 +25,6 @@ TIMEOUT = 30.0
 """Seconds for a frame. Long enough for a busy machine."""
 
 
-def incarnation(number: int) -> dict[str, object]:
-    """Make an incarnation. Its proof is for the peers, and nothing on the way checks it."""
-    return {"number": number, "nonce": "0" * 16, "proof": "0" * 64}
-
-
 class Client:
     """A member that has joined its room, and the frames that it receives."""
 
@@ -75,16 +70,13 @@ class SignalConformance(ABC):
     def open_socket(self, cluster_key: str, owner: SocketOwner) -> Socket:
         """Open a socket, for a member with this cluster key."""
 
-    async def join(
-        self, member: str, *, key: str = KEY, start: dict[str, object] | None = None
-    ) -> Client:
+    async def join(self, member: str, *, key: str = KEY) -> Client:
         """Open a socket and join. The first frame that arrives is read by the caller."""
         client = Client()
         client.socket = self.open_socket(key, client)
         async with asyncio.timeout(TIMEOUT):
             await client.opened.wait()
-        more = {} if start is None else {"start": start}
-        client.send("join", protocol=1, room=key * 2, member=member, **more)
+        client.send("join", protocol=1, room=key * 2, member=member)
         return client
 
     async def enter(self, member: str, **options: Any) -> Client:
@@ -150,17 +142,13 @@ class SocketConformance(SignalConformance):
         for client in one, two, other:
             client.socket.close()
 
-    async def test_a_newer_incarnation_replaces_the_older_one(self) -> None:
-        one, older = await self.enter(ONE), await self.enter(TWO, start=incarnation(1))
-        newer = await self.enter(TWO, start=incarnation(2))
-        refusal = await older.next("refused")
-        assert refusal["fatal"]
-        assert refusal["by"] == incarnation(2)
-        older.socket.close()
-        late = await self.join(TWO, start=incarnation(1))
-        refusal = await late.next("refused")
-        assert (refusal["code"], refusal["by"]) == ("superseded", incarnation(2))
-        late.socket.close()
+    async def test_a_later_connection_with_the_same_id_replaces_the_earlier_one(self) -> None:
+        one, newer = await self.enter(ONE), await self.enter(TWO)
+        for _ in range(2):  # so who was replaced can come back
+            older, newer = newer, await self.enter(TWO)
+            refusal = await older.next("refused")
+            assert (refusal["code"], refusal["fatal"]) == ("replaced", True)
+            older.socket.close()
         await one.members(TWO)
         one.send("signal", to=TWO, body={"hello": 1})
         assert (await newer.next("signal"))["body"] == {"hello": 1}

@@ -7,7 +7,6 @@ import time
 from collections.abc import Sequence
 from random import Random
 
-from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.webrtc import IceServer, IntroducerState, IntroducerStatus
 from wraft.transport.webrtc.mesh.backend import Peering, WebRTCConnection
 from wraft.transport.webrtc.mesh.introducers import Introducers
@@ -35,7 +34,6 @@ class RoomMember:
             clock=time.monotonic,
             rng=Random(number),
             owner=self,
-            incarnation=Incarnation(1, self.member, "0" * 64),
         )
 
     def start(self) -> None:

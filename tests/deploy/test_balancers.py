@@ -38,9 +38,6 @@ class Rooms:
 
     async def start(self) -> None:
         for member in self.cluster:
-            member.transport.set_incarnation(
-                1, (member.node_id,), superseded=pytest.fail, cloned=pytest.fail
-            )
             await member.start()
         await connected(*self.cluster)
 

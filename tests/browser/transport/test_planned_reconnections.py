@@ -22,11 +22,10 @@ def checking_introducer() -> Iterator[IntroducerProcess]:
 
 
 def start(window: Window, introducer: IntroducerProcess, key: str) -> None:
-    """Start a member that numbers its incarnations, as members with a storage do."""
+    """Start a member at this introducer."""
     window.open()
     window.run(
         f"member = Member({window.node_id!r}, {introducer.url!r}, {key!r}, {{}})\n"
-        f"member.transport.set_incarnation(1, ({window.node_id!r},), print, print)\n"
         "await member.start()"
     )
 

@@ -26,15 +26,8 @@ SMALL = Limits(
 LEAVE = {"type": "leave"}
 
 
-def join(
-    member: str, room: str = ROOM, protocol: object = 1, start: object = None
-) -> dict[str, Any]:
-    frame = {"type": "join", "protocol": protocol, "room": room, "member": member}
-    return frame if start is None else frame | {"start": start}
-
-
-def incarnation(number: int, nonce: str = "a") -> dict[str, object]:
-    return {"number": number, "nonce": nonce * 16, "proof": "d" * 64}
+def join(member: str, room: str = ROOM, protocol: object = 1) -> dict[str, Any]:
+    return {"type": "join", "protocol": protocol, "room": room, "member": member}
 
 
 def signal(to: str, body: object) -> dict[str, Any]:
@@ -71,12 +64,10 @@ class SimulatedServer:
         data = json.dumps(frame) if isinstance(frame, dict) else frame
         self.ready = self.introducer.on_frame(connection, data, self.now)
 
-    def join(
-        self, member: str, room: str = ROOM, start: object = None, address: str | None = None
-    ) -> ClientSocket:
+    def join(self, member: str, room: str = ROOM, address: str | None = None) -> ClientSocket:
         """Return the connection of a member that has joined and received its welcome."""
         connection = self.connect(address)
-        self.send(connection, join(member, room, start=start))
+        self.send(connection, join(member, room))
         assert receive(connection)[0]["type"] == "welcome"
         return connection
 

@@ -2,41 +2,33 @@
 
 from typing import Any
 
-import pytest
-
 from tests.unit.introducer.simulated_server import (
     ANN,
     BOB,
     CLEO,
     ROOM,
     SimulatedServer,
-    incarnation,
     join,
     joined,
     left,
     receive,
     signal,
 )
-from wraft.introducer.connection import ClientSocket
 from wraft.introducer.limits import Limits
 
 RECONNECT = {"type": "reconnect"}
 LIMITS = Limits()
-STARTS = {member: incarnation(1, member[0]) for member in (ANN, BOB, CLEO)}
 
 
 class Room(SimulatedServer):
-    """A room of numbered members. All have received everything."""
+    """A room of members. All have received everything."""
 
     def __init__(self, *members: str) -> None:
         super().__init__()
         self.introducer.on_time(self.now)
-        self.connections = {member: self.enter(member) for member in members}
+        self.connections = {member: self.join(member) for member in members}
         for connection in self.connections.values():
             receive(connection)
-
-    def enter(self, member: str, **other: Any) -> ClientSocket:
-        return self.join(member, start=other.get("start", STARTS[member]))
 
     def wait(self, seconds: float) -> None:
         self.now += seconds
@@ -55,7 +47,7 @@ class Room(SimulatedServer):
         """Connect again. Return the frames that the member receives."""
         self.close(member)
         connection = self.connections[member] = self.connect()
-        self.send(connection, join(member, start=STARTS[member]))
+        self.send(connection, join(member) | {"resume": True})
         return receive(connection)
 
 
@@ -106,13 +98,12 @@ def test_a_client_that_does_not_know_the_frame_is_closed() -> None:
     assert closing.code == 1001
 
 
-@pytest.mark.parametrize("start", [None, incarnation(2)])
-def test_another_start_of_the_member_does_not_continue(start: object) -> None:
+def test_another_start_of_the_member_does_not_continue() -> None:
     room = Room(ANN, BOB)
     room.check()
     room.close(ANN)
     connection = room.connect()
-    room.send(connection, join(ANN, start=start))
+    room.send(connection, join(ANN))
     assert "resumed" not in receive(connection)[0]
     assert receive(room.connections[BOB]) == [left(ANN, "replaced"), joined(ANN)]
     room.wait(LIMITS.resume_seconds)
@@ -137,7 +128,7 @@ def test_rooms_are_checked_evenly_over_the_time() -> None:
     server.introducer.on_time(server.now)
     rooms = [f"{number:02x}" + ROOM[2:] for number in range(256)]
     for room in rooms:
-        server.join(ANN, room, start=STARTS[ANN])
+        server.join(ANN, room)
     steps = 16
     server.now += LIMITS.check_seconds - 1
     assert server.introducer.on_time(server.now) == (), "the balancer has just chosen"

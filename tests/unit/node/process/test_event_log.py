@@ -75,8 +75,7 @@ EVENTS: list[tuple[Any, str]] = [
         "ignored a signal from a without a proof of the cluster key",
     ),
     (common_events.SupersededBy(7), "a clone of this member was started later"),
-    (common_events.OlderIncarnationSeen(6, True), "a clone of this member was running"),
-    (common_events.OlderIncarnationSeen(6, False), "if a clone is running, it stops"),
+    (common_events.OlderIncarnationSeen(6), "a clone of this member was running"),
 ]
 
 

@@ -31,7 +31,7 @@ async def test_the_process_ends_when_the_member_stops_by_itself(
     shutdown.on_status(make_status())
     if superseded:
         shutdown.on_transport_event(SupersededBy(7))
-    shutdown.on_transport_event(OlderIncarnationSeen(5, was_running=True))
+    shutdown.on_transport_event(OlderIncarnationSeen(5))
     assert not shutdown.requested.is_set()
     shutdown.on_status(make_status(**changes))
     assert shutdown.requested.is_set()

@@ -14,15 +14,14 @@ from wraft.transport.common.incarnations import (
 ONE, TWO = "1" * 16, "2" * 16
 
 
-def make(number: int, nonce: str = "a", proof: str = "0") -> Incarnation:
-    return Incarnation(number, nonce * 16, proof * 64)
+def make(number: int, nonce: str = "a") -> Incarnation:
+    return Incarnation(number, nonce * 16)
 
 
-def test_the_number_decides_and_then_the_nonce_but_never_the_proof() -> None:
+def test_the_number_decides_and_then_the_nonce() -> None:
     in_order = [make(1, "f"), make(2, "1"), make(2, "2"), make(3, "0")]
     for (place, one), (other, two) in itertools.product(enumerate(in_order), repeat=2):
         assert one.is_newer_than(two) is (place > other)
-    assert not make(2, proof="1").is_newer_than(make(2))
 
 
 @pytest.mark.parametrize("order", list(itertools.permutations([make(1), make(2), make(2, "b")])))
@@ -64,11 +63,11 @@ def test_memory_is_limited() -> None:
     assert seen.newest(f"{999:016x}") == make(1)
 
 
-def test_a_history_has_the_incarnations_that_the_storage_recorded() -> None:
-    history = IncarnationHistory(7, ("a" * 16, "b" * 16, "c" * 16))
-    found = {
+def test_a_history_lacks_only_incarnations_in_whose_place_it_has_another() -> None:
+    history = IncarnationHistory(7, ("a" * 16, "b" * 16, "a" * 16))
+    lacking = {
         (number, nonce)
-        for number, nonce in itertools.product(range(1, 12), "abcd")
-        if history.has(make(number, nonce))
+        for number, nonce in itertools.product(range(1, 12), "ab")
+        if history.lacks(make(number, nonce))
     }
-    assert found == {(5, "a"), (6, "b"), (7, "c")}
+    assert lacking == {(5, "b"), (6, "a"), (7, "b")}

@@ -128,7 +128,7 @@ async def test_a_clone_stops_and_the_newer_one_learns_of_it(
     older, newer = (first, second) if older_listens else (second, first)
     await until(lambda: older.superseded and newer.cloned, "both learn it")
     assert SupersededBy(5) in older.events
-    assert OlderIncarnationSeen(4, was_running=True) in newer.events
+    assert OlderIncarnationSeen(4) in newer.events
     assert newer.superseded == older.cloned == 0
 
 

@@ -29,8 +29,6 @@ class SimulatedIntroducer:
         self.signal_delay = (0.001, 0.002)
         """Unequal delays reorder signals, which a real introducer does not."""
         self.ice_servers: list[object] = []
-        self.names_newer_incarnation = True
-        """Who is refused because of a newer incarnation gets to see it."""
         self.room: dict[str, SimulatedSocket] = {}
         self.missed: dict[str, list[object]] = {}
         """What has arrived for each member that was asked to connect again."""
@@ -67,36 +65,25 @@ class SimulatedIntroducer:
             self.relay(socket.member, frame["to"], frame["body"])
 
     def _join(self, socket: "SimulatedSocket", frame: Any) -> None:
-        socket.member, socket.incarnation = frame["member"], frame.get("start")
-        present = self.room.get(socket.member)
-        if socket.member in self.missed and present and present.incarnation == socket.incarnation:
+        socket.member = frame["member"]
+        if socket.member in self.missed and frame.get("resume"):
             missed = self.missed.pop(socket.member)
             self.room[socket.member] = socket
             welcome = {"type": "welcome", "members": [], "resumed": True}
             for waiting in (welcome, *missed):
                 socket.deliver(waiting)
             return
-        replaced = None
         if old := self.room.get(socket.member):
-            if _is_newer(old.incarnation, socket.incarnation):
-                old.deliver({"type": "elsewhere", "start": socket.incarnation})
-                self._refuse(socket, "superseded", old.incarnation)
-                return
-            if _is_newer(socket.incarnation, old.incarnation):
-                replaced = old.incarnation
-            self._refuse(old, "replaced", socket.incarnation if replaced else None)
+            self.missed.pop(socket.member, None)
+            old.deliver({"type": "refused", "code": "replaced", "message": "!", "fatal": True})
             self.remove(old, "replaced")
         others = sorted(self.room)
         welcome = {"type": "welcome", "protocol": 1, "member": socket.member, "limits": {}}
-        more = {"members": others, "ice_servers": self.ice_servers, "replaced": replaced}
+        more = {"members": others, "ice_servers": self.ice_servers}
         socket.deliver({**welcome, **more})
         for member in others:
             self._send(member, {"type": "joined", "member": socket.member})
         self.room[socket.member] = socket
-
-    def _refuse(self, socket: "SimulatedSocket", code: str, by: Any) -> None:
-        by = by if self.names_newer_incarnation else None
-        socket.deliver({"type": "refused", "code": code, "message": "!", "fatal": True, "by": by})
 
     def remove(self, socket: "SimulatedSocket", reason: str) -> None:
         if self.room.get(socket.member) is socket and socket.member not in self.missed:
@@ -118,12 +105,6 @@ class SimulatedIntroducer:
             self.room[member].deliver(frame, delay)
 
 
-def _is_newer(one: Any, two: Any) -> bool:
-    if one is None or two is None:
-        return False
-    return (one["number"], one["nonce"]) > (two["number"], two["nonce"])
-
-
 class SimulatedSocket:
     """A `Socket` between a process and an introducer."""
 
@@ -131,7 +112,6 @@ class SimulatedSocket:
         self, introducer: SimulatedIntroducer, process: Process, owner: SocketOwner
     ) -> None:
         self.member = ""
-        self.incarnation: Any = None
         self.is_open = True
         self.owner = owner
         self.introducer = introducer

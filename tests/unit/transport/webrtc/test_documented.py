@@ -49,7 +49,7 @@ def test_every_kind_of_frame_has_its_row() -> None:
 @pytest.mark.parametrize("frame", [framing.Hello, framing.Ping, framing.Chunk, framing.Superseded])
 def test_the_fields_of_a_frame_are_named(frame: type[msgspec.Struct]) -> None:
     (row,) = [row for row in rows("Frames") if row[1] == frame.__name__.lower()]
-    fields = [field for field in frame.__struct_fields__ if field != "data"]
+    fields = [field for field in frame.__struct_encode_fields__ if field != "data"]
     assert re.findall(r"`(\w+)`", row[2]) == fields
 
 
@@ -67,7 +67,7 @@ def test_every_kind_of_signal_has_its_row_and_fields() -> None:
     documented = {row[0].strip("`"): re.findall(r"`(\w+)`", row[1]) for row in rows("Signals")}
     built = {}
     for body in get_args(signal_bodies.Body):
-        fields = [name for name in body.__struct_encode_fields__ if name not in {"mac", "start"}]
+        fields = [name for name in body.__struct_encode_fields__ if name != "mac"]
         built[body.__struct_config__.tag] = fields
     assert documented == built
 
@@ -76,7 +76,6 @@ def test_the_example_of_a_proof_is_what_we_make_and_believe() -> None:
     example = {name.strip("`"): value.strip("`") for name, value in rows("Proof")}
     body = signal_bodies.read_body(json.loads(example["body"]))
     sender = Authenticator(example["sender"], example["cluster key"])
-    sender.incarnation = body.incarnation
     receiver = Authenticator(example["receiver"], example["cluster key"])
     signed = sender.sign(example["receiver"], body)
     assert signed.mac == example["mac"]
@@ -89,8 +88,6 @@ def test_the_example_of_a_proof_can_be_followed_step_by_step() -> None:
     assert key.hex() == example["key"]
     mac = hmac.digest(key, bytes.fromhex(example["fields"]), "sha256")
     assert mac.hex() == example["mac"]
-    proof = hmac.digest(key, bytes.fromhex(example["fields of its start"]), "sha256")
-    assert proof.hex() == json.loads(example["body"])["start"]["proof"]
 
 
 @pytest.mark.parametrize(

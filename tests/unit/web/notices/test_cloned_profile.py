@@ -5,7 +5,7 @@ import re
 import pytest
 
 from wraft.transport.common import OlderIncarnationSeen, SupersededBy
-from wraft.transport.webrtc import PeerJoined, TransportEvent
+from wraft.transport.webrtc import IntroducerRefused, PeerJoined, TransportEvent
 from wraft.web.notices.connection import event_notice
 
 
@@ -13,8 +13,8 @@ from wraft.web.notices.connection import event_notice
     "event, pattern",
     [
         (SupersededBy(7), "This device has stopped.* Nothing is lost.* open the link again"),
-        (OlderIncarnationSeen(6, was_running=True), "has stopped there.* use only one copy"),
-        (OlderIncarnationSeen(6, was_running=False), "If a copy .* Use only one copy"),
+        (OlderIncarnationSeen(6), "has stopped there.* use only one copy"),
+        (IntroducerRefused("", "replaced", "", fatal=True), "If a copy .* Use only one copy"),
         (PeerJoined("a"), ""),
     ],
 )

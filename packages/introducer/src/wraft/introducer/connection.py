@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from wraft.introducer.limits import AddressUse, Limits, TokenBucket
-from wraft.introducer.refusals import Closing, Incarnation
+from wraft.introducer.refusals import Closing
 
 _MOST_WAITING: Final = 128 << 20
 """Bytes for all clients together. With more, nothing is added for those that already have much."""
@@ -37,7 +37,6 @@ class ClientSocket:
         "address_use",
         "bucket",
         "closing",
-        "incarnation",
         "member",
         "number",
         "room",
@@ -52,8 +51,6 @@ class ClientSocket:
         """None before the client has joined a room, and after it has left."""
         self.member: str | None = None
         """The client's member id in the room."""
-        self.incarnation: Incarnation | None = None
-        """The client's incarnation; None if the member does not number them."""
         self.address_use: AddressUse | None = None
         """What the client's address uses; None if it has no limits."""
         self.closing: Closing | None = None

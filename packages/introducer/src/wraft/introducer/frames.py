@@ -11,7 +11,7 @@ import msgspec
 from msgspec import Raw, Struct
 
 from wraft.introducer.ice_servers import IceServer
-from wraft.introducer.refusals import Code, Incarnation, RefusalError
+from wraft.introducer.refusals import Code, RefusalError
 from wraft.transport.common.decoding import Count, JsonDecoder, is_too_deep
 
 PROTOCOL = 1
@@ -24,13 +24,21 @@ ROOM_PATTERN = re.compile(r"[0-9a-f]{64}")
 MEMBER_PATTERN = re.compile(r"[0-9a-f]{16}|[a-z0-9][a-z0-9-]{0,31}-[0-9a-f]{8}")
 
 
-class Join(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", tag="join"):
+class Join(
+    Struct,
+    frozen=True,
+    forbid_unknown_fields=True,
+    tag_field="type",
+    tag="join",
+    omit_defaults=True,
+):
     """The first frame of a client: joins a room as a member."""
 
     protocol: Count
     room: str
     member: str
-    incarnation: Incarnation | None = msgspec.field(name="start", default=None)
+    resume: bool = False
+    """The client follows a `Reconnect`, and wants the place that was kept for it."""
 
 
 class Signal(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", tag="signal"):
@@ -65,8 +73,6 @@ class Welcome(Struct, frozen=True, tag_field="type", tag="welcome", omit_default
     """The others in the room."""
     limits: WelcomeLimits
     ice_servers: tuple[IceServer, ...]
-    replaced: Incarnation | None = None
-    """An older incarnation of the member that was connected until now."""
     resumed: bool = False
     """The member's place was kept since `Reconnect`. All frames that it missed follow."""
 
@@ -101,12 +107,6 @@ class RelayedSignal(Struct, frozen=True, tag_field="type", tag="signal"):
     body: Raw
 
 
-class OlderIncarnationRefused(Struct, frozen=True, tag_field="type", tag="elsewhere"):
-    """An older incarnation of the receiver tried to join, and was refused."""
-
-    incarnation: Incarnation = msgspec.field(name="start")
-
-
 class Reconnect(Struct, frozen=True, tag_field="type", tag="reconnect"):
     """The client should connect again now; see `reconnections.py`."""
 
@@ -118,20 +118,9 @@ class Refused(Struct, frozen=True, tag_field="type", tag="refused", omit_default
     message: str
     fatal: bool
     """This is the last frame: the introducer closes the connection."""
-    by: Incarnation | None = None
-    """The newer incarnation of the member that is the reason."""
 
 
-ServerFrame = (
-    Welcome
-    | NewIceServers
-    | Joined
-    | Left
-    | RelayedSignal
-    | OlderIncarnationRefused
-    | Reconnect
-    | Refused
-)
+ServerFrame = Welcome | NewIceServers | Joined | Left | RelayedSignal | Reconnect | Refused
 
 
 class _Version(Struct, tag_field="type", tag="join"):

@@ -16,7 +16,6 @@ from msgspec import Struct
 from wraft.introducer.connection import ClientSocket, Room
 from wraft.introducer.frames import Reconnect, encode
 from wraft.introducer.limits import Limits
-from wraft.introducer.refusals import Incarnation
 
 _RECONNECT = encode(Reconnect())
 _GROUPS = 256
@@ -79,12 +78,9 @@ class Reconnections:
         while self._asked < members and (name := next(self._leaving, None)) is not None:
             self._asked += self._ask_room(name, now)
 
-    def may_resume(self, present: ClientSocket, incarnation: Incarnation | None) -> bool:
-        """Whether `present` is the place of this client. It has the frames that wait for it."""
-        # Without an incarnation it could be another start of the member, which knows nothing.
-        if present not in self._places or incarnation is None:
-            return False
-        return present.incarnation == incarnation
+    def is_place(self, present: ClientSocket) -> bool:
+        """Whether this is a place that is kept, with the frames that wait for its member."""
+        return present in self._places
 
     def resume(self, place: ClientSocket, connection: ClientSocket) -> list[bytes]:
         """Give a place to the member's new connection. Return the frames that have waited there."""
@@ -92,7 +88,6 @@ class Reconnections:
         del room[member]
         room[member] = connection  # the last one now: the others are asked first
         connection.room, connection.member = place.room, member
-        connection.incarnation = place.incarnation
         place.room = place.member = None
         return list(iter(place.take, None))
 
@@ -131,7 +126,7 @@ class Reconnections:
         if name is None or member is None or connection.closing is not None:
             return  # the client reads too slowly
         place = ClientSocket(self._limits, now, connection.number, connection.waiting)
-        place.room, place.member, place.incarnation = name, member, connection.incarnation
+        place.room, place.member = name, member
         self._rooms[name][member] = place
         self._places[place] = _Place(connection, now + self._limits.resume_seconds, is_check)
 

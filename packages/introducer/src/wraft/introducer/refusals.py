@@ -6,26 +6,8 @@ docs/reference/introducer.md says when each code occurs and what the client does
 from collections.abc import Mapping
 from enum import StrEnum, unique
 from types import MappingProxyType
-from typing import Annotated
 
-from msgspec import Meta, Struct
-
-
-class Incarnation(Struct, frozen=True, forbid_unknown_fields=True):
-    """One incarnation of a member, as the member describes it.
-
-    A member runs twice when its storage was cloned. Then the newest incarnation continues and the
-    older one stops. The introducer cannot verify the proof, because it does not know the cluster
-    key. It only forwards the proof, so that the older incarnation can verify it.
-    """
-
-    number: Annotated[int, Meta(ge=1, le=2**53 - 1)]
-    nonce: Annotated[str, Meta(pattern="^[0-9a-f]{16}$")]
-    proof: Annotated[str, Meta(pattern="^[0-9a-f]{64}$")]
-
-    def is_newer_than(self, other: "Incarnation | None") -> bool:
-        """Compare two incarnations of one member. False if the other one is unknown."""
-        return other is not None and (self.number, self.nonce) > (other.number, other.nonce)
+from msgspec import Struct
 
 
 @unique
@@ -45,7 +27,6 @@ class Code(StrEnum):
     REPLACED = "replaced"
     SLOW_READER = "slow_reader"
     TOO_MANY_CONNECTIONS = "too_many_connections"
-    SUPERSEDED = "superseded"
     BAD_TOKEN = "bad_token"  # noqa: S105  a code
     UNKNOWN_PEER = "unknown_peer"
 
@@ -65,7 +46,6 @@ CLOSE_CODES: Mapping[Code, int] = MappingProxyType(
         Code.REPLACED: 4010,
         Code.SLOW_READER: 4011,
         Code.TOO_MANY_CONNECTIONS: 4012,
-        Code.SUPERSEDED: 4013,
         Code.BAD_TOKEN: 4014,
     }
 )
@@ -91,14 +71,12 @@ class RefusalError(Exception):
     """A client's frame or connection is refused. Never leaves this package.
 
     :param message: says what is wrong and what to do, for a user or the client's developer
-    :param by: the newer incarnation of the member that is the reason
     """
 
-    def __init__(self, code: Code, message: str, by: Incarnation | None = None) -> None:
+    def __init__(self, code: Code, message: str) -> None:
         super().__init__(message)
         self.code = code
         self.message = message
-        self.by = by
 
     @property
     def closing(self) -> Closing | None:

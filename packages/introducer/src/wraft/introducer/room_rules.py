@@ -24,7 +24,6 @@ from wraft.introducer.frames import (
     Left,
     LeftReason,
     NewIceServers,
-    OlderIncarnationRefused,
     Refused,
     RelayedSignal,
     Signal,
@@ -50,14 +49,10 @@ from wraft.introducer.refusals import (
     UNANSWERED,
     Closing,
     Code,
-    Incarnation,
     RefusalError,
 )
 
-_REPLACED = (
-    "This member is connected again, so this older connection was closed. Reload the page, unless"
-    " the member runs in another window."
-)
+_REPLACED = "This member is connected again, so this older connection was closed."
 
 
 class _Departure(Struct, frozen=True):
@@ -213,7 +208,7 @@ class Introducer:
         self._stopped = True
         self._rooms.clear()
         for connection in self._connections:
-            connection.room = connection.member = connection.incarnation = None
+            connection.room = connection.member = None
             if connection.closing is None:
                 connection.close(GOING_AWAY)
                 self._ready[connection] = None
@@ -251,10 +246,9 @@ class Introducer:
             )
         room = self._rooms.get(join.room) or Room(shared_bucket(self._limits.room_rate, now), now)
         present = room.get(join.member)
-        older = None
         if present is None:
             check_members(self._limits, len(room), len(self._rooms))
-        elif self._reconnections.may_resume(present, join.incarnation):
+        elif join.resume and self._reconnections.is_place(present):
             missed = self._reconnections.resume(present, connection)
             welcome = self._welcome(join.member, tuple(room)[:-1], resumed=True)
             self._send(connection, encode(welcome))
@@ -264,53 +258,31 @@ class Introducer:
         # The others are notified that the member joins, and later that it leaves.
         check_room_rate(self._limits, 2 * len(room), room.bucket, now)
         if present is not None:
-            older = self._replace(present, connection, join.incarnation)
+            self._replace(present, connection)
         self._rooms[join.room] = room
         others = dict(room)
         self.metrics.joins += 1
         room[join.member] = connection
         connection.room, connection.member = join.room, join.member
-        connection.incarnation = join.incarnation
-        self._send(connection, encode(self._welcome(join.member, tuple(others), older)))
+        self._send(connection, encode(self._welcome(join.member, tuple(others))))
         joined = encode(Joined(join.member))
         for other in others.values():
             self._send(other, joined)
 
-    def _replace(
-        self, old: ClientSocket, new: ClientSocket, incarnation: Incarnation | None
-    ) -> Incarnation | None:
-        """Replace the connection of a member that joins again. Return its incarnation if older.
+    def _replace(self, old: ClientSocket, new: ClientSocket) -> None:
+        """Replace the connection of a member that joins again.
 
-        :raises RefusalError: `superseded` if an older incarnation joins; `replaced` if the same one
-            joins on an older connection
+        Nothing proves who that is. If it is a stranger, the member joins again in turn.
+
+        :raises RefusalError: `replaced` if it joins on an older connection
         """
-        present = old.incarnation
-        if present is not None and incarnation is not None and present.is_newer_than(incarnation):
-            self._send(old, encode(OlderIncarnationRefused(incarnation)))
-            raise RefusalError(
-                Code.SUPERSEDED,
-                "This member was started again later, and runs elsewhere. A copy of a profile or"
-                " data directory cannot run at the same time as the original.",
-                by=present,
-            )
-        is_newer = incarnation is not None and incarnation.is_newer_than(present)
-        if not is_newer and new.number < old.number:
-            # The client has given up this connection, but its join was delayed. The present one
-            # must not be replaced: after that a client does not connect again by itself.
+        if new.number < old.number:
+            # The client has given up this connection, but its join was delayed.
             raise RefusalError(Code.REPLACED, _REPLACED)
-        by = incarnation if is_newer else None
-        self._refuse(old, RefusalError(Code.REPLACED, _REPLACED, by), reason="replaced")
+        self._refuse(old, RefusalError(Code.REPLACED, _REPLACED), reason="replaced")
         self._report_departures()  # before `joined`, so that the others never see the member twice
-        return present if is_newer else None
 
-    def _welcome(
-        self,
-        member: str,
-        members: tuple[str, ...],
-        replaced: Incarnation | None = None,
-        *,
-        resumed: bool = False,
-    ) -> Welcome:
+    def _welcome(self, member: str, members: tuple[str, ...], *, resumed: bool = False) -> Welcome:
         limits = WelcomeLimits(
             message_bytes=self._limits.message_bytes,
             room_members=self._limits.room_members,
@@ -318,7 +290,7 @@ class Introducer:
             burst=self._limits.burst,
         )
         ice_servers = self._ice_servers(member)
-        return Welcome(PROTOCOL, member, members, limits, ice_servers, replaced, resumed)
+        return Welcome(PROTOCOL, member, members, limits, ice_servers, resumed)
 
     def _on_signal(self, room: Room, sender: str, signal: Signal) -> None:
         receiver = room.get(signal.to)
@@ -358,7 +330,7 @@ class Introducer:
         self.metrics.count_refusal(refusal.code)
         closing = refusal.closing
         fatal = closing is not None
-        frame = encode(Refused(refusal.code, refusal.message, fatal=fatal, by=refusal.by))
+        frame = encode(Refused(refusal.code, refusal.message, fatal=fatal))
         if closing is None:
             self._send(connection, frame)
         else:
@@ -378,7 +350,7 @@ class Introducer:
     def _depart(self, connection: ClientSocket, reason: LeftReason) -> None:
         """Remove a connection from its room, and the room if it is empty then."""
         name, member = connection.room, connection.member
-        connection.room = connection.member = connection.incarnation = None
+        connection.room = connection.member = None
         if name is None or member is None:
             return
         room = self._rooms.get(name)

@@ -108,7 +108,7 @@ def test_send_returns_false_if_the_channel_fails() -> None:
 
 def test_incarnation_frames_go_to_the_owner() -> None:
     one, two = make_connected()
-    incarnation = Incarnation(7, "a" * 16, "b" * 64)
+    incarnation = Incarnation(7, "a" * 16)
     one.link.send_ahead(Earlier((incarnation,)))
     one.channel.transmit(encode(Superseded(incarnation)))
     exchange(one, two)

@@ -72,7 +72,7 @@ def test_a_member_that_reaches_no_needed_peer_connects_to_all() -> None:
     network = SimulatedNetwork()
     members = [SimulatedMember(network, name) for name in NAMES[:3]]
     for member in members:
-        member.mesh.choose_peers(frozenset(["a" * 16]), accept_others=True)
+        member.mesh.choose_peers(frozenset(["a" * 16]), accept_others=False)
         member.start()
     network.clock.run_for(2)
     assert not any(member.peers for member in members)

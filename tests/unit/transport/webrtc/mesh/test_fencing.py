@@ -1,12 +1,9 @@
 """A member that runs twice: the newer incarnation continues and the older one stops."""
 
-import itertools
-import json
-
 import pytest
 
+from tests.unit.transport.webrtc.mqtt.simulated_broker import MemberAtBroker, SimulatedBroker
 from tests.unit.transport.webrtc.simulated_member import (
-    KEY,
     ONE,
     THREE,
     TWO,
@@ -15,13 +12,13 @@ from tests.unit.transport.webrtc.simulated_member import (
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 from wraft.transport.common import LossReason, OlderIncarnationSeen, PeerLost, SupersededBy
-from wraft.transport.common.framing import Earlier, Superseded, Yielded, encode
+from wraft.transport.common.framing import Superseded, encode
 from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.webrtc import IntroducerRefused
-from wraft.transport.webrtc.signalling.signals import Authenticator
 
 NAMES = [ONE, TWO, THREE]
-UNPROVED = Incarnation(9, "9" * 16, "9" * 64)
+OTHER_START = ("c" * 16,)
+"""The nonces of a storage that has started once since it was copied."""
 each_member = pytest.mark.parametrize("name", NAMES)
 
 
@@ -69,28 +66,27 @@ def age(member: SimulatedMember) -> tuple[int, str]:
 # ----------------------------------------------------------------------------- two incarnations run
 
 
-@pytest.mark.parametrize("helps", [True, False], ids=["introducer helps", "peers only"])
 @each_member
-def test_the_older_incarnation_stops_and_the_newer_one_is_told(name: str, helps: bool) -> None:
+def test_the_older_incarnation_stops_and_the_newer_one_is_told(name: str) -> None:
     cluster = Cluster()
-    cluster.network.introducer.names_newer_incarnation = helps
     older = cluster.members[name]
     newer = cluster.add(name, 6)
     assert (older.superseded, newer.superseded) == (1, 0)
     assert older.events_of(SupersededBy) == [SupersededBy(6)]
-    assert newer.events.count(OlderIncarnationSeen(5, was_running=True)) == 1
+    assert newer.events.count(OlderIncarnationSeen(5)) == 1
     assert cluster.is_connected()
 
 
 @each_member
-def test_an_older_incarnation_that_starts_later_stops_and_affects_nobody(name: str) -> None:
+def test_an_older_incarnation_that_starts_later_stops_and_ends_no_link(name: str) -> None:
     cluster = Cluster()
+    cluster.settle(5)
     older = cluster.add(name, 4)
-    assert (older.superseded, older.peers) == (1, frozenset())
+    assert older.superseded == 1
     assert older.events_of(SupersededBy) == [SupersededBy(5)]
     assert cluster.is_connected()
     for member in cluster.members.values():
-        seen = [OlderIncarnationSeen(4, was_running=False)] if member.member == name else []
+        seen = [OlderIncarnationSeen(4)] if member.member == name else []
         assert (member.events_of(OlderIncarnationSeen), member.losses()) == (seen, [])
 
 
@@ -156,14 +152,47 @@ def test_an_older_incarnation_that_was_disconnected_stops_when_it_returns() -> N
     assert cluster.is_connected()
 
 
-def test_without_peers_the_introducer_names_the_newer_incarnation() -> None:
+def test_without_peers_both_run_until_one_comes() -> None:
     network = SimulatedNetwork()
-    older, newer = (SimulatedMember(network, ONE, incarnation=number) for number in (5, 6))
+    older, newer = (SimulatedMember(network, ONE, incarnation=number).start() for number in (5, 6))
+    network.clock.run_for(60)
     for member in older, newer:
-        member.start()
-        network.clock.run_for(1)
-    assert (older.superseded, newer.superseded) == (1, 0)
-    assert newer.events_of(OlderIncarnationSeen) == [OlderIncarnationSeen(5, was_running=False)]
+        assert {event.code for event in member.events_of(IntroducerRefused)} == {"replaced"}
+        assert member.superseded == member.cloned == 0
+    peer = SimulatedMember(network, TWO, incarnation=1).start()
+    network.clock.run_for(60)
+    assert (older.superseded, newer.superseded, newer.cloned > 0) == (1, 0, True)
+    assert all_connected([newer, peer])
+
+
+@each_member
+def test_an_older_incarnation_that_cannot_connect_leaves_no_member_without_a_link(
+    name: str,
+) -> None:
+    cluster = Cluster()
+    older = SimulatedMember(cluster.network, name, incarnation=4)
+    older.makes_no_connections = True
+    older.start()
+    for _ in range(1200):
+        cluster.settle(0.1)
+        assert all(len(member.peers) == 2 for member in cluster.members.values())
+
+
+@pytest.mark.parametrize("numbers", [(5, 6), (6, 5)])
+@pytest.mark.parametrize("name,other", [(ONE, TWO), (TWO, ONE)])
+def test_the_older_incarnation_also_stops_at_a_broker(
+    name: str, other: str, numbers: tuple[int, int]
+) -> None:
+    network = SimulatedNetwork()
+    broker = SimulatedBroker(network.clock, network.rng)
+    peer = MemberAtBroker(broker, network, other, incarnation=1).start()
+    clones = [MemberAtBroker(broker, network, name, incarnation=number) for number in numbers]
+    for clone in clones:
+        clone.start()
+        network.clock.run_for(30)
+    older, newer = sorted(clones, key=age)
+    assert (older.superseded, newer.superseded, newer.cloned) == (1, 0, 1)
+    assert all_connected([newer, peer])
 
 
 def test_a_member_without_incarnations_is_replaced_by_the_newest_connection() -> None:
@@ -172,6 +201,8 @@ def test_a_member_without_incarnations_is_replaced_by_the_newest_connection() ->
     newer = cluster.add(TWO, 0)
     assert older.superseded == newer.superseded == 0
     assert older.events_of(IntroducerRefused)
+    older.kill()
+    cluster.settle()
     assert cluster.is_connected()
 
 
@@ -180,7 +211,6 @@ def test_the_newest_incarnations_are_connected_after_any_faults(seed: int) -> No
     network = SimulatedNetwork(seed)
     network.introducer.signal_loss = network.introducer.signal_duplicates = 0.2
     network.introducer.signal_delay = (0.0, 0.5)
-    network.introducer.names_newer_incarnation = seed % 2 == 0
     names = NAMES + network.rng.choices(NAMES, k=3)
     members = [
         SimulatedMember(network, name, incarnation=network.rng.randrange(4, 8)) for name in names
@@ -192,31 +222,7 @@ def test_the_newest_incarnations_are_connected_after_any_faults(seed: int) -> No
     network.clock.run_for(60)
     newest = [max((it for it in members if it.member == name), key=age) for name in NAMES]
     assert all_connected(newest)
-    # If the introducer names no newer incarnation, older ones that it refused can stay apart.
-    if network.introducer.names_newer_incarnation:
-        assert {member for member in members if not member.superseded} == {*newest}
-
-
-# ------------------------------------------------------------------------------------- proofs
-
-
-def test_only_a_proved_incarnation_stops_a_member() -> None:
-    cluster = Cluster()
-    two = cluster.members[TWO]
-    for code, by in itertools.product(["replaced", "superseded"], [None, UNPROVED]):
-        refusal = {"type": "refused", "code": code, "message": "!", "fatal": True}
-        named = {"number": by.number, "nonce": by.nonce, "proof": by.proof} if by else None
-        two.socket.owner.on_received(json.dumps({**refusal, "by": named}))
-    other_cluster, other_member = Authenticator(TWO, "f" * 32), Authenticator(ONE, KEY)
-    link = two.mesh._connected[ONE]
-    for authenticator in other_cluster, other_member:
-        authenticator.set_incarnation(9, "f" * 16)
-        assert authenticator.incarnation is not None
-        for frame in Superseded(authenticator.incarnation), Yielded(authenticator.incarnation):
-            link.receive(encode(frame))
-    cluster.settle()
-    assert (two.superseded, two.events_of(OlderIncarnationSeen)) == (0, [])
-    assert two.peers == {ONE, THREE}
+    assert {member for member in members if not member.superseded} == {*newest}
 
 
 def test_messages_of_a_superseded_incarnation_are_ignored() -> None:
@@ -226,7 +232,7 @@ def test_messages_of_a_superseded_incarnation_are_ignored() -> None:
     older.freeze()
     newer = SimulatedMember(cluster.network, TWO, incarnation=6).start()
     cluster.network.clock.wait_for(lambda: newer.peers == {ONE, THREE}, within=3)
-    for frame in b"\x01hello", b"", b"\x08{}", encode(Superseded(UNPROVED)):
+    for frame in b"\x01hello", b"", b"\x08{}", encode(Superseded(Incarnation(9, "9" * 16))):
         connection.transmit(frame)
     cluster.settle()
     assert one.received[TWO] == []
@@ -236,11 +242,9 @@ def test_messages_of_a_superseded_incarnation_are_ignored() -> None:
 # ---------------------------------------------------------------------------- cloned storages
 
 
-@pytest.mark.parametrize("helps", [True, False], ids=["introducer helps", "peers only"])
 @each_member
-def test_a_member_with_its_own_storage_is_no_clone(name: str, helps: bool) -> None:
+def test_a_member_with_its_own_storage_is_no_clone(name: str) -> None:
     cluster = Cluster()
-    cluster.network.introducer.names_newer_incarnation = helps
     for number in range(6, 10):
         cluster.members[name].kill()
         cluster.add(name, number, nonces(cluster.members[name]))
@@ -254,19 +258,14 @@ def test_a_member_with_its_own_storage_is_no_clone(name: str, helps: bool) -> No
 @each_member
 def test_a_member_that_started_while_an_older_incarnation_ran_is_a_clone(name: str) -> None:
     cluster = Cluster()
-    cluster.network.introducer.names_newer_incarnation = False
     clone = cluster.add(name, 6, nonces(cluster.members[name]))
     assert {it.member for it in cluster.members.values() if it.cloned} == {name}
     assert clone.cloned == 1
 
 
-@pytest.mark.parametrize("helps", [True, False], ids=["introducer helps", "peers only"])
 @each_member
-def test_a_member_whose_storage_lacks_an_earlier_incarnation_is_a_clone(
-    name: str, helps: bool
-) -> None:
+def test_a_member_whose_storage_lacks_an_earlier_incarnation_is_a_clone(name: str) -> None:
     cluster = Cluster()
-    cluster.network.introducer.names_newer_incarnation = helps
     recorded = nonces(cluster.members[name])
     cluster.members[name].kill()
     first = cluster.add(name, 7, (*recorded, "c" * 16))
@@ -278,11 +277,10 @@ def test_a_member_whose_storage_lacks_an_earlier_incarnation_is_a_clone(
 @pytest.mark.parametrize("name,other", [(ONE, TWO), (TWO, ONE)])
 def test_a_clone_is_reported_before_the_first_message(name: str, other: str) -> None:
     network = SimulatedNetwork()
-    network.introducer.names_newer_incarnation = False
     original, peer = (SimulatedMember(network, it, incarnation=5).start() for it in (name, other))
     network.clock.wait_for(lambda: all_connected([original, peer]), within=5)
     original.kill()
-    clone = SimulatedMember(network, name, incarnation=6).start()
+    clone = SimulatedMember(network, name, incarnation=6, earlier_nonces=OTHER_START).start()
 
     def send_repeatedly() -> None:
         peer.mesh.send(name, b"a message")
@@ -295,21 +293,10 @@ def test_a_clone_is_reported_before_the_first_message(name: str, other: str) -> 
 
 def test_a_clone_is_reported_once_for_each_incarnation() -> None:
     cluster = Cluster()
-    cluster.network.introducer.names_newer_incarnation = False
     cluster.members[TWO].kill()
-    clone = cluster.add(TWO, 6)
+    clone = cluster.add(TWO, 6, OTHER_START)
     for other in ONE, THREE:
         cluster.members[other].mesh.drop(TWO)
     cluster.settle()
     assert cluster.is_connected()
     assert clone.cloned == 1
-
-
-def test_an_unproved_incarnation_makes_no_clone() -> None:
-    cluster = Cluster()
-    two = cluster.members[TWO]
-    two.mesh._connected[ONE].receive(encode(Earlier((Incarnation(4, "9" * 16, "9" * 64),))))
-    older = {"number": 4, "nonce": "9" * 16, "proof": "9" * 64}
-    two.socket.owner.on_received(json.dumps({"type": "elsewhere", "start": older}))
-    cluster.settle()
-    assert two.cloned == 0

@@ -92,7 +92,7 @@ def test_an_attempt_that_the_peer_ends_has_no_hint() -> None:
     network = SimulatedNetwork()
     one, two = SimulatedMember(network, ONE).start(), SimulatedMember(network, TWO).start()
     network.connection_failures = 1.0
-    network.clock.wait_for(lambda: TWO in one.mesh._links.current, within=5)
+    network.clock.wait_for(lambda: TWO in one.mesh._links._attempts, within=5)
     two.mesh.stop()
     network.clock.run_for(5)
     (failed,) = one.events_of(ConnectionFailed)

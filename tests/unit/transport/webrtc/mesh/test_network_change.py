@@ -62,15 +62,15 @@ def test_a_member_that_was_only_idle_keeps_its_websocket() -> None:
     assert one.socket is socket
 
 
-def test_a_refused_or_stopped_member_does_not_connect_again() -> None:
+def test_a_refused_or_stopped_member_does_not_connect_at_once() -> None:
     network = SimulatedNetwork()
     refused, stopped = connect(network, ONE, TWO)
-    newer = SimulatedMember(network, ONE).start()
+    refused.socket.deliver({"type": "refused", "code": "room_full", "message": "!", "fatal": True})
     network.clock.run_for(1)
     assert refused.mesh.introducers.state is IntroducerState.REFUSED
     stopped.mesh.stop()
     refused.mesh.on_network_changed()
     stopped.mesh.on_network_changed()
-    network.clock.run_for(30)
+    network.clock.run_for(20)
     assert refused.mesh.introducers.state is IntroducerState.REFUSED
-    assert network.introducer.room == {ONE: newer.socket}
+    assert network.introducer.room == {}

@@ -9,7 +9,6 @@ from wraft.transport.webrtc import NegotiationSettings
 from wraft.transport.webrtc.mesh.peer_negotiation import (
     Action,
     Drop,
-    DropOlder,
     Ignored,
     MakeAnswer,
     MakeOffer,
@@ -205,8 +204,7 @@ def test_a_new_offer_replaces_the_connection_when_the_peer_confirms_that_it_is_g
     assert two.on_offer(50.0, Offer("y-1", "sdp")) == [SendBody("peer", Check("x-1"))]
     early = Candidate("y-1", "early")
     assert two.on_candidate(early) == []
-    dropped = drop(two, LossReason.RESTARTED, "the peer no longer has this connection")
-    assert two.on_gone(50.0, Gone("x-1")) == [dropped]
+    assert two.on_gone(50.0, Gone("x-1")) == [], "the link stays until the new one stands"
     assert wait(two) == (
         50.0,
         [MakeAnswer("peer", "y-1", "sdp"), TakeCandidate("peer", "y-1", early)],
@@ -218,7 +216,8 @@ def test_a_request_replaces_the_connection_when_the_peer_confirms_that_it_is_gon
     offer = one.offer
     assert one.on_wanted(50.0) == [SendBody("peer", Check(offer))]
     assert one.on_gone(50.0, Gone("x-1")) == []
-    assert len(one.on_gone(50.0, Gone(offer))) == 1
+    assert one.stage is Stage.CONNECTED
+    assert one.on_gone(50.0, Gone(offer)) == [], "the link stays until the new one stands"
     now, (action,) = wait(one)
     assert isinstance(action, MakeOffer)
     assert (now, action.offer != offer) == (50.0, True)
@@ -305,12 +304,6 @@ def test_an_unanswered_offer_is_made_again_when_the_peer_joins_again() -> None:
     one = make_offering()
     assert one.on_joined(1.0) == [drop(one, LossReason.RESTARTED, "the peer joined again")]
     assert one.deadline == 1.0
-
-
-def test_a_newer_incarnation_replaces_the_connection_at_once() -> None:
-    one = make_connected(is_offerer=True)
-    assert one.restart(50.0) == [DropOlder("peer", one.offer)]
-    assert one.deadline == 50.0
 
 
 def test_a_changed_network_brings_the_next_attempt_forward() -> None:

@@ -3,20 +3,12 @@
 from random import Random
 
 import pytest
-from msgspec.structs import replace
 
 from tests.unit.transport.webrtc.simulated_member import ONE, THREE, TWO
-from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.webrtc.mesh.peer_negotiation import Action, Ignored, MakeOffer, SendBody, Stage
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
 from wraft.transport.webrtc.signalling.signals import (
     Answer,
-    Body,
-    Candidate,
-    Check,
-    Gone,
-    Offer,
-    Superseded,
     Wanted,
 )
 
@@ -91,18 +83,3 @@ def test_signals_of_too_many_members_and_of_the_member_itself_are_ignored() -> N
     for sender in "f" * 16, "0" * 16:
         (ignored,) = one.on_signal(0.0, sender, Wanted())
         assert isinstance(ignored, Ignored)
-
-
-@pytest.mark.parametrize(
-    "body",
-    [Offer("y-1", "sdp"), Candidate("x-1", "candidate"), Check("x-1"), Gone("x-1"), Wanted()],
-    ids=lambda body: type(body).__name__,
-)
-def test_every_signal_of_an_older_incarnation_is_answered_with_the_newest(body: Body) -> None:
-    older, newer = (Incarnation(number, "a" * 16, "0" * 64) for number in (5, 6))
-    two = make(TWO)
-    two.on_signal(0.0, ONE, Offer("x-1", "sdp", incarnation=newer))
-    two.on_connected(0.0, ONE, "x-1")
-    answer = two.on_signal(1.0, ONE, replace(body, incarnation=older))
-    assert answer == [SendBody(ONE, Superseded(newer))]
-    assert (two.stage(ONE), two.deadline) == (Stage.CONNECTED, None)

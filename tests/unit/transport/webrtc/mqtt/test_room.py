@@ -6,7 +6,6 @@ from typing import Any
 
 import msgspec
 
-from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.webrtc import IceServer
 from wraft.transport.webrtc.mqtt.room import (
     Action,
@@ -21,14 +20,13 @@ from wraft.transport.webrtc.mqtt.room import (
 
 KEYS = RoomKeys("0" * 32)
 ONE, TWO, THREE = "1" * 16, "2" * 16, "3" * 16
-OLDER, NEWER = (Incarnation(number, "0" * 16, "0" * 64) for number in (1, 2))
 
 
 class Room:
     """The room of `ONE`, and what it has reported and published since the last look."""
 
-    def __init__(self, incarnation: Incarnation | None = None) -> None:
-        join = msgspec.json.encode({"type": "join", "member": ONE, "start": incarnation})
+    def __init__(self) -> None:
+        join = msgspec.json.encode({"type": "join", "member": ONE})
         self.room = BrokerRoom(join.decode(), KEYS, "own", ice_servers=[IceServer("stun:example")])
         self.now = 0.0
         self.published: list[Publish] = []
@@ -70,9 +68,9 @@ class Room:
         return [(one.topic, decode(one.payload) if one.payload else None) for one in published]
 
 
-def enter(incarnation: Incarnation | None = None) -> Room:
+def enter() -> Room:
     """Enter the room, in which `TWO` is."""
-    room = Room(incarnation)
+    room = Room()
     room.find(TWO, retained=True)
     room.echo()
     room.receive(KEYS.inbox(ONE), Message(TWO, "first"))
@@ -182,35 +180,24 @@ def test_a_member_says_now_and_then_that_it_is_there() -> None:
     assert room.messages() == [(KEYS.presence(ONE), Message(ONE, "own"))] * 2
 
 
-def test_a_member_stops_when_a_newer_incarnation_of_it_is_there() -> None:
-    room = enter(OLDER)
-    room.receive(KEYS.presence(ONE), Message(ONE, "other", NEWER))
+def test_a_later_connection_with_the_same_id_replaces_this_one() -> None:
+    room = enter()
+    room.find(ONE, "other")
     (refusal,) = room.reports()
-    assert refusal["code"] == "superseded"
-    assert refusal["by"] == msgspec.to_builtins(NEWER)
-    # The newer one learns of this one, and keeps its presence.
-    assert room.messages() == [(KEYS.inbox(ONE), Message(ONE, "own", OLDER))]
+    assert (refusal["code"], refusal["fatal"]) == ("replaced", True)
+    # The other one keeps its presence.
     assert room.room.on_leaving() == []
     room.receive(KEYS.presence(ONE), None)
     assert room.messages() == []
 
 
-def test_an_older_incarnation_that_joins_later_is_reported_and_told() -> None:
-    room = enter(NEWER)
-    room.receive(KEYS.presence(ONE), Message(ONE, "other", OLDER))
-    assert room.reports() == [{"type": "elsewhere", "start": msgspec.to_builtins(OLDER)}]
-    assert room.messages() == [(KEYS.presence(ONE), Message(ONE, "own", NEWER))]
-
-
-def test_an_older_incarnation_that_still_ran_is_in_the_welcome() -> None:
-    room = Room(NEWER)
-    # Perhaps this one ended long ago, and only the broker still knows it.
-    room.receive(KEYS.presence(ONE), Message(ONE, "old", OLDER), retained=True)
+def test_an_earlier_connection_with_the_same_id_replaces_nothing() -> None:
+    room = Room()
+    room.find(ONE, "old", retained=True)
+    room.find(ONE, "just before")
     room.echo()
-    room.receive(KEYS.inbox(ONE), Message(ONE, "other", OLDER))
     room.run(2)
-    (welcome,) = room.reports()
-    assert welcome["replaced"] == msgspec.to_builtins(OLDER)
+    assert [report["type"] for report in room.reports()] == ["welcome"]
 
 
 def test_what_is_no_message_is_ignored() -> None:

@@ -5,7 +5,6 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.webrtc.signalling.signals import (
     Answer,
     Authenticator,
@@ -14,14 +13,12 @@ from wraft.transport.webrtc.signalling.signals import (
     Check,
     Gone,
     Offer,
-    Superseded,
     Wanted,
 )
 
 ONE, TWO, THREE = "1" * 16, "2" * 16, "3" * 16
 KEY, OTHER_KEY = "00112233445566778899aabbccddeeff", "f" * 32
 SENDER, RECEIVER = Authenticator(ONE, KEY), Authenticator(TWO, KEY)
-SENDER.set_incarnation(7, "a" * 16)
 
 each_body = pytest.mark.parametrize(
     "body",
@@ -33,7 +30,6 @@ each_body = pytest.mark.parametrize(
         Wanted(),
         Check("x-1"),
         Gone("x-1"),
-        Superseded(Incarnation(9, "b" * 16, "0" * 64)),
     ],
     ids=repr,
 )
@@ -43,7 +39,7 @@ each_body = pytest.mark.parametrize(
 def test_the_receiver_accepts_a_signed_body(body: Body) -> None:
     signed = SENDER.sign(TWO, body)
     assert RECEIVER.verify(ONE, signed)
-    assert msgspec.structs.replace(signed, mac=None, incarnation=None) == body
+    assert msgspec.structs.replace(signed, mac=None) == body
 
 
 @each_body
@@ -73,8 +69,6 @@ def changes(value: object) -> list[object]:
             return [value + 1, None]
         case str():
             return [value + "0", value[:-1], value.swapcase(), None]
-        case Incarnation():
-            return [msgspec.structs.replace(value, number=8), None]
     raise AssertionError(value)
 
 
@@ -88,8 +82,8 @@ def test_no_field_can_be_changed(body: Body) -> None:
 
 def test_a_mac_fits_one_kind_of_body_only() -> None:
     offer, check = SENDER.sign(TWO, Offer("x-1", "sdp")), SENDER.sign(TWO, Check("x-1"))
-    assert not RECEIVER.verify(ONE, Answer("x-1", "sdp", offer.mac, offer.incarnation))
-    assert not RECEIVER.verify(ONE, Gone("x-1", check.mac, check.incarnation))
+    assert not RECEIVER.verify(ONE, Answer("x-1", "sdp", offer.mac))
+    assert not RECEIVER.verify(ONE, Gone("x-1", check.mac))
 
 
 TEXT = st.text(max_size=20)
@@ -105,9 +99,3 @@ def test_different_fields_have_different_macs(offer: str, sdp: str, other: str, 
 @given(st.text(st.characters(), max_size=20))
 def test_any_text_can_be_signed(text: str) -> None:
     assert RECEIVER.verify(ONE, SENDER.sign(TWO, Candidate(text, text, text)))
-
-
-def test_a_signal_with_an_unproved_incarnation_is_rejected() -> None:
-    sender = Authenticator(ONE, KEY)
-    sender.incarnation = Incarnation(7, "a" * 16, "0" * 64)
-    assert not RECEIVER.verify(ONE, sender.sign(TWO, Wanted()))

@@ -269,19 +269,17 @@ def test_after_a_refusal_that_can_change_it_tries_again_slowly(code: str) -> Non
     assert states(client.on_closed(when + 1.0)) == [IntroducerState.CONNECTING]
 
 
-@pytest.mark.parametrize(
-    "code", ["replaced", "superseded", "bad_protocol", "bad_room", "bad_member", "bad_frame"]
-)
-def test_after_a_refusal_that_cannot_change_it_does_not_try_again(code: str) -> None:
+@pytest.mark.parametrize("code", ["bad_protocol", "bad_room", "bad_member", "bad_frame"])
+def test_after_a_refusal_that_hardly_changes_it_tries_again_much_later(code: str) -> None:
     client = make_joined()
     assert states(client.on_received(1.0, refused(code))) == [IntroducerState.REFUSED]
-    assert client.deadline is None
-    assert client.on_closed(2.0) == client.tick(1e6) == client.reconnect(1e6) == []
+    assert client.on_closed(2.0) == client.tick(30.0) == client.reconnect(30.0) == []
+    assert client.tick(61.0) == [OpenSocket()]
     assert client.problem == "Do something."
 
 
 @pytest.mark.parametrize(
-    "code", ["too_fast", "too_large", "slow_reader", "not_joined", "already_joined"]
+    "code", ["too_fast", "too_large", "slow_reader", "not_joined", "already_joined", "replaced"]
 )
 def test_after_a_refusal_of_one_connection_it_tries_again_soon(code: str) -> None:
     client = make_joined()

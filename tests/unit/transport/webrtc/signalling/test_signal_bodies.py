@@ -4,10 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.webrtc.signalling.signals import Body, Candidate, Wanted, read_body, write_body
-
-INCARNATION = {"number": 1, "nonce": "a" * 16, "proof": "a" * 64}
 
 
 @pytest.mark.parametrize(
@@ -25,8 +22,8 @@ INCARNATION = {"number": 1, "nonce": "a" * 16, "proof": "a" * 64}
         ),
         (Wanted(), {"kind": "wanted"}),
         (
-            Wanted("abc", Incarnation(1, "a" * 16, "a" * 64)),
-            {"kind": "wanted", "mac": "abc", "start": INCARNATION},
+            Wanted("abc"),
+            {"kind": "wanted", "mac": "abc"},
         ),
     ],
     ids=repr,
@@ -51,10 +48,6 @@ def test_a_body_is_written_and_read(body: Body, written: dict[str, object]) -> N
         {"kind": "candidate", "offer": "x-1", "candidate": "c" * 2000},
         {"kind": "candidate", "offer": "x-1", "candidate": "c", "sdp_m_line_index": -1},
         {"kind": "wanted", "mac": "m" * 200},
-        {"kind": "wanted", "start": {**INCARNATION, "number": 0}},
-        {"kind": "wanted", "start": {**INCARNATION, "number": 2**53}},
-        {"kind": "wanted", "start": {**INCARNATION, "nonce": "A" * 16}},
-        {"kind": "wanted", "start": {**INCARNATION, "proof": "a" * 63}},
     ],
 )
 def test_an_invalid_body_is_rejected_with_a_reason(body: object) -> None:

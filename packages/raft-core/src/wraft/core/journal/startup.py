@@ -23,7 +23,7 @@ from wraft.core.wire.entries import CONFIGURATION
 from wraft.core.wire.records import Step, encode_record
 
 MAX_NONCES: Final = 8
-"""How many starts a journal names. An older incarnation is taken for one of a clone."""
+"""How many starts a journal names. A peer that remembers an earlier one shows no clone."""
 
 
 async def open_journal(

@@ -19,7 +19,7 @@ _ADVICE: Final = {
     "room_full": "Stop members that nobody needs, or raise --room-members of the introducer.",
     "too_many_rooms": "Raise --rooms of the introducer, or use another one.",
     "too_many_connections": "Raise --connections or --address-connections of the introducer.",
-    "replaced": "If another process runs this member, stop it. Then start this one again.",
+    "replaced": "If another process runs this member, stop one of the two.",
 }
 """What an operator can do, by the code of the refusal. It replaces the advice to the user of a
 page, which is all after the first sentence."""

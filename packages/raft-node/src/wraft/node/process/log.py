@@ -154,7 +154,7 @@ def message_of(event: events.Event | TransportEvent) -> str:  # noqa: C901, PLR0
             return _transport_message(event)
 
 
-def _transport_message(event: TransportEvent) -> str:  # noqa: C901, PLR0911, PLR0912  likewise
+def _transport_message(event: TransportEvent) -> str:  # noqa: C901, PLR0911  likewise
     match event:
         case transport_events.IntroducerChanged():
             return _introducer_message(event)
@@ -183,13 +183,8 @@ def _transport_message(event: TransportEvent) -> str:  # noqa: C901, PLR0911, PL
             return f"no member was reached at {address}: {reason}"
         case common_events.SupersededBy(number):
             return f"a clone of this member was started later and replaces it (start {number})"
-        case common_events.OlderIncarnationSeen(number, True):
+        case common_events.OlderIncarnationSeen(number):
             return f"a clone of this member was running and has stopped (start {number})"
-        case common_events.OlderIncarnationSeen(number, _):
-            return (
-                "the introducer had another connection of this member: if a clone is running, it "
-                f"stops (start {number})"
-            )
 
 
 def _introducer_message(status: transport_events.IntroducerChanged) -> str:

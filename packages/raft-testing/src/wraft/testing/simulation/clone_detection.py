@@ -5,7 +5,7 @@
 Members count their starts here, and the simulated transports compare these counts as
 ``docs/explanation/incarnations.md`` describes. A clone is detected in one of these ways:
 
-- at its start, since the original was still running or the introducer knew of it;
+- at its start, since the original was still running;
 - by a peer that knows a start which the clone's journal lacks;
 - by the leader, when the clone lacks entries that the original has acknowledged.
 
@@ -46,8 +46,8 @@ class CloneDetection:
         """The clones that are detected at their start."""
         self._terms: dict[NodeId, Term] = {}
         """The highest term that the original of each clone has reached."""
-        self._known_nonces: dict[NodeId, dict[NodeId, str]] = {}
-        """By member and peer: the nonce of the peer's start when they last connected."""
+        self._known_nonces: dict[NodeId, dict[NodeId, tuple[int, str]]] = {}
+        """By member and peer: the number and nonce of the peer's start when they last connected."""
         self._detected: set[NodeId] = set()
         """The clones that know it and have not recovered."""
 
@@ -122,9 +122,10 @@ class CloneDetection:
         """Detect the peer as a clone if it lacks the start that the member was connected to."""
         raft = self._members[peer].raft
         if raft is not None and name in self._known_nonces:
-            known = self._known_nonces[name].get(peer, raft.amnesia.nonces[-1])
-            self._known_nonces[name][peer] = raft.amnesia.nonces[-1]
-            if known not in raft.amnesia.nonces:
+            start, nonces = raft.amnesia.start, raft.amnesia.nonces
+            number, nonce = self._known_nonces[name].get(peer, (start, nonces[-1]))
+            self._known_nonces[name][peer] = start, nonces[-1]
+            if nonce not in nonces and number > start - len(nonces):
                 self._detect(peer, "by a peer")
 
     def _is_dangerous(self, name: NodeId, message: Message) -> bool:

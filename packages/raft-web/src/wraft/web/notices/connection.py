@@ -16,7 +16,7 @@ from wraft.transport.common import (
     PeerConnected,
     SupersededBy,
 )
-from wraft.transport.webrtc import NotAuthenticated, PeerLeft, TransportEvent
+from wraft.transport.webrtc import IntroducerRefused, NotAuthenticated, PeerLeft, TransportEvent
 
 if TYPE_CHECKING:
     pass
@@ -88,16 +88,16 @@ def event_notice(event: TransportEvent) -> str:
             "Perhaps this browser profile, or this machine, was copied. Nothing is lost. To go on "
             "here as well, delete the copy in this browser and open the link again."
         )
-    if isinstance(event, OlderIncarnationSeen) and event.was_running:
+    if isinstance(event, OlderIncarnationSeen):
         return (
             "A copy of this device was running in another place and has stopped there. Changes "
             "that only it had are lost. Perhaps this browser profile, or this machine, was copied: "
             "use only one copy."
         )
-    if isinstance(event, OlderIncarnationSeen):
+    if isinstance(event, IntroducerRefused) and event.code == "replaced":
         return (
-            "This device was seen twice. If a copy of this browser profile, or of this machine, "
-            "runs in another place, it stops now. Use only one copy."
+            "The meeting server has seen this device twice. If a copy of this browser profile, or "
+            "of this machine, runs in another place, close it. Use only one copy."
         )
     return ""
 

@@ -87,13 +87,10 @@ class SupersededBy(msgspec.Struct, frozen=True, tag=True):
 
 
 class OlderIncarnationSeen(msgspec.Struct, frozen=True, tag=True):
-    """An older incarnation of this member was connected at the same time as this one."""
+    """An older incarnation of this member ran at the same time as this one, and has stopped."""
 
     number: int
     """The number of the older incarnation."""
-    was_running: bool
-    """It was running and has stopped now. If false, only the introducer had a connection to it,
-    which may have been broken already."""
 
 
 class PeerStats(msgspec.Struct, frozen=True):

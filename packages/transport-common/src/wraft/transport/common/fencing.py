@@ -1,13 +1,15 @@
 """Fencing: when a member runs twice, the older incarnation stops, and the newer one learns of it.
 
-A member that learns of a newer incarnation of a peer sends `Superseded` on the link to the older
-one and ignores all its further messages. Mostly the older incarnation does not exist any more: its
-page was reloaded, or its browser crashed. If it still runs, it answers `Yielded` and stops. That
-answer is forwarded to the newer incarnation, so that its user learns that there was a clone.
+A member that is connected to a newer incarnation of a peer sends `Superseded` on the link to the
+older one and ignores all its further messages. Mostly the older incarnation does not exist any
+more: its page was reloaded, or its browser crashed. If it still runs, it answers `Yielded` and
+stops. That answer is forwarded to the newer incarnation, so that its user learns of the clone.
 
 A newer incarnation also learns of the older ones that its peers have seen (`Earlier`). If its own
-storage has not recorded one of them, or if one still ran, then its storage is a clone and may lack
-entries that the other incarnation acknowledged.
+storage has recorded another start in the place of one, or if one still ran, then its storage is a
+clone and may lack entries that the other incarnation acknowledged.
+
+Both change the member's journal. So all that gets here must come from an authenticated connection.
 """
 
 from collections.abc import Callable
@@ -24,12 +26,7 @@ from wraft.transport.common.framing import (
     decode,
     encode,
 )
-from wraft.transport.common.incarnations import (
-    Incarnation,
-    IncarnationAuthenticator,
-    IncarnationHistory,
-    IncarnationsSeen,
-)
+from wraft.transport.common.incarnations import Incarnation, IncarnationHistory, IncarnationsSeen
 from wraft.transport.common.link import Channel, Link
 
 _ANSWER_TIMEOUT = 3.0
@@ -69,15 +66,15 @@ class Fence:
     def __init__(
         self,
         member: str,
-        authenticator: IncarnationAuthenticator,
         history: IncarnationHistory | None,
         callbacks: Callbacks[OlderIncarnationSeen],
         on_superseded: Callable[[Incarnation, Incarnation], None],
     ) -> None:
+        self.own = None if history is None else history.running
+        """The incarnation of `member`."""
         self.seen = IncarnationsSeen()
         self.deadline: float | None = None
         self._member = member
-        self._authenticator = authenticator
         self._history = history
         self._callbacks = callbacks
         self._on_superseded = on_superseded
@@ -93,32 +90,24 @@ class Fence:
     # ------------------------------------------------------------- the incarnations of this member
 
     def on_newer(self, incarnation: Incarnation) -> None:
-        """Stop if this is a newer incarnation of this member. Its proof counts, not its sender."""
-        own = self._authenticator.incarnation
-        if self._is_superseded or own is None or not incarnation.is_newer_than(own):
-            return
-        if self._authenticator.verify_incarnation(self._member, incarnation):
+        """Stop if this incarnation of this member is newer than the running one."""
+        if not self._is_superseded and self.own is not None and incarnation.is_newer_than(self.own):
             self._is_superseded = True
-            self._on_superseded(own, incarnation)
+            self._on_superseded(self.own, incarnation)
 
-    def on_seen_by_introducer(self, older: Incarnation) -> None:
-        """Report an older incarnation of this member that was connected to the introducer."""
-        if self._is_older_own(older):
-            self._callbacks.emit(OlderIncarnationSeen(older.number, was_running=False))
-            self._check_recorded(older)
-
-    def _check_recorded(self, incarnation: Incarnation) -> None:
-        """Report a clone if the storage has not recorded an older incarnation of this member."""
-        if self._history is None or self._history.has(incarnation):
-            return
-        if incarnation not in self._unrecorded and self._is_older_own(incarnation):
-            self._unrecorded.add(incarnation)
+    def _on_earlier(self, older: Incarnation) -> None:
+        """Report a clone if the storage lacks an older incarnation of this member."""
+        is_lacking = self._history is not None and self._history.lacks(older)
+        if is_lacking and older not in self._unrecorded:
+            self._unrecorded.add(older)
             self._callbacks.cloned()
 
-    def _is_older_own(self, incarnation: Incarnation) -> bool:
-        own = self._authenticator.incarnation
-        is_older = own is not None and own.is_newer_than(incarnation)
-        return is_older and self._authenticator.verify_incarnation(self._member, incarnation)
+    def _on_yielded(self, older: Incarnation) -> None:
+        """Report a clone, because an older incarnation of this member still ran."""
+        if not self._has_seen_yielded and self.own is not None and self.own.is_newer_than(older):
+            self._has_seen_yielded = True
+            self._callbacks.emit(OlderIncarnationSeen(older.number))
+            self._callbacks.cloned()
 
     # --------------------------------------------------------------------- frames from and to peers
 
@@ -128,16 +117,11 @@ class Fence:
             self.on_newer(frame.by)
         elif isinstance(frame, Earlier):
             for incarnation in frame.incarnations:
-                self._check_recorded(incarnation)
-        elif link.peer != self._member and self._authenticator.verify_incarnation(
-            link.peer, frame.incarnation
-        ):
+                self._on_earlier(incarnation)
+        elif frame.member == self._member:
+            self._on_yielded(frame.incarnation)
+        elif frame.member == link.peer:
             self._yielded[link.peer] = frame.incarnation
-        elif not self._has_seen_yielded and self._is_older_own(frame.incarnation):
-            self._has_seen_yielded = True
-            number = frame.incarnation.number
-            self._callbacks.emit(OlderIncarnationSeen(number, was_running=True))
-            self._callbacks.cloned()
 
     def inform(self, link: Link) -> None:
         """Tell a connected peer which older incarnations of it were seen, and which one yielded."""
@@ -146,7 +130,7 @@ class Fence:
         yielded, newest = self._yielded.get(link.peer), self.seen.newest(link.peer)
         if yielded is not None and newest is not None and newest.is_newer_than(yielded):
             del self._yielded[link.peer]
-            link.send_ahead(Yielded(yielded))
+            link.send_ahead(Yielded(link.peer, yielded))
 
     # ------------------------------------------------- connections to older incarnations of peers
 

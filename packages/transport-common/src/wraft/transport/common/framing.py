@@ -45,6 +45,8 @@ class Hello(msgspec.Struct, frozen=True, omit_defaults=True):
     """Bytes of the largest message that the sender accepts."""
     introduces: bool = False
     """The sender understands `Introduction`. Older members end the link at an unknown frame."""
+    incarnation: Incarnation | None = msgspec.field(default=None, name="start")
+    """The sender's; None if it does not count them."""
 
 
 class Ready(msgspec.Struct, frozen=True):
@@ -79,11 +81,12 @@ class Superseded(msgspec.Struct, frozen=True):
 
 
 class Yielded(msgspec.Struct, frozen=True):
-    """This incarnation was running, and stopped because it learned of a newer one.
+    """This incarnation of `member` was running, and stopped because it learned of a newer one.
 
     It sends the frame to all its peers, and they forward it to the newer incarnation.
     """
 
+    member: str
     incarnation: Incarnation = msgspec.field(name="start")
 
 

@@ -6,17 +6,14 @@ random nonce, because two clones can count to the same number. The incarnation w
 number is the newer one; with equal numbers, the one with the higher nonce is. So all members agree
 on the newest incarnation, in whatever order they learn of them.
 
-An incarnation carries a proof that is made with the cluster key. So it does not matter who reports
-an incarnation, and even a malicious introducer cannot invent one.
+Incarnations travel only on authenticated connections between members, never in signals. An
+introducer or a broker could repeat a statement that was true once, and no MAC shows its age.
 """
 
 import enum
-import hmac
 from typing import Annotated
 
 import msgspec
-
-from wraft.transport.common.cluster_key import key_bytes
 
 _MAX_MEMBERS = 256
 MAX_EARLIER = 8
@@ -24,11 +21,10 @@ MAX_EARLIER = 8
 
 
 class Incarnation(msgspec.Struct, frozen=True):
-    """One incarnation of a member, and the proof that it existed."""
+    """One start of a member."""
 
     number: Annotated[int, msgspec.Meta(ge=1, le=2**53 - 1)]
     nonce: Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{16}$")]
-    proof: Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{64}$")]
 
     def is_newer_than(self, other: "Incarnation") -> bool:
         """Compare two incarnations of one member."""
@@ -44,10 +40,18 @@ class IncarnationHistory(msgspec.Struct, frozen=True):
     number: int
     nonces: tuple[str, ...]
 
-    def has(self, incarnation: Incarnation) -> bool:
-        """Whether the storage recorded this incarnation. False if it is older than the history."""
-        place = len(self.nonces) - 1 - (self.number - incarnation.number)
-        return 0 <= place < len(self.nonces) and self.nonces[place] == incarnation.nonce
+    @property
+    def running(self) -> Incarnation:
+        """The incarnation of this start."""
+        return Incarnation(self.number, self.nonces[-1])
+
+    def lacks(self, older: Incarnation) -> bool:
+        """Whether the storage recorded another incarnation with this number, so it is a clone.
+
+        False for one from before the history: a member can start often without meeting a peer.
+        """
+        place = len(self.nonces) - 1 - (self.number - older.number)
+        return 0 <= place < len(self.nonces) and self.nonces[place] != older.nonce
 
 
 class Comparison(enum.Enum):
@@ -62,7 +66,7 @@ class Comparison(enum.Enum):
 class IncarnationsSeen:
     """The newest known incarnation of each member, and some older ones.
 
-    Only proved incarnations may get in. The memory that it takes has a limit.
+    Only what a peer says of itself on a connection may get in. The memory has a limit.
     """
 
     def __init__(self) -> None:
@@ -85,7 +89,7 @@ class IncarnationsSeen:
         return self._earlier.get(member, ())
 
     def add(self, member: str, incarnation: Incarnation | None) -> Comparison:
-        """Record the incarnation that a member's message names, and compare it."""
+        """Record the incarnation that a member names on a connection, and compare it."""
         if incarnation is None:
             return Comparison.CURRENT
         known = self._newest.get(member)
@@ -104,64 +108,3 @@ class IncarnationsSeen:
         self._reported.discard(member)
         self._earlier[member] = (*before, known)[-MAX_EARLIER:]
         return Comparison.NEWER
-
-
-# ------------------------------------------------------------------------------------------- proofs
-
-
-_LABEL = b"raft signals 2"
-_INCARNATION = "start"
-"""Takes the place of a signal's kind in the proof of an incarnation."""
-_ABSENT = b"\xff\xff\xff\xff"
-
-
-class IncarnationAuthenticator:
-    """Proves the incarnations of `member`, and verifies those of all members.
-
-    docs/reference/webrtc.md has the algorithm for other programs, with an example.
-
-    :raises ValueError: the cluster key is malformed.
-    """
-
-    def __init__(self, member: str, cluster_key: str) -> None:
-        self._member = member
-        # A key for this purpose only: a MAC says nothing about other keys derived from the cluster
-        # key.
-        self._key = hmac.digest(key_bytes(cluster_key), _LABEL, "sha256")
-        self.incarnation: Incarnation | None = None
-        """The member's incarnation; None if it has no number."""
-
-    def set_incarnation(self, number: int, nonce: str) -> None:
-        """Set the member's incarnation. `nonce` is 16 random hexadecimal digits."""
-        self.incarnation = self.incarnation_of(self._member, number, nonce)
-
-    def incarnation_of(self, member: str, number: int, nonce: str) -> Incarnation:
-        """Return the incarnation of any member with its proof. The caller knows that it existed."""
-        return Incarnation(number, nonce, self._prove_incarnation(member, number, nonce))
-
-    def verify_incarnation(self, member: str, incarnation: Incarnation) -> bool:
-        """Whether the proof of an incarnation of `member` was made with the cluster key."""
-        expected = self._prove_incarnation(member, incarnation.number, incarnation.nonce)
-        return hmac.compare_digest(incarnation.proof.encode(), expected.encode())
-
-    def _prove_incarnation(self, member: str, number: int, nonce: str) -> str:
-        return self._digest([member, "", _INCARNATION, number, nonce])
-
-    def _digest(self, fields: list[str | int | Incarnation | None]) -> str:
-        message = b"".join([_field(field) for field in fields])
-        return hmac.digest(self._key, message, "sha256").hex()
-
-
-def _field(value: str | int | Incarnation | None) -> bytes:
-    """Encode a field after its length, so that no two lists of fields have the same bytes."""
-    if value is None:
-        return _ABSENT
-    if isinstance(value, Incarnation):
-        return b"".join([_field(part) for part in (value.number, value.nonce, value.proof)])
-    data = utf8(str(value))
-    return len(data).to_bytes(4, "big") + data
-
-
-def utf8(text: str) -> bytes:
-    """Encode text that came as JSON. Half of a surrogate pair, which JSON can have, is no error."""
-    return text.encode("utf-8", "surrogatepass")

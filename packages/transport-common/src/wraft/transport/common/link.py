@@ -36,6 +36,7 @@ from wraft.transport.common.framing import (
     encode,
     split,
 )
+from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.common.settings import LinkSettings
 
 LOW_THRESHOLD = 64 * 2**10
@@ -78,6 +79,8 @@ class Link:
     `on_ended` once if the link ends for any other reason than `close`. It calls nothing after that.
 
     `SendQueue` says in which order messages arrive.
+
+    :param incarnation: that of `member`, which its hello names
     """
 
     def __init__(
@@ -93,6 +96,7 @@ class Link:
         on_ended: Callable[[Link, LossReason, str], None],
         on_incarnation_frame: Callable[[Link, IncarnationFrame], None],
         on_introduction: Callable[[Link, bytes], None] | None = None,
+        incarnation: Incarnation | None = None,
     ) -> None:
         self.peer = peer
         self.peer_has_left = False
@@ -110,7 +114,11 @@ class Link:
         self._on_introduction = on_introduction
         self._state = _State.NEW
         self._handshake = Handshake(
-            member, peer, settings.max_payload, introduces=on_introduction is not None
+            member,
+            peer,
+            settings.max_payload,
+            introduces=on_introduction is not None,
+            incarnation=incarnation,
         )
         self._connected = False
         self._liveness = Liveness(
@@ -134,6 +142,11 @@ class Link:
     def introduces(self) -> bool:
         """The link is connected, and the peer takes what `introduce` sends."""
         return self._connected and self._handshake.peer_introduces
+
+    @property
+    def peer_incarnation(self) -> Incarnation | None:
+        """The incarnation that the peer's hello has named."""
+        return self._handshake.peer_incarnation
 
     @property
     def buffered(self) -> int:
@@ -360,9 +373,16 @@ class Handshake:
     """
 
     def __init__(
-        self, member: str, peer: str, max_message: int, *, introduces: bool = False
+        self,
+        member: str,
+        peer: str,
+        max_message: int,
+        *,
+        introduces: bool = False,
+        incarnation: Incarnation | None = None,
     ) -> None:
-        self.hello = Hello(PROTOCOL, member, max_message, introduces)
+        self.hello = Hello(PROTOCOL, member, max_message, introduces, incarnation)
+        self.peer_incarnation: Incarnation | None = None
         self.max_message = 0
         """Bytes of the largest message that both ends accept; 0 until the peer's hello."""
         self._peer = peer
@@ -397,6 +417,7 @@ class Handshake:
         if hello.member != self._peer:
             raise FrameError(f"a hello of another member, {hello.member[:40]!r}")
         self._received = hello
+        self.peer_incarnation = hello.incarnation
         self.max_message = min(hello.max_message, self.hello.max_message)
 
     def on_ready(self) -> None:

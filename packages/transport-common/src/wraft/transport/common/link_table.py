@@ -75,7 +75,7 @@ class LinkTable(Generic[PeeringT]):
         if self._callbacks.stopped:
             return
         for link in self.connected.values():
-            link.send_ahead(Yielded(own))
+            link.send_ahead(Yielded(self._member, own))
         self._callbacks.emit(SupersededBy(newer.number))
         stop()
         self._callbacks.superseded()
@@ -101,6 +101,7 @@ class LinkTable(Generic[PeeringT]):
             on_ended=self._on_ended,
             on_incarnation_frame=self._fence.on_frame,
             on_introduction=None if self._observer is None else self._observer.on_introduction,
+            incarnation=self._fence.own,
         )
 
     def _on_connected(self, link: Link) -> None:
@@ -120,18 +121,12 @@ class LinkTable(Generic[PeeringT]):
         peer = peering.link.peer
         del self.current[peer]
         if self.connected.pop(peer, None) is None:
-            self._callbacks.emit(
-                ConnectionFailed(peer, reason, detail, self._hint(peering, reason))
-            )
+            self._callbacks.emit(ConnectionFailed(peer, reason, detail))
             return
         if self._observer is not None:
             self._observer.on_unlinked(peering.link)
         self._callbacks.emit(PeerLost(peer, reason, detail))
         self._callbacks.peers_changed(frozenset(self.connected))
-
-    def _hint(self, _peering: PeeringT, _reason: LossReason) -> str | None:
-        """Return a likely cause on this side why an attempt failed."""
-        return None
 
     def _supersede(self, older: PeeringT) -> None:
         """Tell an older incarnation of a peer that a newer one runs, and close its connection."""

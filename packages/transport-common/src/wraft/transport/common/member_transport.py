@@ -60,8 +60,8 @@ class MemberTransport(Generic[MeshT, EventT]):
         :param nonces: 16 random hexadecimal digits for each of the latest incarnations, this one
             last
         :param superseded: called once, when a newer incarnation runs; the transport has stopped
-        :param cloned: called when another incarnation existed that this storage has not recorded,
-            or that still ran: this storage may lack what that one acknowledged
+        :param cloned: called when another incarnation existed in the place of one in `nonces`,
+            or still ran: this storage may lack what that one acknowledged
         :raises ValueError: the number is below 1, or a nonce is malformed.
         """
         if number < 1:

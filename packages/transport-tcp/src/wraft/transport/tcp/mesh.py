@@ -14,11 +14,7 @@ from wraft.transport.common import AddressFailed
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.framing import FrameError, Yielded, encode
-from wraft.transport.common.incarnations import (
-    Incarnation,
-    IncarnationAuthenticator,
-    IncarnationHistory,
-)
+from wraft.transport.common.incarnations import Incarnation, IncarnationHistory
 from wraft.transport.common.link import LinkObserver
 from wraft.transport.common.member_id import name_of
 from wraft.transport.tcp.address_book import AddressBook, AddressStore, OwnAddresses
@@ -73,11 +69,8 @@ class Mesh:
         self._loop = asyncio.get_running_loop()
         self._process = secrets.token_hex(8)
         self._prover = Prover(cluster_key)
-        self._authenticator = IncarnationAuthenticator(member, cluster_key)
-        if history is not None:
-            self._authenticator.set_incarnation(history.number, history.nonces[-1])
-        self._fence = Fence(member, self._authenticator, history, callbacks, self._on_superseded)
-        self._fence.seen.add(member, self._authenticator.incarnation)
+        self._fence = Fence(member, history, callbacks, self._on_superseded)
+        self._fence.seen.add(member, self._fence.own)
         self.links = PeerLinks(
             member,
             fence=self._fence,
@@ -276,7 +269,7 @@ class Mesh:
             member=self._member,
             process=self._process,
             connection=name,
-            incarnation=self._authenticator.incarnation,
+            incarnation=self._fence.own,
             clock=time.time(),
         )
         connection.send_control(self._prover.encode(identity, *connection.ends))
@@ -311,11 +304,11 @@ class Mesh:
 
         If a newer one is there, this member stops.
         """
-        own, other = self._authenticator.incarnation, identity.incarnation
+        own, other = self._fence.own, identity.incarnation
         if own is None or other is None or identity.process == self._process:
             return False
         if other.is_newer_than(own):
-            connection.transmit(encode(Yielded(own)))
+            connection.transmit(encode(Yielded(self._member, own)))
             self._fence.on_newer(other)
             return False
         return True

@@ -21,7 +21,7 @@ from uuid import UUID
 
 import msgspec
 
-from wraft.transport.common.decoding import MAX_NESTING, Count
+from wraft.transport.common.decoding import MAX_NESTING
 from wraft.transport.common.member_id import MEMBER_ID
 from wraft.transport.webrtc.errors import CodeFault, CodeRefused
 from wraft.transport.webrtc.mesh.backend import Peering, WebRTCConnection
@@ -130,7 +130,7 @@ class CodeExchange:
         :raises OSError: no connection can be made; the message says why.
         """
         try:
-            sender, body = read_code(self._mesh.authenticator, code)
+            sender, body = read_code(code)
         except ValueError as error:
             raise CodeRefused(CodeFault.INCOMPLETE) from error
         if sender == self._member:
@@ -157,7 +157,7 @@ class CodeExchange:
             raise CodeRefused(CodeFault.OUTDATED)
         peering, connection = waiting
         peering.peer = sender
-        if not self._mesh.adopt(peering, connection, body, within=_CONNECT_TIME):
+        if not self._mesh.adopt(peering, connection, within=_CONNECT_TIME):
             connection.close()
             raise CodeRefused(CodeFault.CONNECTED)
         connection.take_answer(body.sdp)
@@ -165,7 +165,7 @@ class CodeExchange:
     async def _answer(self, sender: str, body: Offer) -> str:
         peering = CodePeering(self._mesh, sender, body.offer)
         connection = self._mesh.open_connection(peering)
-        if not self._mesh.adopt(peering, connection, body, within=_ANSWER_TIME):
+        if not self._mesh.adopt(peering, connection, within=_ANSWER_TIME):
             connection.close()
             raise CodeRefused(CodeFault.CONNECTED)
         connection.make_answer(body.sdp)
@@ -309,9 +309,9 @@ def _write(number: int, one: Address) -> str:
 
 
 # ------------------------------------------------------------------------------- the text of a code
-# A code has what the signals of one side say: the offer or answer with all candidates, the sender,
-# its incarnation and the MAC. It is made of the characters A to Z and 2 to 7, which QR codes store
-# densely, and which links can have. docs/reference/webrtc.md has the format.
+# A code has what the signals of one side say: the offer or answer with all candidates, the sender
+# and the MAC. It is made of the characters A to Z and 2 to 7, which QR codes store densely, and
+# which links can have. docs/reference/webrtc.md has the format.
 
 ANYBODY: Final = ""
 """The receiver in the MAC of an offer: its maker does not know who will read it."""
@@ -325,8 +325,6 @@ class _Code(msgspec.Struct, frozen=True, array_like=True):
     offer: OfferId
     description: DataChannelDescription
     mac: bytes
-    number: Count = 0  # of the sender's incarnation; 0: it counts none
-    nonce: bytes = b""
 
 
 def write_code(
@@ -342,16 +340,7 @@ def write_code(
     # The MAC covers the SDP that the receiver will make from the description.
     sent = msgspec.structs.replace(body, sdp=expand(description, is_offer=is_offer))
     signed = authenticator.sign(receiver, sent)
-    own = signed.incarnation
-    code = _Code(
-        is_offer,
-        sender,
-        body.offer,
-        description,
-        bytes.fromhex(signed.mac or ""),
-        own.number if own else 0,
-        bytes.fromhex(own.nonce) if own else b"",
-    )
+    code = _Code(is_offer, sender, body.offer, description, bytes.fromhex(signed.mac or ""))
     return base64.b32encode(msgspec.msgpack.encode(code)).decode().rstrip("=")
 
 
@@ -363,19 +352,15 @@ def is_offer(text: str) -> bool:
         return False
 
 
-def read_code(authenticator: Authenticator, text: str) -> tuple[str, Offer | Answer]:
+def read_code(text: str) -> tuple[str, Offer | Answer]:
     """Return the sender of a code and its offer or answer, whose MAC must still be verified.
 
     :raises ValueError: it is no code, or only a part of one.
     """
     code = _decode(text)
     sdp = expand(code.description, is_offer=code.is_offer)
-    incarnation = None
-    if code.number > 0:
-        # Who can make the code's MAC can make this proof, so the code does not need to have it.
-        incarnation = authenticator.incarnation_of(code.sender, code.number, code.nonce.hex())
     kind = Offer if code.is_offer else Answer
-    return code.sender, kind(code.offer, sdp, code.mac.hex(), incarnation)
+    return code.sender, kind(code.offer, sdp, code.mac.hex())
 
 
 def _decode(text: str) -> _Code:

@@ -9,7 +9,6 @@ from collections.abc import Callable, Iterable, Sequence
 from random import Random
 from typing import Any, Protocol
 
-from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus
 from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.backend import Backend
@@ -77,7 +76,6 @@ class Introducers:
         clock: Callable[[], float],
         rng: Random,
         owner: IntroducersOwner,
-        incarnation: Incarnation | None = None,
         settings: SignallingSettings | None = None,
     ) -> None:
         self.state = IntroducerState.CONNECTING
@@ -93,7 +91,7 @@ class Introducers:
         self._all = [
             Introducer(
                 address_for_room(address, room),
-                IntroducerClient(member, room, rng=rng, incarnation=incarnation, settings=settings),
+                IntroducerClient(member, room, rng=rng, settings=settings),
                 backend=backend,
                 clock=clock,
                 owner=self,
@@ -174,7 +172,6 @@ class Introducers:
         match frame:
             case Welcome(members, ice_servers):
                 self._ice_servers[introducer] = ice_servers
-                self._owner.on_introducer_frame(frame)
                 self._owner.on_found([one for one in members if self._room.add(introducer, one)])
             case IceServers(ice_servers):
                 self._ice_servers[introducer] = ice_servers
@@ -192,8 +189,6 @@ class Introducers:
                 self._owner.on_introducer_frame(frame)
             case Refusal():
                 self._owner.on_introducer_refusal(introducer.status.address, frame)
-            case _:
-                self._owner.on_introducer_frame(frame)
 
     def on_disconnected(self, introducer: Route) -> None:
         """See `IntroducerOwner`."""

@@ -35,13 +35,11 @@ from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
 from wraft.transport.webrtc.settings import MeshSettings
 from wraft.transport.webrtc.signalling import frames as introducer
 from wraft.transport.webrtc.signalling.signals import (
-    Answer,
     Authenticator,
     Candidate,
     Check,
     Gone,
     Offer,
-    Superseded,
     Wanted,
     read_body,
     write_body,
@@ -84,9 +82,7 @@ class Mesh:
         self._own_ice_servers = tuple(ice_servers)
         self._report_limiter = ReportLimiter()
         self.authenticator = Authenticator(member, cluster_key)
-        if history is not None:
-            self.authenticator.set_incarnation(history.number, history.nonces[-1])
-        self._fence = Fence(member, self.authenticator, history, callbacks, self._on_superseded)
+        self._fence = Fence(member, history, callbacks, self._on_superseded)
         self.introducers = Introducers(
             member,
             room_id(cluster_key),
@@ -95,12 +91,9 @@ class Mesh:
             clock=clock,
             rng=rng,
             owner=self,
-            incarnation=self.authenticator.incarnation,
             settings=settings.signalling,
         )
-        self._negotiator = Negotiator(
-            member, rng=rng, settings=settings.negotiation, incarnations=self._fence.seen
-        )
+        self._negotiator = Negotiator(member, rng=rng, settings=settings.negotiation)
         self.introductions = Introductions(self, self._negotiator, clock=clock, rng=rng)
         self._links = PeerLinks(
             member,
@@ -157,17 +150,14 @@ class Mesh:
         """
         return self._backend.connect(peering, self._ice_servers())
 
-    def adopt(
-        self, peering: Peering, connection: WebRTCConnection, body: Offer | Answer, *, within: float
-    ) -> bool:
-        """Take a connection to `peering.peer`, which has sent this body. It is authentic.
+    def adopt(self, peering: Peering, connection: WebRTCConnection, *, within: float) -> bool:
+        """Take a connection to `peering.peer`, whose offer or answer is authentic.
 
-        From now on it is like any other. False: the peer is connected already, or there is a newer
-        incarnation of it.
+        From now on it is like any other. False: the peer is connected already.
 
         :param within: seconds until it must be connected
         """
-        actions = self._negotiator.adopt(self._clock(), peering.peer, body, within=within)
+        actions = self._negotiator.adopt(self._clock(), peering.peer, peering.offer, within=within)
         if actions is None:
             return False
         self._execute(actions)
@@ -247,7 +237,7 @@ class Mesh:
         for peer in peers:
             self._callbacks.emit(PeerJoined(peer))
         self._execute(self._negotiator.on_found(self._clock(), peers))
-        self._announce_incarnation(peers)
+        self._request_offers(peers)
 
     def on_rerouted(self, peers: Sequence[str]) -> None:
         """See `IntroducersOwner`."""
@@ -267,8 +257,6 @@ class Mesh:
         self._callbacks.emit(
             IntroducerRefused(address, refusal.code, refusal.message, refusal.fatal)
         )
-        if refusal.by is not None:
-            self._fence.on_newer(refusal.by)
 
     def on_invalid_frame(self, reason: str) -> None:
         """See `IntroducersOwner`."""
@@ -277,9 +265,6 @@ class Mesh:
     def on_introducer_frame(self, frame: introducer.ServerFrame) -> None:
         """See `IntroducersOwner`."""
         match frame:
-            case introducer.OlderIncarnationRefused(older) | introducer.Welcome(replaced=older):
-                if older is not None:
-                    self._fence.on_seen_by_introducer(older)
             case introducer.Joined(member):
                 self._callbacks.emit(PeerJoined(member))
                 self._execute(self._negotiator.on_joined(self._clock(), member))
@@ -289,15 +274,11 @@ class Mesh:
             case introducer.Signal(sender, body):
                 self._on_signal(self._clock(), sender, body)
 
-    def _announce_incarnation(self, members: Iterable[str]) -> None:
-        """Send `Wanted` to the peers that make the offers: they may be connected to an older one.
+    def _request_offers(self, members: Iterable[str]) -> None:
+        """Send `Wanted` to the peers that make the offers: they may have a link to an older start.
 
         Not to those with whom this member wants no connection: they may admit it.
-
-        The other peers learn of this incarnation from its offers.
         """
-        if self.authenticator.incarnation is None:
-            return
         offerers = [one for one in members if one < self.member and self._negotiator.accepts(one)]
         idle = [peer for peer in offerers if self._negotiator.stage(peer) is Stage.IDLE]
         self._execute(negotiation.SendBody(peer, Wanted()) for peer in idle)
@@ -318,8 +299,6 @@ class Mesh:
                 self.on_rerouted([sender])
             if route is None and isinstance(body, Offer | Wanted):
                 self.introductions.on_request(sender)
-            if isinstance(body, Superseded):
-                self._fence.on_newer(body.by)
             self._execute(self._negotiator.on_signal(now, sender, body))
         elif self._report_limiter.allows(now, sender):
             self._callbacks.emit(NotAuthenticated(sender))
@@ -362,10 +341,7 @@ class Mesh:
 
     def _execute_on_connection(
         self,
-        action: negotiation.TakeAnswer
-        | negotiation.TakeCandidate
-        | negotiation.Drop
-        | negotiation.DropOlder,
+        action: negotiation.TakeAnswer | negotiation.TakeCandidate | negotiation.Drop,
     ) -> None:
         peering = self._links.find(action.peer, action.offer)
         if peering is None:
@@ -377,8 +353,6 @@ class Mesh:
                 peering.connection.take_candidate(candidate)
             case negotiation.Drop(_, _, reason, detail):
                 self._links.drop(peering, reason, detail)
-            case negotiation.DropOlder():
-                self._links.drop_older(peering)
 
 
 _INTERVAL = 60.0

@@ -1,4 +1,9 @@
-"""The connections that the negotiations ask for, and the links over them."""
+"""The connections that the negotiations ask for, and the links over them.
+
+An attempt can go on while a link to the peer stands: the peer has restarted, or a clone of it runs.
+Signals cannot tell which, but the hello of the new link names its incarnation. If that is older,
+the new link ends; otherwise it replaces the other one. An older incarnation is told why.
+"""
 
 from collections.abc import Callable, Sequence
 
@@ -11,8 +16,9 @@ from wraft.transport.common import (
 )
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
-from wraft.transport.common.link import Link, LinkObserver
-from wraft.transport.common.link_table import NEWER_RUNS, LinkTable
+from wraft.transport.common.incarnations import Comparison
+from wraft.transport.common.link import LEAVING, Link, LinkObserver
+from wraft.transport.common.link_table import LinkTable
 from wraft.transport.webrtc.events import TransportEvent
 from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.backend import Backend, Peering, PeeringOwner, WebRTCConnection
@@ -31,7 +37,7 @@ class PeerLinks(LinkTable[Peering]):
     """The links over WebRTC. Makes their connections, and tells the negotiator about them.
 
     :param owner: sends to the peers what the connections report
-    :param on_ended: called when a link ended by itself; a deadline of the negotiator changed then
+    :param on_ended: called when a link ended by itself; a deadline may have changed then
     """
 
     def __init__(
@@ -61,6 +67,8 @@ class PeerLinks(LinkTable[Peering]):
         self._owner = owner
         self._negotiator = negotiator
         self._ended = on_ended
+        self._attempts: dict[str, Peering] = {}
+        """The connections whose links are not connected yet. Then they move to `current`."""
 
     def connect(self, peer: str, offer: str, ice_servers: Sequence[IceServer]) -> Peering | None:
         """Make a connection and its link. None if the backend cannot: then that is reported."""
@@ -77,16 +85,15 @@ class PeerLinks(LinkTable[Peering]):
         return peering
 
     def add(self, peering: Peering, connection: WebRTCConnection) -> None:
-        """Make the link over a connection to `peering.peer`, which has no other connection."""
+        """Make the link over a connection to `peering.peer`, which has no other attempt."""
         peering.attach(connection, self._make_link(peering.peer, connection))
-        self.current[peering.peer] = peering
+        self._attempts[peering.peer] = peering
         if self.deadline is None:
             self.deadline = self._clock() + self._settings.ping_interval
 
     def find(self, peer: str, offer: str) -> Peering | None:
         """Return the connection of this offer, unless it has ended."""
-        peering = self.current.get(peer)
-        return peering if peering is not None and peering.offer == offer else None
+        return next((one for one in self._peerings_of(peer) if one.offer == offer), None)
 
     def connections(self) -> dict[str, WebRTCConnection]:
         """Return the connections to connected peers."""
@@ -95,33 +102,61 @@ class PeerLinks(LinkTable[Peering]):
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about everyone in the room and everyone connected."""
         waiting = dict.fromkeys(self._negotiator.present, PeerStats(PeerState.WAITING))
-        return dict(sorted((waiting | super().stats()).items()))
+        connecting = dict.fromkeys(self._attempts, PeerStats(PeerState.CONNECTING))
+        return dict(sorted((waiting | connecting | super().stats()).items()))
 
     def tick(self, now: float) -> None:
         """End a round of all links if it is due."""
         if self.deadline is None or now < self.deadline:
             return
         self.deadline = now + self._settings.ping_interval
-        for peering in list(self.current.values()):
+        for peering in [*self.current.values(), *self._attempts.values()]:
             peering.link.tick(now)
-        if not self.current:
+        if not self.current and not self._attempts:
             self.deadline = None
 
-    def drop_older(self, peering: Peering) -> None:
-        """See `LinkTable`. Without a link that is connected, the peer cannot be told."""
-        if peering.peer in self.connected and self._fence.seen.newest(peering.peer) is not None:
-            super().drop_older(peering)
-        else:
-            self.drop(peering, LossReason.RESTARTED, NEWER_RUNS)
+    def close(self) -> None:
+        """See `LinkTable`."""
+        for peering in self._attempts.values():
+            peering.link.close(LEAVING)
+            peering.connection.close()
+        self._attempts.clear()
+        super().close()
+
+    def _peerings_of(self, peer: str) -> list[Peering]:
+        return [table[peer] for table in (self._attempts, self.current) if peer in table]
 
     def _on_connected(self, link: Link) -> None:
-        self._negotiator.on_connected(self._clock(), link.peer, self.current[link.peer].offer)
-        super()._on_connected(link)
+        peer = link.peer
+        new, former = self._attempts[peer], self.current.get(peer)
+        comparison = self._fence.seen.add(peer, link.peer_incarnation)
+        if comparison is Comparison.OLDER:
+            self._negotiator.on_lost(self._clock(), peer, new.offer)
+            self.drop_older(new)
+            self._ended()
+            return
+        self._negotiator.on_connected(self._clock(), peer, new.offer)
+        if former is not None and comparison is Comparison.NEWER:
+            self.drop_older(former)
+            self._ended()
+        elif former is not None:
+            self.drop(former, LossReason.RESTARTED, "the peer has connected again")
+        if link.connected:  # who learned of the loss may have ended this link, too
+            self.current[peer] = self._attempts.pop(peer)
+            super()._on_connected(link)
 
     def _on_ended(self, link: Link, reason: LossReason, detail: str) -> None:
-        self._negotiator.on_lost(self._clock(), link.peer, self.current[link.peer].offer)
-        super()._on_ended(link, reason, detail)
+        peering = next(one for one in self._peerings_of(link.peer) if one.link is link)
+        self._negotiator.on_lost(self._clock(), link.peer, peering.offer)
+        self.drop(peering, reason, detail)
         self._ended()
 
-    def _hint(self, peering: Peering, reason: LossReason) -> str | None:
-        return peering.hint if reason in _NETWORK_FAILURES else None
+    def _remove(self, peering: Peering, reason: LossReason, detail: str) -> None:
+        if self._attempts.get(peering.peer) is not peering:
+            super()._remove(peering, reason, detail)
+            return
+        del self._attempts[peering.peer]
+        if (standing := self.current.get(peering.peer)) is not None:
+            self._negotiator.go_back(self._clock(), peering.peer, standing.offer)
+        hint = peering.hint if reason in _NETWORK_FAILURES else None
+        self._callbacks.emit(ConnectionFailed(peering.peer, reason, detail, hint))

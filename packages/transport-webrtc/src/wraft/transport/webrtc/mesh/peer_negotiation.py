@@ -9,7 +9,8 @@ The rules for any two members:
 - A member that sends an offer or `Wanted` has no connection any more, for example after a reload.
   But the introducer could deliver such a signal much later. So a member that has a connection, or
   an attempt, first asks the peer whether it still has its end (`Check`), and only the answer `Gone`
-  ends it. An offer becomes a connection at most once, so `Gone` stays true however late it arrives.
+  begins a new attempt. A link that stands meanwhile is not ended here: the answer may come from a
+  clone of the peer. `peer_links.py` chooses when the new link stands, too.
 - After a failure the next attempt follows by itself, with exponential backoff.
 """
 
@@ -157,17 +158,6 @@ class PeerNegotiation:
         if self.stage is Stage.IDLE and self.deadline is not None:
             self.deadline = min(self.deadline, self._earliest(now))
 
-    def restart(self, now: float) -> list[Action]:
-        """Begin anew with a newer incarnation of the peer, which has no connection."""
-        older: list[Action] = []
-        if self.stage is not Stage.IDLE:
-            older.append(DropOlder(self.peer, self.offer))
-        self.stage = Stage.IDLE
-        self._pending = None
-        self._failures = 0
-        self.deadline = self._earliest(now) if self.is_needed else None
-        return older
-
     # ---------------------------------------------------------------------------------- the signals
 
     def on_offer(self, now: float, body: Offer) -> list[Action]:
@@ -237,11 +227,12 @@ class PeerNegotiation:
 
     def _reconnect(self, now: float, detail: str) -> list[Action]:
         is_young = now - self._began_at < self._settings.ignore_wanted_for
-        dropped = self._drop(LossReason.RESTARTED, detail)
+        is_attempt = self.stage is not Stage.CONNECTED
+        dropped: list[Action] = [self._drop(LossReason.RESTARTED, detail)] if is_attempt else []
         self._fail(now)
         if not is_young:
             self.deadline = now
-        return [dropped]
+        return dropped
 
     # ------------------------------------------------------------------------------- the connection
 
@@ -274,6 +265,15 @@ class PeerNegotiation:
         if self.offer == offer and self.stage is not Stage.IDLE:
             self.stage = Stage.CONNECTED
             self._began_at = now
+            self.deadline = None
+
+    def go_back(self, now: float, offer: str) -> None:
+        """Keep the link of an earlier offer, unless the next attempt has begun or was requested.
+
+        If the peer has restarted, it asks again, or that link falls silent.
+        """
+        if self.stage is Stage.IDLE and self._pending is None:
+            self._begin(now, Stage.CONNECTED, offer)
             self.deadline = None
 
     def on_lost(self, now: float, offer: str) -> None:
@@ -382,13 +382,6 @@ class Drop(msgspec.Struct, frozen=True):
     detail: str
 
 
-class DropOlder(msgspec.Struct, frozen=True):
-    """Close the connection to an older incarnation of the peer, and tell it why."""
-
-    peer: str
-    offer: str
-
-
 class SendBody(msgspec.Struct, frozen=True):
     """Send a signal to the peer, if the introducer is connected."""
 
@@ -403,7 +396,7 @@ class Ignored(msgspec.Struct, frozen=True):
     reason: str
 
 
-Action = MakeOffer | MakeAnswer | TakeAnswer | TakeCandidate | Drop | DropOlder | SendBody | Ignored
+Action = MakeOffer | MakeAnswer | TakeAnswer | TakeCandidate | Drop | SendBody | Ignored
 
 
 # -------------------------------------------------------------------------------- the ids of offers

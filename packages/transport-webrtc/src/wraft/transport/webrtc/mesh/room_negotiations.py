@@ -1,11 +1,10 @@
-"""The negotiations with all members of the room: who is there, and whose signals count.
+"""The negotiations with all members of the room: who is there, and who is needed.
 
 `peer_negotiation.py` has the rules for two members. The rules here are:
 
 - The introducer's word ends no connection. A member that lost its introducer is still a good peer,
   and one that leaves or restarts tells its peers itself.
-- A newer incarnation of a peer has no connection, so a connection to an older one is dropped. Every
-  signal of an older incarnation has one answer, `Superseded`, which names the newest one.
+- Nor does a signal end one. Only links tell which incarnation of a peer runs: see `peer_links.py`.
 
 No I/O, no clock and no randomness of its own. Methods return what is to be done, and whatever a
 peer sends, none raises.
@@ -15,13 +14,11 @@ from collections.abc import Iterable
 from math import inf
 from random import Random
 
-from wraft.transport.common.incarnations import Comparison, IncarnationsSeen
 from wraft.transport.webrtc.mesh.peer_negotiation import (
     Action,
     Ignored,
     OfferIds,
     PeerNegotiation,
-    SendBody,
     Stage,
 )
 from wraft.transport.webrtc.settings import NegotiationSettings
@@ -32,7 +29,6 @@ from wraft.transport.webrtc.signalling.signals import (
     Check,
     Gone,
     Offer,
-    Superseded,
     Wanted,
 )
 
@@ -48,8 +44,6 @@ class Negotiator:
     The owner executes the returned actions in order, and calls `tick` at `deadline`. It reports
     what the introducer and the connections report. A report about a connection that has been
     replaced has no effect.
-
-    :param incarnations: the newest incarnations of all members; updated here
     """
 
     def __init__(
@@ -58,10 +52,8 @@ class Negotiator:
         *,
         rng: Random,
         settings: NegotiationSettings | None = None,
-        incarnations: IncarnationsSeen | None = None,
     ) -> None:
         self._member = member
-        self._incarnations = incarnations or IncarnationsSeen()
         self._rng = rng
         self._settings = settings or NegotiationSettings()
         self._ids = OfferIds(rng)
@@ -204,14 +196,7 @@ class Negotiator:
             return [
                 Ignored(sender, "it has this member's own id, or the room has too many members")
             ]
-        comparison = self._incarnations.add(sender, body.incarnation)
-        if comparison is Comparison.OLDER:
-            newest = self._incarnations.newest(sender)
-            return [] if newest is None else [SendBody(sender, Superseded(newest))]
         actions = [] if known.present else self.on_joined(now, sender)
-        if comparison is Comparison.NEWER:
-            actions += known.restart(now)
-            actions += self.tick(now)
         match body:
             case Offer():
                 actions += known.on_offer(now, body)
@@ -227,8 +212,6 @@ class Negotiator:
             case Gone():
                 actions += known.on_gone(now, body)
                 actions += self.tick(now)
-            case Superseded():
-                pass  # concerns the local member's incarnation: see `fencing.py`
         return actions
 
     # ------------------------------------------------------------------------------ the connections
@@ -237,24 +220,16 @@ class Negotiator:
         """Make the id of an offer to a peer that is not known yet."""
         return self._ids.next()
 
-    def adopt(
-        self, now: float, peer: str, body: Offer | Answer, *, within: float
-    ) -> list[Action] | None:
-        """Take a connection that was negotiated with this body, but without signals.
-
-        None: the peer is connected already, or there is a newer incarnation of it.
+    def adopt(self, now: float, peer: str, offer: str, *, within: float) -> list[Action] | None:
+        """Take a connection that was negotiated without signals. None: the peer is connected.
 
         :param within: seconds until it must be connected
         """
         known = self._find_or_add(peer)
-        comparison = self._incarnations.add(peer, body.incarnation)
-        if known is None or comparison is Comparison.OLDER:
-            return None
-        restarted = known.restart(now) if comparison is Comparison.NEWER else []
-        if known.stage is Stage.CONNECTED:
+        if known is None or known.stage is Stage.CONNECTED:
             return None
         self._guests[peer] = inf  # people have made the connection
-        return [*restarted, *known.adopt(now, body.offer, within)]
+        return known.adopt(now, offer, within)
 
     def on_local_description(self, peer: str, offer: str, sdp: str) -> list[Action]:
         """Send a connection's offer or answer."""
@@ -271,6 +246,12 @@ class Negotiator:
         known = self._peers.get(peer)
         if known is not None:
             known.on_connected(now, offer)
+
+    def go_back(self, now: float, peer: str, offer: str) -> None:
+        """An attempt has ended, and the link of this earlier offer still stands."""
+        known = self._find_or_add(peer)
+        if known is not None:
+            known.go_back(now, offer)
 
     def on_lost(self, now: float, peer: str, offer: str) -> None:
         """A connection ended, connected or not. The owner has closed it."""

@@ -9,6 +9,7 @@ introducer would send. What an introducer knows, the members tell each other:
   answers.
 - Who does not answer has left, and its presence is deleted, because the broker did not do it.
 - A member whose presence was deleted publishes it again, so a wrong suspicion does no harm.
+- A later connection with the same member id replaces the earlier one.
 
 Other users of a public broker can see the topics, and publish there, too. They cannot make a
 message, but they can replace or delete those that the broker keeps. So members restore their own
@@ -27,7 +28,6 @@ import msgspec
 
 from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.common.decoding import JsonDecoder
-from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.common.member_id import MemberId
 from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.signalling.frames import PROTOCOL
@@ -92,10 +92,7 @@ class BrokerRoom:
         *,
         ice_servers: Sequence[IceServer] = (),
     ) -> None:
-        frame = _decode_frame(join)
-        self._member: str = frame["member"]
-        start = frame.get("start")
-        self._incarnation = None if start is None else msgspec.convert(start, Incarnation)
+        self._member: str = _decode_frame(join)["member"]
         self._keys = keys
         self._connection = connection
         self._ice_servers = ice_servers
@@ -109,9 +106,7 @@ class BrokerRoom:
         self._restored_at = -_RESTORE_PAUSE
         """When a deleted presence was published again last."""
         self._restore_at: float | None = None
-        self._replaced: Incarnation | None = None
-        """An older incarnation of this member that answered before the welcome."""
-        self._is_superseded = False
+        self._is_replaced = False
 
     @property
     def subscriptions(self) -> tuple[str, ...]:
@@ -138,8 +133,8 @@ class BrokerRoom:
 
     def on_leaving(self) -> list[Action]:
         """Do what the last will does. A connection that is closed in order has none."""
-        # A newer incarnation of this member has the same presence.
-        return [] if self._is_superseded else [self.last_will]
+        # The later connection of this member has the same presence.
+        return [] if self._is_replaced else [self.last_will]
 
     def tick(self, now: float) -> list[Action]:
         """Do what is due."""
@@ -223,21 +218,13 @@ class BrokerRoom:
                 return [self._welcome()]  # the broker sent their presences before this one
             self._welcome_at = now + _ALONE_AFTER
             return []
-        own, other = self._incarnation, message.incarnation
-        if own is None or other is None or self._is_superseded:
-            return []
-        if other.is_newer_than(own):
-            self._is_superseded = True
-            text = "This member was started again later, and runs elsewhere."
-            refusal = {"code": "superseded", "message": text, "fatal": True, "by": other}
-            # The newer one learns that this one was still running.
-            return [self._message_to(self._member), _report("refused", **refusal)]
-        if retained or not own.is_newer_than(other):
-            return []
-        if not self._is_welcome:
-            self._replaced = other
-            return []
-        return [_report("elsewhere", start=other), self._presence()]
+        has_joined = self._is_welcome or self._welcome_at is not None
+        if retained or not has_joined:
+            return []  # that connection was there before this one
+        # Both would get every signal, and answer it.
+        self._is_replaced = True
+        text = "This member is connected again, so this older connection was closed."
+        return [_report("refused", code="replaced", message=text, fatal=True)]
 
     def _on_deleted(self, now: float, topic: str) -> list[Action]:
         if topic == self._keys.presence(self._member):
@@ -265,7 +252,7 @@ class BrokerRoom:
 
     def _restore_presence(self, now: float) -> list[Action]:
         """Publish the presence again, because the broker does not have it any more."""
-        if self._is_superseded or self._restore_at is not None:
+        if self._is_replaced or self._restore_at is not None:
             return []
         if now < self._restored_at + _RESTORE_PAUSE:
             self._restore_at = self._restored_at + _RESTORE_PAUSE
@@ -278,8 +265,8 @@ class BrokerRoom:
     def _welcome(self) -> Action:
         self._is_welcome = True
         self._welcome_at = None
-        more = {"ice_servers": self._ice_servers, "replaced": self._replaced}
-        return _report("welcome", protocol=PROTOCOL, members=list(self._peers), **more)
+        members, servers = list(self._peers), self._ice_servers
+        return _report("welcome", protocol=PROTOCOL, members=members, ice_servers=servers)
 
     def _presence(self, *, asks: bool = False) -> Publish:
         return Publish(self._keys.presence(self._member), self._encode(asks=asks), retain=True)
@@ -288,7 +275,7 @@ class BrokerRoom:
         return Publish(self._keys.inbox(member), self._encode(asks=asks, body=body))
 
     def _encode(self, *, asks: bool = False, body: Any = None) -> bytes:
-        return encode(Message(self._member, self._connection, self._incarnation, asks, body))
+        return encode(Message(self._member, self._connection, asks, body))
 
 
 def _report(kind: str, **fields: Any) -> Report:
@@ -308,7 +295,6 @@ class Message(msgspec.Struct, frozen=True, omit_defaults=True):
     member: MemberId
     connection: Annotated[str, msgspec.Meta(max_length=64)]
     """A random name of the sender's connection to the broker."""
-    incarnation: Incarnation | None = msgspec.field(default=None, name="start")
     asks: bool = False
     """The receiver is to answer that it is there, too."""
     body: Any = None

@@ -12,7 +12,6 @@ from typing import Any
 import msgspec
 
 from wraft.transport.common import retry_delay
-from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.webrtc.events import IntroducerState
 from wraft.transport.webrtc.settings import SignallingSettings
 from wraft.transport.webrtc.signalling.frames import (
@@ -26,11 +25,6 @@ from wraft.transport.webrtc.signalling.frames import (
     decode,
 )
 
-_NO_RETRY = frozenset(
-    {"bad_frame", "bad_protocol", "bad_room", "bad_member", "replaced", "superseded"}
-)
-"""Refusals that a new attempt cannot change. After `replaced` it would replace the newer page,
-which would then replace this one, and so on."""
 _UNREACHABLE = "The introducer cannot be reached; trying again. Existing links are not affected."
 
 
@@ -69,7 +63,7 @@ Action = OpenSocket | SendText | CloseSocket | StateChanged | InvalidFrame | Ser
 
 class _Phase(enum.Enum):
     CLOSED = enum.auto()
-    """No WebSocket. The next attempt is at `deadline`, or never."""
+    """No WebSocket. The next attempt is at `deadline`; after `leave` there is none."""
     OPENING = enum.auto()
     JOINING = enum.auto()
     JOINED = enum.auto()
@@ -81,7 +75,7 @@ class IntroducerClient:
     The owner executes the returned actions in order, and calls `tick` at `deadline`. `on_opened`,
     `on_received` and `on_closed` report on the newest WebSocket only.
 
-    :param incarnation: the member's incarnation, or None if it has no number
+    It tries again after every refusal: otherwise one frame would keep the member away for good.
     """
 
     def __init__(
@@ -90,7 +84,6 @@ class IntroducerClient:
         room: str,
         *,
         rng: Random,
-        incarnation: Incarnation | None = None,
         settings: SignallingSettings | None = None,
     ) -> None:
         self.state = IntroducerState.CONNECTING
@@ -101,7 +94,6 @@ class IntroducerClient:
         self.deadline: float | None = None
         self._member = member
         self._room = room
-        self._incarnation = incarnation
         self._rng = rng
         self._settings = settings or SignallingSettings()
         self._phase = _Phase.CLOSED
@@ -121,9 +113,7 @@ class IntroducerClient:
             return []
         self._phase = _Phase.JOINING
         join = {"type": "join", "protocol": PROTOCOL, "room": self._room, "member": self._member}
-        if self._incarnation is not None:
-            join["start"] = msgspec.to_builtins(self._incarnation)
-        return [_send(join)]
+        return [_send(join if self._unsent is None else {**join, "resume": True})]
 
     def on_received(self, now: float, text: str) -> Sequence[Action]:
         """Take a text frame. An invalid one is ignored."""
@@ -237,8 +227,6 @@ class IntroducerClient:
             return [refusal, CloseSocket(), *self._retry_later(now)]
         changed = self._set_state(IntroducerState.REFUSED, refusal.message, refusal.code)
         self._retry_later(now)
-        if refusal.code in _NO_RETRY:
-            self.deadline = None
         return [refusal, CloseSocket(), *changed]
 
     def _set_state(

@@ -8,7 +8,6 @@ from typing import Annotated, Any, Protocol
 import msgspec
 
 from wraft.transport.common.decoding import JsonDecoder
-from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.common.member_id import MemberId
 from wraft.transport.webrtc.ice import IceServer
 
@@ -22,8 +21,6 @@ class Welcome(msgspec.Struct, frozen=True, tag_field="type", tag="welcome"):
     members: Annotated[list[MemberId], msgspec.Meta(max_length=1024)]
     """The others in the room."""
     ice_servers: list[IceServer] = []
-    replaced: Incarnation | None = None
-    """An older incarnation of this member that was connected until now."""
     resumed: bool = False
     """The member's place in the room was kept since `Reconnect`, and no signal was lost."""
 
@@ -54,12 +51,6 @@ class Signal(msgspec.Struct, frozen=True, tag_field="type", tag="signal"):
     body: Any
 
 
-class OlderIncarnationRefused(msgspec.Struct, frozen=True, tag_field="type", tag="elsewhere"):
-    """An older incarnation of this member tried to join, and was refused."""
-
-    incarnation: Incarnation = msgspec.field(name="start")
-
-
 class Reconnect(msgspec.Struct, frozen=True, tag_field="type", tag="reconnect"):
     """Connect again now. The introducer keeps this member's place in the room for some seconds."""
 
@@ -70,20 +61,18 @@ class Refusal(msgspec.Struct, frozen=True, tag_field="type", tag="refused"):
     code: Annotated[str, msgspec.Meta(max_length=64)]
     message: Annotated[str, msgspec.Meta(max_length=1000)]
     fatal: bool
-    by: Incarnation | None = None
-    """The newer incarnation of this member that is the reason."""
 
 
-ServerFrame = (
-    Welcome | IceServers | Joined | Left | Signal | OlderIncarnationRefused | Reconnect | Refusal
-)
+ServerFrame = Welcome | IceServers | Joined | Left | Signal | Reconnect | Refusal
 
 decode = JsonDecoder(ServerFrame).decode
 """Decode a text frame. Unknown fields are ignored: a newer introducer may send more."""
 
 
-RETRY_SOON = frozenset({"already_joined", "not_joined", "slow_reader", "too_fast", "too_large"})
-"""Refusals that concern one connection only."""
+RETRY_SOON = frozenset(
+    {"already_joined", "not_joined", "replaced", "slow_reader", "too_fast", "too_large"}
+)
+"""Refusals that concern one connection only. Anybody who knows the room can cause `replaced`."""
 
 
 # --------------------------------------------------------------------------------------- the socket

@@ -1,7 +1,6 @@
 """The bodies of signals: what members send each other through the introducer.
 
-docs/reference/webrtc.md has the table. Two fields are the same in all of them: `incarnation` is the
-sender's, or None if its incarnations are not counted, and `mac` authenticates the body
+docs/reference/webrtc.md has the table. In all of them, `mac` authenticates the body
 (`Authenticator`).
 """
 
@@ -10,7 +9,7 @@ from typing import Annotated, Any
 
 import msgspec
 
-from wraft.transport.common.incarnations import Incarnation, IncarnationAuthenticator, utf8
+from wraft.transport.common.cluster_key import key_bytes
 
 OfferId = Annotated[str, msgspec.Meta(min_length=1, max_length=64)]
 Sdp = Annotated[str, msgspec.Meta(min_length=1, max_length=32_768)]
@@ -27,7 +26,6 @@ class Offer(msgspec.Struct, frozen=True, tag_field="kind", tag="offer", omit_def
     offer: OfferId
     sdp: Sdp
     mac: Mac | None = None
-    incarnation: Incarnation | None = msgspec.field(default=None, name="start")
 
 
 class Answer(msgspec.Struct, frozen=True, tag_field="kind", tag="answer", omit_defaults=True):
@@ -36,7 +34,6 @@ class Answer(msgspec.Struct, frozen=True, tag_field="kind", tag="answer", omit_d
     offer: OfferId
     sdp: Sdp
     mac: Mac | None = None
-    incarnation: Incarnation | None = msgspec.field(default=None, name="start")
 
 
 class Candidate(msgspec.Struct, frozen=True, tag_field="kind", tag="candidate", omit_defaults=True):
@@ -47,14 +44,12 @@ class Candidate(msgspec.Struct, frozen=True, tag_field="kind", tag="candidate", 
     sdp_mid: Annotated[str, msgspec.Meta(max_length=64)] | None = None
     sdp_m_line_index: Annotated[int, msgspec.Meta(ge=0, le=65_535)] | None = None
     mac: Mac | None = None
-    incarnation: Incarnation | None = msgspec.field(default=None, name="start")
 
 
 class Wanted(msgspec.Struct, frozen=True, tag_field="kind", tag="wanted", omit_defaults=True):
     """Requests an offer. The member with the larger id sends it when it has no connection."""
 
     mac: Mac | None = None
-    incarnation: Incarnation | None = msgspec.field(default=None, name="start")
 
 
 class Check(msgspec.Struct, frozen=True, tag_field="kind", tag="check", omit_defaults=True):
@@ -62,7 +57,6 @@ class Check(msgspec.Struct, frozen=True, tag_field="kind", tag="check", omit_def
 
     offer: OfferId
     mac: Mac | None = None
-    incarnation: Incarnation | None = msgspec.field(default=None, name="start")
 
 
 class Gone(msgspec.Struct, frozen=True, tag_field="kind", tag="gone", omit_defaults=True):
@@ -70,20 +64,9 @@ class Gone(msgspec.Struct, frozen=True, tag_field="kind", tag="gone", omit_defau
 
     offer: OfferId
     mac: Mac | None = None
-    incarnation: Incarnation | None = msgspec.field(default=None, name="start")
 
 
-class Superseded(
-    msgspec.Struct, frozen=True, tag_field="kind", tag="superseded", omit_defaults=True
-):
-    """The answer to every signal of an older incarnation: this newer one exists."""
-
-    by: Incarnation
-    mac: Mac | None = None
-    incarnation: Incarnation | None = msgspec.field(default=None, name="start")
-
-
-Body = Offer | Answer | Candidate | Wanted | Check | Gone | Superseded
+Body = Offer | Answer | Candidate | Wanted | Check | Gone
 
 
 def read_body(body: object) -> Body:
@@ -107,7 +90,11 @@ def write_body(body: Body) -> dict[str, Any]:
 # ----------------------------------------------------------------------------------- authentication
 
 
-class Authenticator(IncarnationAuthenticator):
+_LABEL = b"raft signals 2"
+_ABSENT = b"\xff\xff\xff\xff"
+
+
+class Authenticator:
     """Signs the signals of `member`, and verifies the signals that it receives.
 
     The introducer relays signals and could change them, above all the certificate fingerprint in an
@@ -116,17 +103,20 @@ class Authenticator(IncarnationAuthenticator):
     cluster key. docs/reference/webrtc.md has the algorithm for other programs, with an example.
 
     A MAC does not tell one holder of the cluster key from another, or an old signal from a new one.
-    `mesh/peer_negotiation.py` ensures that old signals end no link.
-
-    The member's incarnation goes with all its signals.
+    So a signal only begins or ends an attempt to connect: see `mesh/peer_negotiation.py`.
 
     :raises ValueError: the cluster key is malformed.
     """
 
+    def __init__(self, member: str, cluster_key: str) -> None:
+        self._member = member
+        # A key for this purpose only: a MAC says nothing about other keys derived from the cluster
+        # key.
+        self._key = hmac.digest(key_bytes(cluster_key), _LABEL, "sha256")
+
     def sign(self, receiver: str, body: Body) -> Body:
-        """Return the body with the member's incarnation and the MAC for `receiver`."""
-        ours = msgspec.structs.replace(body, incarnation=self.incarnation)
-        return msgspec.structs.replace(ours, mac=self._mac(self._member, receiver, ours))
+        """Return the body with the MAC for `receiver`."""
+        return msgspec.structs.replace(body, mac=self._mac(self._member, receiver, body))
 
     def verify(self, sender: str, body: Body, receiver: str | None = None) -> bool:
         """Whether a holder of the cluster key sent this body to `receiver`, as `sender`.
@@ -136,12 +126,24 @@ class Authenticator(IncarnationAuthenticator):
         if body.mac is None:
             return False
         expected = self._mac(sender, self._member if receiver is None else receiver, body)
-        if not hmac.compare_digest(utf8(body.mac), utf8(expected)):
-            return False
-        return body.incarnation is None or self.verify_incarnation(sender, body.incarnation)
+        return hmac.compare_digest(_utf8(body.mac), _utf8(expected))
 
     def _mac(self, sender: str, receiver: str, body: Body) -> str:
         fields = msgspec.structs.asdict(body)
         del fields["mac"]
         kind = str(body.__struct_config__.tag)
-        return self._digest([sender, receiver, kind, *fields.values()])
+        message = b"".join(map(_field, [sender, receiver, kind, *fields.values()]))
+        return hmac.digest(self._key, message, "sha256").hex()
+
+
+def _field(value: str | int | None) -> bytes:
+    """Encode a field after its length, so that no two lists of fields have the same bytes."""
+    if value is None:
+        return _ABSENT
+    data = _utf8(str(value))
+    return len(data).to_bytes(4, "big") + data
+
+
+def _utf8(text: str) -> bytes:
+    """Encode text that came as JSON. Half of a surrogate pair, which JSON can have, is no error."""
+    return text.encode("utf-8", "surrogatepass")
