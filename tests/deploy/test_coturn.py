@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
+import time
 from pathlib import Path
 
 import pytest
+from aioice.turn import create_turn_endpoint
 
 from tests.deploy.files import adapted
 from tests.headless.coturn import listening, needs_coturn, run_coturn
@@ -13,23 +16,55 @@ from tests.headless.processes import wraft
 from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
+from wraft.introducer import IceServers
 
 pytestmark = [needs_coturn, pytest.mark.slow]
 
 
-def test_members_use_the_turn_server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    port, tls_port = free_ports(2)
-    certificate, key = self_signed(tmp_path, "localhost")
-    monkeypatch.setenv("SSL_CERT_FILE", str(certificate))
+def configuration(directory: Path, port: int, tls_port: int) -> tuple[str, Path]:
+    """Return the file of `deploy/` for this machine, and the server's certificate."""
+    certificate, key = self_signed(directory, "localhost")
     changes = {
         "REPLACE-THIS-SECRET": "secret",
-        "external-ip=192.0.2.1": listening(tmp_path, port),
+        "external-ip=192.0.2.1": listening(directory, port),
         "allowed-peer-ip=192.0.2.1": "allowed-peer-ip=127.0.0.1",
         "=5349": f"={tls_port}",
         "/etc/letsencrypt/live/turn.example.org/fullchain.pem": str(certificate),
         "/etc/letsencrypt/live/turn.example.org/privkey.pem": str(key),
         "syslog": "",
     }
+    return adapted("coturn/turnserver.conf", changes), certificate
+
+
+def test_the_turn_server_serves_many_members_at_once(tmp_path: Path) -> None:
+    port, tls_port = free_ports(2)
+    servers = IceServers(turn_urls=(f"turn:127.0.0.1:{port}",), turn_secret="secret")
+
+    async def allocate(members: int) -> set[tuple[str, int]]:
+        relays = []
+        try:
+            for member in range(members):
+                (server,) = servers.for_member(f"member-{member}", time.time())
+                login = str(server["username"]), str(server["credential"])
+                relay, _ = await create_turn_endpoint(
+                    asyncio.DatagramProtocol, ("127.0.0.1", port), *login
+                )
+                relays.append(relay)
+            return {relay.get_extra_info("sockname") for relay in relays}
+        finally:
+            others = asyncio.all_tasks()
+            for relay in relays:
+                relay.close()
+            await asyncio.gather(*asyncio.all_tasks() - others)
+
+    with run_coturn(tmp_path, configuration(tmp_path, port, tls_port)[0]):
+        assert len(asyncio.run(allocate(30))) == 30
+
+
+def test_members_use_the_turn_server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    port, tls_port = free_ports(2)
+    text, certificate = configuration(tmp_path, port, tls_port)
+    monkeypatch.setenv("SSL_CERT_FILE", str(certificate))
     urls = [
         f"turn:localhost:{port}",
         f"turn:localhost:{port}?transport=tcp",
@@ -37,9 +72,9 @@ def test_members_use_the_turn_server(tmp_path: Path, monkeypatch: pytest.MonkeyP
     ]
     introducer = IntroducerProcess()
     try:
-        with run_coturn(tmp_path, adapted("coturn/turnserver.conf", changes)):
+        with run_coturn(tmp_path, text):
             options = [option for url in urls for option in ("--turn-url", url)]
-            introducer.start(*options, "--turn-secret", "secret")
+            introducer.start(*options, "--turn-for-anybody", "--turn-secret", "secret")
             result = wraft("doctor", "--json", "--introducer", introducer.url)
     finally:
         introducer.kill()

@@ -165,7 +165,9 @@ def test_a_port_without_tls(introducer: IntroducerProcess) -> None:
 def test_a_turn_server(introducer: IntroducerProcess, tmp_path: Path) -> None:
     with turn_server(tmp_path, "secret") as url:
         stun = url.replace("turn:", "stun:")
-        introducer.start("--turn-url", url, "--turn-secret", "secret", "--stun-url", stun)
+        introducer.start(
+            "--turn-url", url, "--turn-for-anybody", "--turn-secret", "secret", "--stun-url", stun
+        )
         works, failed = examine(introducer.url)
         assert (works, failed) == ([*STEPS[:4], "STUN", *STEPS[4:]], {})
 
@@ -173,7 +175,7 @@ def test_a_turn_server(introducer: IntroducerProcess, tmp_path: Path) -> None:
 @needs_coturn
 def test_a_turn_server_with_another_secret(introducer: IntroducerProcess, tmp_path: Path) -> None:
     with turn_server(tmp_path, "secret") as url:
-        introducer.start("--turn-url", url, "--turn-secret", "another")
+        introducer.start("--turn-url", url, "--turn-for-anybody", "--turn-secret", "another")
         works, failed = examine(introducer.url)
     assert "data channel" in works  # on one machine it needs no relay
     assert failed == {"TURN": f"{url} refuses to relay: Unauthorized (401)."}
@@ -184,7 +186,9 @@ def test_servers_that_do_not_respond(introducer: IntroducerProcess) -> None:
         silent.bind(("127.0.0.1", 0))
         stun = f"stun:127.0.0.1:{silent.getsockname()[1]}"
         turn = stun.replace("stun:", "turn:")
-        introducer.start("--stun-url", stun, "--turn-url", turn, "--turn-secret", "secret")
+        introducer.start(
+            "--stun-url", stun, "--turn-url", turn, "--turn-for-anybody", "--turn-secret", "secret"
+        )
         works, failed = examine(introducer.url)
     assert "data channel" in works
     assert failed == {

@@ -156,14 +156,14 @@ def test_the_relay_refuses_the_password(
 ) -> None:
     with turn_server(tmp_path, "secret") as url:
         introducer.kill()
-        introducer.start("--turn-url", url, "--turn-secret", "another")
+        introducer.start("--turn-url", url, "--turn-for-anybody", "--turn-secret", "another")
         site.settings(introducer=introducer.page_url)
         page = check(context, site)
         assert steps(page, "fails") == ["Relay (TURN)"]
         expect(page.get_by_test_id("report")).to_contain_text("refuses the password")
 
         introducer.kill()
-        introducer.start("--turn-url", url, "--turn-secret", "secret")
+        introducer.start("--turn-url", url, "--turn-for-anybody", "--turn-secret", "secret")
         page.get_by_role("button", name="Check again").click()
         expect(page.get_by_test_id("answer")).to_contain_text("can connect")
         assert "Relay (TURN)" in steps(page, "works")

@@ -24,7 +24,13 @@ async def office(directory: Path) -> AsyncIterator[tuple[Network, str, str]]:
     """A host without UDP, the URL of the introducer, and that of the TURN server."""
     async with network("office", "server") as hosts:
         turn = await run_turn_server(hosts, "server", directory, "secret")
-        options = ("--stun-url", turn.replace("turn:", "stun:"), "--turn-secret", "secret")
+        options = (
+            "--stun-url",
+            turn.replace("turn:", "stun:"),
+            "--turn-for-anybody",
+            "--turn-secret",
+            "secret",
+        )
         urls = ("--turn-url", turn, "--turn-url", f"{turn}?transport=tcp")
         introducer = await hosts.run_introducer("server", *options, *urls)
         await hosts.block_udp("office")

@@ -34,7 +34,7 @@ async def separated(directory: Path, *hosts: str) -> AsyncIterator[tuple[Network
 
 def with_turn(url: str, secret: str) -> tuple[str, ...]:
     """Return the options of an introducer that tells members about the TURN server."""
-    return ("--turn-url", url, "--turn-secret", secret)
+    return ("--turn-url", url, "--turn-for-anybody", "--turn-secret", secret)
 
 
 async def test_members_connect_through_the_turn_server(tmp_path: Path) -> None:

@@ -36,7 +36,7 @@ async def separated(
         await hosts.remove_route("native", "window")
         await hosts.remove_route("window", "native")
         url = await run_turn_server(hosts, "middle", directory, SECRET)
-        options = ("--turn-url", url, "--turn-secret", secret)
+        options = ("--turn-url", url, "--turn-for-anybody", "--turn-secret", secret)
         introducer = await hosts.run_introducer("middle", *options)
         async with window(hosts, "window", site, browser_name) as page:
             cluster = Cluster(hosts, introducer, directory, "native")

@@ -87,7 +87,13 @@ async def test_options_reach_the_server(tmp_path: Path) -> None:
     secret.write_text("north\n")
     async with running(
         *("--log-level", "warning", "--room-members", "20", "--origin", "https://one.example"),
-        *("--turn-url", "turn:turn.example.org", "--turn-secret-file", str(secret)),
+        *(
+            "--turn-url",
+            "turn:turn.example.org",
+            "--turn-for-anybody",
+            "--turn-secret-file",
+            str(secret),
+        ),
         *("--stun-url", "stun:stun.example.org"),
     ) as (process, url):
         async with connect(url, origin=Origin("https://one.example")) as websocket:

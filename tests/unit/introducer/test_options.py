@@ -21,9 +21,10 @@ def test_defaults() -> None:
         ("--rate inf", "--rate is inf, but must be float <= 1000000"),
         ("--turn-url turn:x", "--turn-secret is missing"),
         ("--turn-secret north", "--turn-url is missing"),
+        ("--turn-url turn:x --turn-secret north", "or add --turn-for-anybody"),
         ("--stun-url x", "--stun-url has 'x'"),
-        ("--turn-secret-file nowhere", "--turn-secret-file: cannot read nowhere: No such file"),
-        ("--token-secret-file nowhere", "--token-secret-file: cannot read nowhere: No such file"),
+        ("--turn-secret-file nowhere", "--turn-secret-file: cannot read the file: No such file"),
+        ("--token-secret-file nowhere", "--token-secret-file: cannot read the file: No such file"),
         ("--token-secret-file /dev/null", "--token-secret-file: /dev/null is empty"),
         (f"--token-secret-file {sys.executable}", "is not a text file"),
         ("--client-address-header X-Real-IP:", "'X-Real-IP:' is not the name of a header"),
@@ -58,7 +59,10 @@ def test_windows_has_no_workers(
 
 def test_the_secrets_can_be_in_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("INTRODUCER_TURN_SECRET", "north")
-    assert parse(["--turn-url", "turn:x"]).settings.ice_servers.turn_secret == "north"
+    assert (
+        parse(["--turn-url", "turn:x", "--turn-for-anybody"]).settings.ice_servers.turn_secret
+        == "north"
+    )
     assert parse([]).settings.ice_servers == IceServers()
     monkeypatch.setenv("INTRODUCER_TOKEN_SECRET", "south" * 7)
     assert parse([]).settings.token_secret == "south" * 7

@@ -66,6 +66,11 @@ def parse(arguments: Sequence[str] | None) -> Options:
         )
         token_secret = _read_secret(given, "token_secret")
         check_secret(token_secret)
+        if given.turn_url and not (token_secret or given.turn_for_anybody):
+            raise ValueError(
+                "turn_url would let anybody who makes up a room use your TURN server. Admit only "
+                "your visitors with --token-secret-file, or add --turn-for-anybody"
+            )
     except ValueError as error:
         field, space, problem = str(error).partition(" ")
         option = field.replace("_urls", "_url").replace("_", "-")
@@ -205,6 +210,11 @@ def _add_ice_servers(group: argparse._ArgumentGroup) -> None:
         metavar="URL",
         help="a TURN server, like turn:turn.example.org:3478; can be repeated",
     )
+    group.add_argument(
+        "--turn-for-anybody",
+        action="store_true",
+        help="give TURN passwords to all clients; otherwise --turn-url needs --token-secret-file",
+    )
     secret = group.add_mutually_exclusive_group()
     secret.add_argument(
         "--turn-secret",
@@ -238,7 +248,8 @@ def _read_secret(given: argparse.Namespace, name: str) -> str:
     try:
         secret = file.read_text(encoding="utf-8").strip()
     except OSError as error:
-        raise ValueError(f"{name}_file: cannot read {file}: {error.strerror}") from None
+        # Without the name of the file: it may be the secret itself, given by mistake.
+        raise ValueError(f"{name}_file: cannot read the file: {error.strerror}") from None
     except UnicodeError:
         raise ValueError(f"{name}_file: {file} is not a text file") from None
     if not secret:
