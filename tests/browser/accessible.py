@@ -28,7 +28,7 @@ def violations(page: Page, width: int, scheme: Any) -> list[str]:
     page.emulate_media(color_scheme=scheme)
     page.evaluate(END_ANIMATIONS)
     if not page.evaluate("'axe' in window"):
-        page.add_script_tag(path=AXE)
+        page.evaluate(AXE.read_text())  # The policy of the page forbids a script element.
     result = page.evaluate(RUN)
     return [
         f"{violation['id']}: {[node['target'] for node in violation['nodes']]}"

@@ -90,7 +90,7 @@ def test_every_state_is_accessible(
     window.row(0).hover(force=True) if window.rows.count() else None
     # During an animation the colours have another contrast.
     window.page.evaluate("document.getAnimations().forEach(one => one.finish())")
-    window.page.add_script_tag(path=AXE)
+    window.page.evaluate(AXE.read_text())
     report: dict[str, Any] = window.page.evaluate(RUN)
     found = [
         (rule["id"], node["target"], node["failureSummary"])

@@ -85,6 +85,7 @@ class ChatPage:
 def draw(message: Say) -> JsElement:
     """Return the element of a message."""
     name = make("strong", "", message.name)
-    name.style.background = message.colour
+    # Another device chose this text. `background` would also take a `url(...)` to load.
+    name.style.backgroundColor = message.colour
     element: JsElement = make("li", "", name, " ", message.text)
     return element

@@ -102,5 +102,6 @@ class BoardPage:
         """Return an element at a position."""
         element: JsElement = make("span", kind, text)
         element.style.left, element.style.top = (f"{100 * part:.2f}%" for part in at)
-        element.style.background = colour
+        # Another device chose this text. `background` would also take a `url(...)` to load.
+        element.style.backgroundColor = colour
         return element

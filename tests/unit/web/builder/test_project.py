@@ -6,6 +6,7 @@ import pytest
 
 from tests.unit.web.builder.conftest import PYPROJECT, REPOSITORY, TABLE, MakeApp
 from wraft.web.builder import BuildError
+from wraft.web.builder.pages import app_page
 from wraft.web.builder.project import (
     default_cache,
     files_of,
@@ -23,6 +24,18 @@ def test_an_app_is_described_by_its_project(make_app: MakeApp) -> None:
     assert app.entry == "tiny.page:TinyPage"
     assert (app.title, app.description) == ("Tiny & small", "A <tiny> app")
     assert app.styles == (folder / "src/tiny/tiny.css",)
+
+
+def test_only_origins_can_be_trusted(make_app: MakeApp) -> None:
+    folder = make_app(TABLE + 'trusted_origins = ["https://a.example; script-src *"]\n')
+    with pytest.raises(BuildError, match="trusted_origins"):
+        read_app(folder)
+
+
+def test_a_page_may_load_from_the_origins_that_its_app_trusts(make_app: MakeApp) -> None:
+    app = read_app(make_app(TABLE + 'trusted_origins = ["https://a.example"]\n'))
+    page = app_page(app, "static/", {}, imports={}, manifest="")
+    assert "default-src 'self' https://a.example " in page
 
 
 def test_the_table_can_override_name_and_description(make_app: MakeApp) -> None:

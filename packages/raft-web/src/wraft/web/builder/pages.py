@@ -62,6 +62,7 @@ def app_page(
     code = "\n".join(f'<script async src="{html.escape(script)}"></script>' for script in scripts)
     return _fill(
         "page.html",
+        policy=_policy(imports, app.trusted_origins),
         title=html.escape(app.title),
         description=html.escape(app.description),
         noun=html.escape(app.noun),
@@ -111,12 +112,23 @@ def front_page(apps: Sequence[App], static: str) -> str:
         for app in apps
     )
     title = apps[0].title if len(apps) == 1 else "Shared apps without a server"
-    return _fill("front.html", title=html.escape(title), static=html.escape(static), apps=entries)
+    return _fill(
+        "front.html",
+        policy=_policy({}),
+        title=html.escape(title),
+        static=html.escape(static),
+        apps=entries,
+    )
 
 
 def check_page(static: str, imports: Mapping[str, str]) -> str:
     """Return the page that says why a device cannot connect."""
-    return _fill("check.html", static=html.escape(static), imports=_import_map(imports))
+    return _fill(
+        "check.html",
+        policy=_policy(imports),
+        static=html.escape(static),
+        imports=_import_map(imports),
+    )
 
 
 def service_worker(version: str, pages: Mapping[str, str], files: Sequence[str]) -> str:
@@ -125,10 +137,7 @@ def service_worker(version: str, pages: Mapping[str, str], files: Sequence[str])
     :param pages: the HTML by URL; all URLs are relative to the script
     :param files: the URLs of the files that pages use
     """
-    digests = {
-        url: f"sha256-{b64encode(sha256(page.encode()).digest()).decode()}"
-        for url, page in pages.items()
-    }
+    digests = {url: _integrity(page) for url, page in pages.items()}
     return _fill("sw.js", version=version, pages=json.dumps(digests), files=json.dumps(files))
 
 
@@ -137,6 +146,25 @@ def preload(url: str) -> str:
     kind = "modulepreload" if url.endswith(".mjs") else "preload"
     how = "" if kind == "modulepreload" else ' as="fetch" crossorigin'
     return f'<link rel="{kind}" href="{html.escape(url)}"{how}>'
+
+
+def _policy(imports: Mapping[str, str], trusted_origins: Sequence[str] = ()) -> str:
+    """Return the Content-Security-Policy: text that gets into a page's HTML cannot run or load.
+
+    Pyodide needs `eval`. Connections may go anywhere, because `site.json` can name any introducer
+    without a new build.
+    """
+    own = " ".join(["'self'", *trusted_origins])
+    return (
+        f"default-src {own} data: blob:; "
+        f"script-src {own} 'unsafe-eval' 'wasm-unsafe-eval' '{_integrity(_import_map(imports))}'; "
+        f"style-src {own} 'unsafe-inline'; worker-src 'self' blob:; frame-src {own}; "
+        f"connect-src * ws: wss: data: blob:; form-action {own}; object-src 'none'; base-uri 'none'"
+    )
+
+
+def _integrity(text: str) -> str:
+    return f"sha256-{b64encode(sha256(text.encode()).digest()).decode()}"
 
 
 def _import_map(imports: Mapping[str, str]) -> str:

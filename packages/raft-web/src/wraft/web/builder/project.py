@@ -8,7 +8,7 @@ import sys
 import tomllib
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any, Final
+from typing import Annotated, Any, Final
 
 import msgspec
 from packaging.utils import canonicalize_name
@@ -17,6 +17,7 @@ from wraft.transport.common.cluster_key import Durability
 from wraft.web.builder import BuildError
 
 _NAME: Final = re.compile(r"[a-z0-9][a-z0-9_-]{0,31}")
+_Origin = Annotated[str, msgspec.Meta(pattern=r"^https?://[\w.*-]+(:\d+)?$")]
 _RESERVED: Final = frozenset({"check", "packages", "pyodide", "static"})
 
 
@@ -33,6 +34,8 @@ class App(msgspec.Struct, frozen=True):
     scripts: tuple[Path, ...] = ()
     durability: Durability = Durability.DISK
     noun: str = "document"
+    trusted_origins: tuple[str, ...] = ()
+    """Other origins from which the page may load scripts, styles, fonts and pictures."""
     state: str = ""
     """Its name in the entry point group `wraft.states`, if the package has one."""
 
@@ -46,6 +49,7 @@ class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     scripts: tuple[str, ...] = ()
     durability: str = str(Durability.DISK)
     noun: str = "document"
+    trusted_origins: tuple[_Origin, ...] = ()
 
 
 def read_app(folder: Path) -> App:
@@ -93,6 +97,7 @@ def read_app(folder: Path) -> App:
         scripts=tuple(_find_file(folder, "script", script) for script in table.scripts),
         durability=Durability(table.durability),
         noun=table.noun,
+        trusted_origins=table.trusted_origins,
         state=next(iter(project.get("entry-points", {}).get("wraft.states", {})), ""),
     )
 

@@ -1,0 +1,34 @@
+"""What a peer gets into the HTML of a page can neither run nor load anything."""
+
+import pytest
+from playwright.sync_api import BrowserContext
+
+from tests.browser.shell.conftest import wait_for
+from tests.browser.site import Site
+
+INJECT = """(foreign) => new Promise((resolve) => {
+    const refused = new Set();
+    addEventListener("securitypolicyviolation", ({ effectiveDirective }) => {
+        if (refused.add(effectiveDirective).size === 3) resolve([...refused].sort());
+    });
+    window.ran = () => resolve("an injected script ran");
+    document.body.insertAdjacentHTML("beforeend", `
+        <img src="data:," onerror="ran()">
+        <p style="background: url(${foreign}/seen.png)">text</p>`);
+    const src = `${foreign}/sw.js`;
+    document.body.append(Object.assign(document.createElement("script"), { src }));
+})"""
+
+
+@pytest.mark.slow
+@pytest.mark.both
+@pytest.mark.parametrize("path", ["", "check/", "counter/"])
+def test_injected_html_runs_no_script_and_loads_nothing(
+    context: BrowserContext, site: Site, path: str
+) -> None:
+    page = context.new_page()
+    page.goto(f"{site.origins[0]}/{path}")
+    if path == "counter/":
+        wait_for(page, "running")
+    refused = page.evaluate(INJECT, site.origins[1])
+    assert refused == ["img-src", "script-src-attr", "script-src-elem"]
