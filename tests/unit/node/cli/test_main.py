@@ -4,6 +4,7 @@ import importlib.metadata
 import json
 import subprocess
 import sys
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -134,3 +135,28 @@ def test_a_command_imports_only_what_it_needs(arguments: list[str], unneeded: se
     )
     assert process.returncode in {ExitCode.DONE, ExitCode.NOT_RUNNING}, process.stderr
     assert not unneeded.intersection(process.stdout.splitlines()[-1].split())
+
+
+KEY = "0123456789abcdef0123456789abcdef"
+
+
+@pytest.mark.parametrize(
+    "arguments",
+    [
+        f"get a --server 127.0.0.1:9 --key-file {KEY}",
+        f"get a --server 127.0.0.1:9 --key-file {KEY[:-1]}",
+        f"get a --server 127.0.0.1:9 --key https://example.org/todo/#{KEY}/",
+        f"get a --server 127.0.0.1:9 {KEY}",
+        f"get a --data {KEY}",
+        f"get a --timeout {KEY}",
+        f"introducer --token-secret-file {KEY}",
+    ],
+)
+def test_an_error_does_not_print_a_secret_that_was_given_in_the_wrong_place(
+    arguments: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with suppress(SystemExit):
+        main(arguments.split())
+    printed = "".join(capsys.readouterr())
+    assert printed
+    assert KEY[:16] not in printed

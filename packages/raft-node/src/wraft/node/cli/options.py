@@ -45,8 +45,14 @@ def cluster_key(
     if file is not None:
         try:
             text = file.read_text()
-        except (OSError, UnicodeError) as error:
-            raise InvalidArgument(f"--key-file: {file} cannot be read: {error}") from error
+        except OSError as error:
+            # Without the name of the file: it may be the key itself, given by mistake.
+            raise InvalidArgument(
+                f"--key-file: the file cannot be read: {error.strerror}. Give the path of a file "
+                f"that has the key, or the key itself in {KEY_VARIABLE}"
+            ) from None
+        except UnicodeError:
+            raise InvalidArgument(f"--key-file: {file} is not a text file") from None
     elif text == "-":
         text = (stdin or sys.stdin).readline()
     elif text is None:

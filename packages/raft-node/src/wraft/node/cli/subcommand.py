@@ -6,7 +6,7 @@ import argparse
 import sys
 from collections.abc import Callable, Sequence
 from functools import partial
-from typing import Final
+from typing import Final, NoReturn
 
 import msgspec
 
@@ -15,6 +15,7 @@ from wraft.coordination import CoordinationError
 from wraft.core import InvalidConfig, RaftError
 from wraft.node.cli.options import InvalidArgument
 from wraft.node.errors import ExitCode, NodeError, exit_code_of, name_of_error
+from wraft.transport.common.cluster_key import hide_keys
 
 AddArguments = Callable[[argparse.ArgumentParser], None]
 Run = Callable[[argparse.Namespace], int]
@@ -32,6 +33,13 @@ def subcommand(name: str, add_arguments: AddArguments) -> Callable[[Run], Subcom
     return partial(Subcommand, name, add_arguments)
 
 
+class _Parser(argparse.ArgumentParser):
+    """Errors repeat wrong arguments, and one of them may be the cluster key."""
+
+    def error(self, message: str) -> NoReturn:
+        super().error(hide_keys(message))
+
+
 class Subcommand:
     """An entry point in the group `wraft.commands`."""
 
@@ -42,7 +50,7 @@ class Subcommand:
 
     def parser(self) -> argparse.ArgumentParser:
         """Make the parser of its arguments."""
-        parser = argparse.ArgumentParser(f"wraft {self._name}", description=SUMMARIES[self._name])
+        parser = _Parser(f"wraft {self._name}", description=SUMMARIES[self._name])
         self._add_arguments(parser)
         return parser
 
@@ -73,6 +81,8 @@ class Subcommand:
 
 
 def _fail(code: int, error: Exception, message: str, *, as_json: bool) -> int:
+    if code in {ExitCode.USAGE, ExitCode.NOT_RUNNING}:  # These repeat arguments.
+        message = hide_keys(message)
     if as_json:
         value = {"error": name_of_error(error), "message": message, "exit": int(code)}
         sys.stderr.write(msgspec.json.encode(value).decode() + "\n")

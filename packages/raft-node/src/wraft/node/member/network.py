@@ -160,7 +160,8 @@ class Network(msgspec.Struct, frozen=True):
         try:
             return Path(self.introducer_token_file).read_text(encoding="utf-8").strip()
         except OSError as error:
-            _log.warning("%s cannot be read: %s", self.introducer_token_file, error.strerror)
+            # Without the name of the file: it may be the token itself, given by mistake.
+            _log.warning("The file with the introducer's token cannot be read: %s", error.strerror)
             return ""
 
 

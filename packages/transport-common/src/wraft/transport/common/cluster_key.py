@@ -91,6 +91,11 @@ def cluster_name(key: str) -> str:
     return room_id(key)[:16]
 
 
+def hide_keys(text: str) -> str:
+    """Return a text for a log or a terminal, without what looks like a cluster key."""
+    return _KEY_IN_TEXT.sub("<a key>", text)
+
+
 def parse_invitation(text: str) -> str:
     """Find the cluster key in what a user pasted: the link of a member, or the key itself.
 
