@@ -83,8 +83,9 @@ def connection_of(storage: SqliteStorage) -> sqlite3.Connection:
 
 
 def files(path: Path) -> dict[str, bytes]:
-    """The contents of all files in the directory of `path`."""
-    return {one.name: one.read_bytes() for one in path.parent.iterdir() if one.is_file()}
+    """The contents of all files in the directory of `path`, except the lock."""
+    found = (one for one in path.parent.iterdir() if not one.name.endswith("-lock"))
+    return {one.name: one.read_bytes() for one in found if one.is_file()}
 
 
 def size(path: Path) -> int:

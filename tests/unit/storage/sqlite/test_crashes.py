@@ -120,8 +120,8 @@ async def test_killed_at_any_time(member: Member) -> None:
     await check_file(member)
 
 
-async def test_a_member_that_stops_leaves_one_file(member: Member) -> None:
+async def test_a_member_that_stops_leaves_no_write_ahead_log(member: Member) -> None:
     member.run("never")
     assert member.deaths == 0
-    assert names(member.path.parent) == ["member.db"]
+    assert names(member.path.parent) == ["member.db", "member.db-lock"]
     await check_file(member)

@@ -58,10 +58,15 @@ def test_every_commit_waits_for_the_disk(path: Path) -> None:
     database = Database(path, CLUSTER, None)
     settings = {
         name: database._connection.execute(f"PRAGMA {name}").fetchone()[0]
-        for name in ("journal_mode", "synchronous", "locking_mode")
+        for name in ("journal_mode", "synchronous", "fullfsync", "locking_mode")
     }
     database.close()
-    assert settings == {"journal_mode": "wal", "synchronous": 2, "locking_mode": "exclusive"}
+    assert settings == {
+        "journal_mode": "wal",
+        "synchronous": 2,
+        "fullfsync": 1,
+        "locking_mode": "exclusive",
+    }
 
 
 async def test_the_log_of_a_killed_member_must_not_be_missing(path: Path) -> None:

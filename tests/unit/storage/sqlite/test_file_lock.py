@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from wraft.core import StorageInUse
-from wraft.storage.sqlite.locks import FileLock
+from wraft.storage.sqlite.locks import JournalLock
 
 
 @pytest.fixture
@@ -17,19 +17,19 @@ def path(tmp_path: Path) -> Path:
 
 
 def test_a_file_is_locked_once_until_it_is_released(path: Path) -> None:
-    lock = FileLock(path)
+    lock = JournalLock(path)
     with pytest.raises(StorageInUse, match="a file is already open"):
-        FileLock(path)
+        JournalLock(path)
     lock.release()
-    FileLock(path).release()
+    JournalLock(path).release()
 
 
 def test_the_lock_excludes_other_processes(path: Path) -> None:
     attempt = (
-        "import pathlib, sys; from wraft.storage.sqlite.locks import FileLock; "
-        "FileLock(pathlib.Path(sys.argv[1]))"
+        "import pathlib, sys; from wraft.storage.sqlite.locks import JournalLock; "
+        "JournalLock(pathlib.Path(sys.argv[1]))"
     )
-    lock = FileLock(path)
+    lock = JournalLock(path)
     excluded = subprocess.run(
         [sys.executable, "-c", attempt, path], check=False, capture_output=True, text=True
     )
@@ -39,17 +39,17 @@ def test_the_lock_excludes_other_processes(path: Path) -> None:
 
 
 def test_links_to_a_locked_file_are_locked(path: Path) -> None:
-    lock = FileLock(path)
+    lock = JournalLock(path)
     for link in (os.symlink, os.link):
         other = path.with_name(link.__name__)
         link(path, other)
         with pytest.raises(StorageInUse):
-            FileLock(other)
+            JournalLock(other)
     lock.release()
 
 
 def test_a_lock_is_valid_while_the_path_leads_to_its_file(path: Path) -> None:
-    lock = FileLock(path)
+    lock = JournalLock(path)
     assert lock.is_valid()
     content = path.read_bytes()
     path.rename(path.with_name("elsewhere"))
@@ -61,11 +61,6 @@ def test_a_lock_is_valid_while_the_path_leads_to_its_file(path: Path) -> None:
     lock.release()
 
 
-def test_a_file_that_cannot_be_opened_is_not_locked(path: Path) -> None:
+def test_a_file_that_does_not_exist_is_not_locked(path: Path) -> None:
     with pytest.raises(FileNotFoundError):
-        FileLock(path.with_name("missing"))
-    folder = path.with_name("folder")
-    folder.mkdir()
-    for _ in range(2):
-        with pytest.raises(IsADirectoryError):
-            FileLock(folder)
+        JournalLock(path.with_name("missing"))

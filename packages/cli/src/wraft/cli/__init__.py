@@ -6,6 +6,7 @@ function that takes the arguments after the subcommand's name, and returns the e
 
 import argparse
 import gc
+import os
 import sys
 from collections.abc import Callable, Sequence
 from importlib import import_module
@@ -42,6 +43,9 @@ COMMANDS: Final = {
 
 SUMMARIES: Final = {name: text for commands in COMMANDS.values() for name, text in commands.items()}
 
+_NOT_ON_WINDOWS: Final = frozenset({"run", "lock", "doctor", "introducer"})
+"""These need signals or Unix sockets."""
+
 _GROUP: Final = "wraft.commands"
 _Command = Callable[[Sequence[str]], int]
 
@@ -64,6 +68,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 def _find(arguments: Sequence[str]) -> _Command:
     """Import the subcommand that the first argument names."""
+    if os.name == "nt" and arguments and arguments[0] in _NOT_ON_WINDOWS:
+        make_parser().error(f"`wraft {arguments[0]}` does not run on Windows: use Linux, or WSL")
     return (_find_ours(arguments[0]) if arguments else None) or _find_any(arguments[:1])
 
 

@@ -26,7 +26,7 @@ from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
 from wraft.transport.common.decoding import JsonDecoder
 
 if TYPE_CHECKING:
-    from wraft.storage.sqlite import ProcessLock
+    from filelock import BaseFileLock
 
 FORMAT: Final = 1
 JOURNAL: Final = "journal.sqlite"
@@ -52,7 +52,7 @@ class Identity(msgspec.Struct, frozen=True, kw_only=True):
 class DataDirectory:
     """A data directory that this process has locked. Make it with `open`."""
 
-    def __init__(self, path: Path, lock: ProcessLock) -> None:
+    def __init__(self, path: Path, lock: BaseFileLock) -> None:
         self.path = path
         self.identity = read_identity(path)
         self._lock = lock
@@ -65,24 +65,25 @@ class DataDirectory:
         :raises DataDirectoryInUse: another process has locked it
         :raises DataDirectoryRefused: it cannot be used
         """
-        # A client only looks for the socket here, and shall not load SQLite.
-        from wraft.storage.sqlite import ProcessLock  # noqa: PLC0415
+        # A client only looks for the socket here, and shall start quickly.
+        from filelock import FileLock, Timeout  # noqa: PLC0415
 
         try:
             if create:
                 path.mkdir(mode=0o700, parents=True, exist_ok=True)
-            lock = ProcessLock(path / "lock", create=True)
-        except BlockingIOError as error:
-            pid = (path / "lock").read_text(errors="replace")
-            process = f"process {pid}" if pid.isdigit() else "another process"
+            path.stat()  # `FileLock` would create it
+            lock = FileLock(path / "lock", mode=0o600, thread_local=False, on_acquired=_write_pid)
+            lock.acquire(blocking=False)
+        except Timeout as error:
+            process = "another process"
+            with suppress(OSError, ValueError):  # Windows lets nobody read a locked file.
+                process = f"process {int((path / 'lock').read_bytes())}"
             raise DataDirectoryInUse(
                 f"{process} runs the member in {path}: stop it first, or use another directory"
             ) from error
         except OSError as error:
             raise DataDirectoryRefused(f"{path} cannot be used: {error.strerror}") from error
         try:
-            os.ftruncate(lock.file, 0)
-            os.pwrite(lock.file, str(os.getpid()).encode(), 0)
             directory = cls(path, lock)
             if directory.identity is not None and directory.identity.replaced:
                 directory.set_aside(directory.identity)  # An earlier process has not finished it.
@@ -163,6 +164,11 @@ class DataDirectory:
         self._lock.release()
 
 
+def _write_pid(file: int) -> None:
+    os.ftruncate(file, 0)
+    os.write(file, str(os.getpid()).encode())
+
+
 def _class_name(state: str) -> str:
     """Return the name without its module: the class may have moved to another one."""
     return state.rpartition(":")[2]
@@ -203,11 +209,12 @@ def _write(path: Path, data: bytes) -> None:
             file.flush()
             os.fsync(file.fileno())
         new.replace(path)
-        directory = os.open(path.parent, os.O_RDONLY)
-        try:
-            os.fsync(directory)
-        finally:
-            os.close(directory)
+        if os.name != "nt":  # Windows cannot open a directory in this way.
+            directory = os.open(path.parent, os.O_RDONLY)
+            try:
+                os.fsync(directory)
+            finally:
+                os.close(directory)
     except OSError as error:
         with suppress(OSError):
             new.unlink(missing_ok=True)

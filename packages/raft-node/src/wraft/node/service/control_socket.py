@@ -80,6 +80,8 @@ class LocalConnector:
         self, on_message: Callable[[bytes], None], on_ended: Callable[[str], None]
     ) -> LocalLink:
         """See `Connector`."""
+        if not hasattr(socket, "AF_UNIX"):
+            raise NotRunning("this system has no Unix sockets: give the address of a member")
         try:
             with socket_address(self._directory) as address:
                 reader, writer = await asyncio.open_unix_connection(address)

@@ -15,12 +15,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from wraft.web.builder import BuildError, Say
+from filelock import FileLock
 
-try:
-    import fcntl
-except ImportError:  # on Windows, where two builds at once may disturb each other
-    fcntl = None  # type: ignore[assignment]  # checked before use
+from wraft.web.builder import BuildError, Say
 
 _NPM_PROJECT: Final = Path(__file__).with_name("npm")
 """Pins the versions, with hashes."""
@@ -71,9 +68,7 @@ def open_pyodide(root: Path, cache: Path, say: Say) -> Iterator[Pyodide]:
     :raises BuildError: npm is missing, or cannot install it
     """
     cache.mkdir(parents=True, exist_ok=True)
-    with (cache / "lock").open("w") as lock:
-        if fcntl is not None:
-            fcntl.flock(lock, fcntl.LOCK_EX)
+    with FileLock(cache / "lock"):
         folder = npm_package("pyodide", root, cache, say)
         try:
             info = json.loads((folder / "pyodide-lock.json").read_bytes())["info"]

@@ -22,7 +22,7 @@ from wraft.storage.sqlite.journal import (
     read_member,
     write_checkpoint,
 )
-from wraft.storage.sqlite.locks import FileLock
+from wraft.storage.sqlite.locks import JournalLock
 from wraft.storage.sqlite.write_ahead_log import check_log
 
 _LOG_LIMIT = 4 * 1024 * 1024
@@ -60,10 +60,10 @@ class Database:
         with translated(path):
             if not path.exists():
                 create_journal(path, cluster_name, node_id or secrets.token_hex(8))
-            self._lock = FileLock(path)
+            self._lock = JournalLock(path)
         try:
-            check_header(path, self._lock.file)
             with translated(path):
+                check_header(path)
                 self._needs_log = self._log.exists()
                 """Whether the log may hold commits that are not in the file."""
                 check_log(self._log)
@@ -207,6 +207,8 @@ def _connect(path: Path) -> sqlite3.Connection:
         if mode != "wal":
             raise DamageFound(f"SQLite uses journal mode {mode}, not wal")
         connection.execute("PRAGMA synchronous = FULL")
+        # On macOS, `fsync` leaves the data in the drive's cache. Other systems ignore this.
+        connection.execute("PRAGMA fullfsync = ON")
         connection.execute(f"PRAGMA journal_size_limit = {_LOG_LIMIT}")
         # Otherwise SQLite would merge the log during some commit.
         connection.execute("PRAGMA wal_autocheckpoint = 0")
@@ -230,4 +232,5 @@ def _leave_to_parent() -> None:
         ctypes.pythonapi.Py_IncRef(ctypes.py_object(_connections.pop()))
 
 
-os.register_at_fork(after_in_child=_leave_to_parent)
+if hasattr(os, "register_at_fork"):  # not on Windows
+    os.register_at_fork(after_in_child=_leave_to_parent)

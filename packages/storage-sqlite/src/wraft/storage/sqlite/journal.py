@@ -131,14 +131,14 @@ FORMAT = 1
 _MAGIC = b"SQLite format 3\0"
 
 
-def check_header(path: Path, file: int) -> None:
+def check_header(path: Path) -> None:
     """Check the first 100 bytes of a file, before SQLite opens it and may change it.
 
-    :param file: the descriptor of the open file
     :raises WrongJournal: it is no journal of this package
     :raises UnsupportedVersion: another version of this package wrote it
     """
-    head = os.pread(file, 100, 0)
+    with path.open("rb") as file:
+        head = file.read(100)
     application = int.from_bytes(head[68:72], "big")
     version = int.from_bytes(head[60:64], "big")
     if head[:16] != _MAGIC or len(head) < 100 or application != APPLICATION:
@@ -213,7 +213,7 @@ def create_journal(path: Path, cluster_name: str, node_id: str) -> None:
             "check that its disk is mounted."
         )
     draft = path.with_name(f"{path.name}-new-{secrets.token_hex(4)}")
-    file = os.open(draft, os.O_CREAT | os.O_EXCL | os.O_RDWR | os.O_CLOEXEC, 0o600)
+    file = os.open(draft, os.O_CREAT | os.O_EXCL | os.O_RDWR, 0o600)
     try:
         _fill(draft, cluster_name, node_id)
         os.fsync(file)
@@ -238,7 +238,9 @@ def _fill(draft: Path, cluster_name: str, node_id: str) -> None:
 
 
 def _sync_directory(directory: Path) -> None:
-    file = os.open(directory, os.O_RDONLY | os.O_CLOEXEC)
+    if os.name == "nt":
+        return  # Windows cannot open a directory in this way, and NTFS journals its entries.
+    file = os.open(directory, os.O_RDONLY)
     try:
         os.fsync(file)
     finally:

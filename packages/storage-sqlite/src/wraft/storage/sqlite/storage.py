@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import shutil
 import warnings
 from pathlib import Path
 
@@ -89,8 +90,7 @@ class SqliteStorage:
 
         :raises OSError: the directory does not exist any more
         """
-        disk = os.statvfs(self.path.parent)
-        return disk.f_bavail * disk.f_frsize
+        return shutil.disk_usage(self.path.parent).free
 
     def can_store_checkpoint(self, size: int) -> bool:
         """Whether a checkpoint of `size` bytes fits on the disk now.

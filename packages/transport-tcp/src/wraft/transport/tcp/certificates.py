@@ -219,7 +219,7 @@ def _file_with(content: bytes) -> Iterator[str]:
             memory.flush()
             yield f"/proc/self/fd/{memory.fileno()}"
     else:
-        with tempfile.NamedTemporaryFile() as file:
-            file.write(content)
-            file.flush()
-            yield file.name
+        with tempfile.TemporaryDirectory() as folder:  # Windows cannot open an open file again.
+            file = Path(folder, "certificate.pem")
+            file.write_bytes(content)
+            yield str(file)

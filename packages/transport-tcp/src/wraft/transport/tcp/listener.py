@@ -7,6 +7,7 @@ import logging
 import socket
 from collections import defaultdict
 from collections.abc import Callable
+from contextlib import suppress
 from typing import Final
 
 from wraft.transport.tcp.addresses import Address
@@ -74,7 +75,8 @@ class Listener:
         opened, self._sockets = self._sockets, []
         for each in opened:
             # Otherwise asyncio reports an error if a connection arrives now.
-            asyncio.get_running_loop().remove_reader(each)
+            with suppress(NotImplementedError):  # The event loop of Windows has no readers.
+                asyncio.get_running_loop().remove_reader(each)
         for task in self._tasks:
             task.cancel()
         if self._tasks:
