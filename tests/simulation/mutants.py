@@ -24,7 +24,6 @@ from tests.simulation.client_bugs import CLIENT_BUGS
 from tests.simulation.clone_bugs import CLONE_BUGS
 from tests.simulation.cluster_bugs import CLUSTER_BUGS, RARE_BUGS
 from tests.simulation.election_bugs import ELECTION_BUGS
-from tests.simulation.exhausted_bugs import EXHAUSTED_BUGS
 from tests.simulation.growth_bugs import GROWTH_BUGS
 from tests.simulation.known_bugs import Bug, inserted
 from tests.simulation.lease_bugs import LEASE_BUGS
@@ -53,7 +52,6 @@ ALL_BUGS = (
     *AMNESIA_BUGS,
     *CLONE_BUGS,
     *VERSION_BUGS,
-    *EXHAUSTED_BUGS,
     *CLUSTER_BUGS,
     *RARE_BUGS,
     *LOST_STORAGE_BUGS,

@@ -25,11 +25,19 @@ RECOVERY_BUGS = (
     Bug(
         "a recovery truncates uncommitted entries",
         "_record",
-        "restored.node_id, 0, (entry,), commit_index",
+        "restored.node_id, truncate_from, entries, commit_index",
         "restored.node_id, restored.commit_index + 1, "
-        "(replace(entry, index=restored.commit_index + 1),), commit_index",
+        "(replace(entries[-1], index=restored.commit_index + 1),), commit_index",
         KEPT,
         "recovery",
+    ),
+    Bug(
+        "a skipped command is applied when its client repeats it",
+        "_skipped",
+        "if _commands(entry):",
+        "if False:",
+        (),
+        shown_by="test_skipped_entries_are_applied_by_nobody_also_if_they_are_repeated",
     ),
     Bug(
         "a recovery leaves no tombstones of the lost members",

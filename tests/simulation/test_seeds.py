@@ -93,9 +93,6 @@ EXPECTED = {
             *("change: done", "transfer: done"),
         )
     ),
-    "exhausted-members": Expected(
-        ("outdated member", "snapshots installed", "update"), {"skipped": 60}
-    ),
     "leases": Expected(
         ("read at once", "isolated leader", "slow clock", "crash", "transfer", "change")
     ),

@@ -66,7 +66,7 @@ VERSION_BUGS = (
     Bug(
         "running out of stack is a result",
         "_apply_all",
-        "except (MemoryError, RecursionError) as error:",
+        "except (MemoryError, RecursionError, SystemExit) as error:",
         "except ZeroDivisionError as error:",
         (*_SAFETY, "progress"),
         _UPDATES,
@@ -81,8 +81,8 @@ VERSION_BUGS = (
     ),
     Bug(
         "a member that cannot apply the log never campaigns",
-        "may_campaign",
-        "sees_able_voter(raft) or ",
+        "campaigns",
+        " and not state_versions.sees_able_voter(raft)",
         "",
         (),
         shown_by="test_a_blocked_member_campaigns_for_another_one_that_does_not_win",

@@ -13,9 +13,7 @@ from tests.unit.core.cluster import QUICK, A, B, C, eventually
 from wraft.core.config import Config
 from wraft.core.errors import (
     ClusterVersionTooLow,
-    CommandFailed,
     OperationRefused,
-    OutcomeUnknown,
     StateFailed,
 )
 from wraft.core.interfaces import State
@@ -172,34 +170,15 @@ async def test_a_command_that_a_member_cannot_apply_is_refused_at_once(leader: s
         assert await cluster.nodes[A].propose(Add(1)) == 1
 
 
-async def test_a_command_that_recurses_endlessly_fails_and_the_cluster_goes_on() -> None:
+async def test_a_command_that_recurses_endlessly_waits_for_a_program_that_can_apply_it() -> None:
     async with running(Old) as cluster:
         await cluster.nodes[A].propose(Add(1))
-        for name in (A, B):
-            with pytest.raises(CommandFailed, match="not applied: every member ran out of"):
-                await cluster.nodes[name].propose(Add(ENDLESS))
+        with pytest.raises(StateFailed, match="no member can apply the log"):
+            await cluster.nodes[B].propose(Add(ENDLESS))
+        await cluster.start(C, New())
         assert await cluster.nodes[C].propose(Add(2)) == 3
-        await eventually(lambda: cluster.totals() == [3, 3, 3])
-        for name in (A, B, C):
-            node = await cluster.start(name, Old())
-            assert await node.read(lambda state: state.total) == 3
-
-
-@pytest.mark.parametrize("returning", [Old, New])
-async def test_a_command_is_skipped_only_if_the_voter_that_is_away_cannot_apply_it(
-    returning: type[Old | New],
-) -> None:
-    async with running(Old) as cluster:
-        await cluster.nodes[A].propose(Add(1))
-        await cluster.stop(C)
-        with pytest.raises(OutcomeUnknown):
-            await cluster.nodes[B].propose(Add(ENDLESS), timeout=0.3)
-        await cluster.start(A, Old())
-        await cluster.start(C, returning())
-        assert await cluster.nodes[C].propose(Add(2)) == 3
-        problems = [returning is New] * 2
-        await eventually(lambda: [cluster.is_blocked(name) for name in (A, B)] == problems)
         for name in (A, B):
+            assert cluster.is_blocked(name)
             await cluster.start(name, New())
         await eventually(lambda: cluster.totals() == [3, 3, 3])
 

@@ -7,10 +7,8 @@ from msgspec.structs import replace
 from tests.unit.core.support import Member, configured, entry
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.faults.state_versions import on_compacted, voters_since
 from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.consensus.raft import Raft
-from wraft.core.wire.entries import HOLD, SKIP, Entry
 
 of = Configuration.of
 WITHOUT_A = replace(of("bc"), tombstones=("a",))
@@ -45,24 +43,6 @@ def test_entries_before_the_snapshot_are_skipped() -> None:
     restored.snapshot = Snapshot(5, 1, 5, of("abc"), b"")
     made = Raft(Config(), restored, rng=Random(0), now=0.0)
     assert made.configurations == [(5, of("abc")), (8, of("ab"))]
-
-
-def test_removed_voters_are_among_those_since_an_earlier_entry() -> None:
-    made = history(of("ab"), of("bc", "", "ab"), of("bc", "d"))
-    assert voters_since(made, 4) == voters_since(made, 3) == {*"bc"}
-    assert voters_since(made, 2) == voters_since(made, 1) == {*"abc"}
-
-
-def test_holds_and_skips_are_known_while_they_are_in_the_log() -> None:
-    made = history(of("ab"))
-    hold, skip = Entry(3, 1, HOLD, b"\x02"), Entry(4, 1, SKIP, b"\x02")
-    made.append([entry(2, 1), hold, skip])
-    assert (made.skips.entries, made.configuration_index) == ([hold, skip], 1)
-    made.truncate_configurations(4)
-    assert made.skips.entries == [hold]
-    made.log.compact(3)
-    on_compacted(made)
-    assert made.skips.entries == []
 
 
 def test_a_member_is_removed_by_a_committed_configuration_that_is_not_joint() -> None:

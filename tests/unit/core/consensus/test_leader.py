@@ -205,16 +205,6 @@ def test_during_a_leadership_transfer_all_proposals_are_refused() -> None:
     assert member.step(Proposed(7, b"x")).answers == [Answer(7, NOT_LEADER)]
 
 
-def test_a_leader_that_is_no_longer_a_voter_takes_no_proposals() -> None:
-    """It could apply one that no voter can apply, and be gone."""
-    member = settled()
-    change(member, remove="a")
-    member.accept("b")
-    member.accept("c")
-    assert member.raft.configuration.all_voters == {*"bc"}
-    assert member.step(Proposed(7, b"x")).answers == [Answer(7, NOT_LEADER)]
-
-
 def test_only_a_leader_takes_forwarded_proposals() -> None:
     out = follower().receive("c", Forward((ForwardedProposal(7, b"x"),)))
     assert only(out, ForwardReply) == ForwardReply(3, 0, (Answer(7, NOT_LEADER),))

@@ -11,7 +11,6 @@ from tests.unit.core.support import (
     append,
     configured,
     entries,
-    entry,
     indexes,
     leadership_of,
     only,
@@ -36,7 +35,6 @@ from wraft.core.consensus.snapshot_chunks import prepare_snapshot
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import first_record, restore, write_record
 from wraft.core.types import Role
-from wraft.core.wire.entries import HOLD, Entry, name_entry
 from wraft.core.wire.messages import (
     OVERLOADED,
     Answer,
@@ -263,10 +261,3 @@ def test_a_removed_member_has_no_deadline() -> None:
     member.raft.become_follower(member.raft.term, None)
     assert member.step().deadline == inf
     assert member.raft.removed
-
-
-def test_an_entry_that_may_be_skipped_is_not_applied() -> None:
-    hold = Entry(4, 1, HOLD, name_entry(3))
-    member = Member([1])
-    member.receive("b", AppendEntries(1, 2, 1, 4, (entry(3, 1), hold)))
-    assert member.raft.applied_index == 2

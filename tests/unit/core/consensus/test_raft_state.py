@@ -10,7 +10,7 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Proposed
 from wraft.core.consensus.election import campaigns
-from wraft.core.consensus.faults.state_versions import exhausted_voters, may_lead
+from wraft.core.consensus.faults.state_versions import may_lead
 from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.consensus.raft import Raft
 from wraft.core.errors import InvariantBroken
@@ -160,24 +160,8 @@ def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() ->
     assert may_lead(raft, "c"), "it has said nothing else"
 
 
-def test_voters_that_are_all_exhausted_campaign() -> None:
-    """One of them must lead to skip the entry."""
-    raft = Member().raft
-    raft.can_apply = False
-    assert exhausted_voters(raft) == {}
-    raft.skips.exhausted_at = 3
-    raft.connected = frozenset("bc")
-    raft.headers = {"b": Header(can_apply=False, exhausted_at=2), "c": Header(can_apply=False)}
-    assert not campaigns(raft)
-    raft.headers["c"] = Header(can_apply=False, exhausted_at=3)
-    assert exhausted_voters(raft) == {"a": 3, "b": 2, "c": 3}
-    assert campaigns(raft)
-    raft.connected = frozenset("b")
-    assert not campaigns(raft)
-
-
 def test_a_leaders_snapshot_can_replace_what_a_member_cannot_apply() -> None:
     raft = Member().raft
-    raft.can_apply, raft.skips.exhausted_at = False, 2
+    raft.can_apply = False
     raft.install(SNAPSHOT)
-    assert (raft.can_apply, raft.skips.exhausted_at) == (True, 0)
+    assert raft.can_apply

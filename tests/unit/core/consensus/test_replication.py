@@ -7,7 +7,6 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Applied,
-    ApplyFailed,
     PeersChanged,
     Proposed,
     ReadRequested,
@@ -287,24 +286,3 @@ def test_the_reply_times_decide_who_is_in_the_fast_quorum() -> None:
     member.step(after=Config().thrifty_delay)
     member.accept("d")
     assert propose(member) == {"b": [[6]], "d": [[6]]}
-
-
-def test_learners_hear_only_of_commits_that_the_leader_has_applied() -> None:
-    member = Member([1], configuration=Configuration.of("abc", "d")).lead().settle()
-    member.step(PeersChanged(frozenset("bcd")))
-    member.step(Proposed(1, b"x"))
-    member.accept("b")
-    member.step(ApplyFailed(3))
-    out = member.step(after=HEARTBEAT)
-    sends = [
-        (send.to, send.message.commit_index)
-        for send in out.sends
-        if isinstance(send.message, AppendEntries)
-    ]
-    assert sends == [(("b",), 4), (("c",), 4), (("d",), 3)]
-
-
-def test_members_that_cannot_apply_the_log_count_for_a_commit() -> None:
-    member = new_leader()
-    member.receive("b", AppendReply(3, True, 4, exhausted_at=2))
-    assert member.raft.commit_index == 4

@@ -10,7 +10,7 @@ from wraft.core.consensus.log import Snapshot
 from wraft.core.consensus.snapshot_chunks import prepare_snapshot
 from wraft.core.driver.apply import split_forwarded
 from wraft.core.state_machine.sessions import Outcome
-from wraft.core.wire.entries import SKIP, Entry, name_entry
+from wraft.core.wire.entries import SKIPPED, Entry
 from wraft.core.wire.messages import (
     APPLIED,
     FAILED,
@@ -88,26 +88,13 @@ def test_the_algorithm_refuses_proposals_that_need_a_newer_version() -> None:
 # --- skipped entries ---------------------------------------------------------------------------
 
 
-def skip(index: int, named: int) -> Entry:
-    return Entry(index, 1, SKIP, name_entry(named))
-
-
 def test_the_proposer_of_a_skipped_entry_gets_an_error() -> None:
     rig = Rig("abc").follow()
     answers = rig.submit()
     (forward,) = rig.to("b")
     assert isinstance(forward, Forward)
-    proposed = entry(2, 1, forward.proposals[0].data)
-    rig.deliver("b", AppendEntries(1, 1, 1, 3, (proposed, skip(3, 2))))
+    proposed = Entry(2, 1, SKIPPED, forward.proposals[0].data)
+    rig.deliver("b", AppendEntries(1, 1, 1, 2, (proposed,)))
     (answer,) = answers
     assert isinstance(answer, Outcome)
     assert (answer.status, rig.state.items) == (FAILED, {})
-
-
-def test_a_snapshot_that_contains_a_skipped_entry_is_of_no_use() -> None:
-    rig = Rig("abc").follow()
-    rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry(2, 1, command("c", 1, "k")),)))
-    rig.driver.request_snapshot()
-    rig.deliver("b", AppendEntries(1, 2, 1, 3, (skip(3, 2),)))
-    assert "has applied entry 2" in str(rig.driver.state_problem)
-    assert "start this member with an empty storage" in str(rig.driver.state_problem)

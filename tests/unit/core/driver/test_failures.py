@@ -5,9 +5,9 @@ from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import entry
 from wraft.core.consensus.effects import HeaderReceived, PeersChanged
 from wraft.core.errors import StateFailed
+from wraft.core.observability.status import status_of_member
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
 from wraft.core.wire.codec import decode_header
-from wraft.core.wire.entries import HOLD, SKIP, Entry, EntryKind, name_entry
 from wraft.core.wire.messages import AppendEntries, Header
 
 
@@ -59,40 +59,8 @@ def exhausted() -> Rig:
     entries = (entry(2, 1, command("c", 1, "k")), entry(3, 1, command("c", 2, "deep")))
     rig.deliver("b", AppendEntries(1, 1, 1, 3, entries))
     assert "RecursionError" in str(rig.driver.state_problem)
-    assert decode_header(rig.payloads[-1]).exhausted_at == 3
     return rig
 
 
-def mark(index: int, kind: EntryKind, named: int) -> Entry:
-    return Entry(index, 1, kind, name_entry(named))
-
-
-def test_a_state_returns_to_the_entry_before_a_skipped_one() -> None:
-    rig = exhausted()
-    later = entry(6, 1, command("c", 3, "later"))
-    entries = (mark(4, HOLD, 3), mark(5, SKIP, 3), later)
-    rig.deliver("b", AppendEntries(1, 3, 1, 6, entries))
-    assert (rig.state.items, rig.driver.state_problem) == ({"k": "v", "later": "v"}, None)
-    assert decode_header(rig.payloads[-1]).can_apply
-    assert len(rig.checkpoints) == 1, "the log must not bring the skipped entry to new members"
-
-
-def test_there_is_no_snapshot_between_a_skipped_entry_and_its_skip() -> None:
-    """A restart would take it for one that contains the entry."""
-    rig = exhausted()
-    entries = (mark(4, HOLD, 3), entry(5, 1, command("c", 3, "l")), mark(6, HOLD, 5))
-    rig.deliver("b", AppendEntries(1, 3, 1, 7, (*entries, mark(7, SKIP, 3))))
-    assert rig.raft.applied_index == 4
-    rig.driver.request_snapshot()
-    assert rig.checkpoints == []
-
-
-def test_proposals_wait_while_all_voters_can_skip_an_entry() -> None:
-    rig = exhausted()
-    answers = rig.submit()
-    header = Header(can_apply=False, exhausted_at=3)
-    for peer in "bc":
-        rig.driver.put(HeaderReceived(peer, header))
-    assert answers == []
-    rig.driver.put(PeersChanged(frozenset("b")))
-    assert [type(answer) for answer in answers] == [StateFailed]
+def test_a_member_names_the_entry_at_which_it_is_stuck() -> None:
+    assert status_of_member(exhausted().driver).stuck_entry == 3

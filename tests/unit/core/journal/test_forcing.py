@@ -7,15 +7,17 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.cluster import A, B, C, eventually, items, member, three
+from tests.unit.core.rig import command
 from tests.unit.core.storages import LossyStorage
-from tests.unit.core.support import configured
+from tests.unit.core.support import configured, entry
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.errors import JournalDamaged, OperationRefused, StorageFailed, WrongJournal
-from wraft.core.journal.forcing import NewCluster, force_new_cluster, survey
+from wraft.core.journal.forcing import NewCluster, force_new_cluster, has_more_than, log_end, survey
 from wraft.core.journal.records import bootstrap_record, first_record
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.types import NodeId, Role
+from wraft.core.wire.entries import NOOP, Entry
 from wraft.core.wire.records import Incarnation, Step, decode_record, encode_record
 
 D, E = "d" * 16, "e" * 16
@@ -195,3 +197,78 @@ async def test_old_members_that_meet_the_new_cluster_are_removed() -> None:
         await eventually(lambda: all(one.status().removed for one in olds))
         assert await d.propose(Put("k", "newer")) == "new"
         await eventually(lambda: items(survivor) == items(e) == {"k": "newer"})
+
+
+# --- skipping entries ---------------------------------------------------------------------------
+
+
+def stuck_journal(*data: bytes) -> MemoryStorage:
+    """Return the storage of A, the only voter, with committed commands from entry 2 on."""
+    entries = tuple(entry(index, 1, each) for index, each in enumerate(data, 2))
+    step = Step(3, 1, None, 0, entries, commit_index=entries[-1].index)
+    return stored([first_record(A), bootstrap_record(A, "c1"), encode_record(step)])
+
+
+async def skip(storage: MemoryStorage, *indexes: int) -> None:
+    await force_new_cluster(storage, A, others_are_gone_for_ever=True, skip=indexes)
+
+
+async def test_skipped_entries_are_applied_by_nobody_also_if_they_are_repeated() -> None:
+    bad = command("c", 2, "bad")
+    storage = stuck_journal(command("c", 1, "k"), bad, b"unreadable", bad, command("c", 3, "later"))
+    assert list((await survey(storage, A, skip=[4, 3])).skipped) == [3, 4]
+    await skip(storage, 4, 3)
+    network = MemoryNetwork()
+    async with (
+        member(A, storage=storage, network=network) as survivor,
+        member(D, network=network) as new,
+    ):
+        await new.propose(Put("new", "v"))
+        await eventually(lambda: items(survivor) == items(new))
+        assert list(items(new)) == ["k", "later", "new"]
+
+
+async def test_the_end_of_a_log_is_not_that_of_its_forcing() -> None:
+    storage = stuck_journal(command("c", 1, "k"), command("c", 2, "l"))
+    for index in (2, 2, 3):
+        await skip(storage, index)
+        assert await log_end(storage, A) == (1, 3)
+
+
+@pytest.mark.parametrize(
+    "index, why", [(0, "no entry 0"), (1, "has no commands"), (3, "its last one is 2")]
+)
+async def test_only_an_entry_with_commands_is_skipped(index: int, why: str) -> None:
+    storage = stuck_journal(command("c", 1, "k"))
+    records = list(storage.records)
+    with pytest.raises(OperationRefused, match=why):
+        await skip(storage, 2, index)
+    assert storage.records == records
+
+
+async def test_an_entry_in_a_snapshot_cannot_be_skipped() -> None:
+    storage = stuck_journal(command("c", 1, "k"))
+    async with member(A, storage=storage) as node:
+        await node.propose(Put("l", "v"))
+        node.admin.take_snapshot()
+    with pytest.raises(OperationRefused, match="entry 2 is applied in the snapshot"):
+        await skip(storage, 2)
+
+
+@pytest.mark.parametrize(
+    "survivor, has_more",
+    [
+        ((1, 2), True),
+        ((1, 3), False),  # All that follows is a NOOP.
+        ((1, 9), False),
+        ((2, 3), True),  # Its entry 3 is another one, and term 3 may have committed this one.
+        ((3, 4), False),
+        ((4, 2), False),
+    ],
+)
+async def test_a_member_knows_whether_a_survivor_may_lack_its_commands(
+    survivor: tuple[int, int], has_more: bool
+) -> None:
+    storage = stuck_journal(command("c", 1, "k"), command("c", 2, "l"))
+    storage.records.append(encode_record(Step(4, 3, None, 0, (Entry(4, 3, NOOP, b""),))))
+    assert await has_more_than(storage, A, survivor) is has_more

@@ -147,8 +147,8 @@ def test_a_result_that_is_too_large_is_a_failure() -> None:
     assert over.data.startswith(b"applied, but its result has 262145 bytes")
 
 
-@pytest.mark.parametrize("error", [MemoryError, RecursionError])
-def test_errors_that_other_members_may_not_have_are_not_results(error: type[Exception]) -> None:
+@pytest.mark.parametrize("error", [MemoryError, RecursionError, SystemExit])
+def test_errors_that_other_members_may_not_have_are_not_results(error: type[BaseException]) -> None:
     class Exhausted(Struct):
         def apply(self, command: int) -> int:
             raise error("too much")
@@ -164,7 +164,7 @@ def test_the_commands_of_a_skipped_entry_fail_once_and_for_all() -> None:
     data = entry(machine, Add(1), Add(2))
     outcomes = machine.apply(data, skipped=True)[2]
     assert [outcome.status for outcome in outcomes] == [FAILED, FAILED]
-    assert outcomes[0].data.startswith(b"not applied: every member ran out of memory or stack")
+    assert outcomes[0].data.startswith(b"not applied: this command, or one that")
     assert machine.apply(data)[2] == outcomes, "a repetition is not applied either"
     assert machine.state == Counter()
 
@@ -183,31 +183,6 @@ def test_observers_hear_only_of_complete_entries() -> None:
         machine.apply(entry(machine, 1, 2))
     machine.apply(entry(machine, 3, 4))
     assert heard == [(3, 3), (4, 4)]
-
-
-def test_the_state_can_return_to_its_start() -> None:
-    machine = counter()
-    machine.start()
-    machine.apply(entry(machine, Add(1)))
-    machine.start()
-    assert (machine.state, machine.sessions.command_count) == (Counter(), 0)
-
-
-def test_a_state_that_cannot_be_saved_cannot_return() -> None:
-    class Unsaved:
-        def apply(self, command: int) -> int:
-            return command
-
-        def snapshot(self) -> bytes:
-            raise NotImplementedError
-
-        def restore(self, data: bytes) -> None:
-            pass
-
-    machine: StateMachine[int, int] = StateMachine(Unsaved())
-    machine.start()
-    with pytest.raises(UnsupportedVersion):
-        machine.start()
 
 
 @pytest.mark.parametrize(

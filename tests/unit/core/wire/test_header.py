@@ -14,8 +14,8 @@ from wraft.core.wire.codec import (
 )
 from wraft.core.wire.messages import NO_HEADER, Header, TimeoutNow
 
-HEADER = Header("c1", 1, "b", 500, 1000, 2, 3, False, 1, 7)
-BYTES = b"\x02\x12" + msgspec.msgpack.encode(["c1", 1, "b", 500, 1000, 2, 3, False, 1, 7])
+HEADER = Header("c1", 1, "b", 500, 1000, 2, 3, False, 1)
+BYTES = b"\x02\x11" + msgspec.msgpack.encode(["c1", 1, "b", 500, 1000, 2, 3, False, 1])
 
 
 def test_the_header_stands_before_the_message() -> None:

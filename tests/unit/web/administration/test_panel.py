@@ -273,3 +273,17 @@ async def test_the_user_can_ask_the_browser_to_keep_the_data() -> None:
     assert window.is_shown("ask-to-keep")
     window.click("keep")
     assert window.persistence_requests == 1
+
+
+def test_a_change_can_be_dropped_only_if_no_voter_here_can_apply_it() -> None:
+    stuck: dict[str, Any] = {"leader": None, "stuck_entry": 7, "state_problem": "too deep"}
+    window = Window(make_status(**stuck, outdated_members=("a", "b")))
+    window.wait(OFFER_AFTER + 1)
+    assert not window.is_shown("new-cluster")
+    window.node.current = make_status(**stuck, outdated_members=("a", "b"), connected=("b",))
+    window.wait(OFFER_AFTER + 1)
+    window.drop_tasks()
+    assert (window.is_shown("stuck"), window.is_shown("lost")) == (True, False)
+    window.click("force-new-cluster")
+    window.dialog.answer(confirmed=True)
+    assert window.restarts == [AfterStop.FORCE_NEW_CLUSTER]

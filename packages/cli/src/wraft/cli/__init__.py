@@ -35,6 +35,7 @@ COMMANDS: Final = {
         "upgrade": "use a new version of the state",
         "snapshot": "compact the journal now",
         "force-new-cluster": "continue without a lost majority",
+        "skip-entry": "continue without an entry that no member can apply",
     },
     "wraft-web": {"web": "make an app for browsers, serve it, and build its site"},
     "wraft-introducer": {"introducer": "run the server through which members find each other"},

@@ -118,7 +118,7 @@ class StateFailed(RaftError):
     restart this one with the newest program: it continues where it stopped.
 
     If no member can apply the log, proposals end with this error as well. They may be applied
-    later: see ``docs/how_to/updates.md``.
+    later, unless an operator skips their entry: see ``docs/how_to/skip_an_entry.md``.
     """
 
 

@@ -300,10 +300,9 @@ class State(Protocol[Command_contra, Result_co]):
         state stays as ``apply`` left it. So raise before you change anything.
         ``MemoryError`` and ``RecursionError`` are no results: whether they occur, and how much was
         changed before, depends on the machine and on Python's version. The member applies nothing
-        more (``StateFailed``), and tries again when it is restarted. If they occur on all voters,
-        these skip the command, and return to the state before it (``docs/how_to/updates.md``). Its
-        caller gets ``CommandFailed``, and so may those of commands that were proposed together with
-        it.
+        more (``StateFailed``), and tries again when it is restarted. If no member can apply a
+        command, also because ``apply`` never returns or ends the process, the cluster stops until
+        an operator skips it (``docs/how_to/skip_an_entry.md``).
 
         Annotate the command and the result with types that msgspec can encode. ``apply`` can have
         a second parameter with a default, ``version: int = 0``: see ``VersionedState``.

@@ -84,6 +84,9 @@ class Node(Generic[Command, Result]):
     :param rng: for election timeouts. Tests pass one with a seed
     :param clock: returns seconds and never goes back. See ``Config.read_lease``
     :param metrics: counts and measures what this member does
+    :param applying: shared memory with one integer of the format "Q". The node sets it to the index
+        of an entry while it applies that, and to 0 afterwards. So another thread or process can
+        name the entry if ``State.apply`` never returns, or ends this process
     :raises InvalidConfig: an argument has the wrong type, or ``transport`` cannot carry messages as
         large as ``config`` allows
     :raises InvalidState: ``state`` cannot be used: ``apply`` lacks annotations, for example
@@ -103,6 +106,7 @@ class Node(Generic[Command, Result]):
         rng: Random | None = None,
         clock: Callable[[], float] = time.monotonic,
         metrics: Metrics | None = None,
+        applying: memoryview | None = None,
     ) -> None:
         check_node_id(node_id)
         check_methods("storage", storage, ("load", "append", "checkpoint", "close"))
@@ -115,12 +119,15 @@ class Node(Generic[Command, Result]):
         check_type("rng", rng, Random | None, "a random.Random")
         check_type("clock", clock, Callable, "a function")
         check_type("metrics", metrics, Metrics | None, "a Metrics")
+        check_type("applying", applying, memoryview | None, "a memoryview")
         self.config = config or Config()
         self.node_id = node_id
         self.admin = Admin(self.config, self._started, self._running_loop)
         """The calls for operators: change the members, transfer the leadership."""
         _check_max_payload(self.config, transport.max_payload)
         self._machine = StateMachine(state)
+        if applying is not None:
+            self._machine.applying = applying
         self._storage = storage
         self._transport = transport
         self._bootstrap = bootstrap

@@ -1,9 +1,9 @@
 """A member's data directory. It belongs to one member, and one process at a time can open it.
 
-It contains `member.json` (the identity), the journal, the control socket, `lock` and, with TCP,
-`addresses.json`. The process that runs the member has an exclusive lock on `lock`. The system
-releases it when the process ends, also after SIGKILL, and although processes that it has forked
-go on.
+It contains `member.json` (the identity), the journal, the control socket, `applying` (see
+`stuck_entry`), `lock` and, with TCP, `addresses.json`. The process that runs the member has an
+exclusive lock on `lock`. The system releases it when the process ends, also after SIGKILL, and
+although processes that it has forked go on.
 
 If another cluster has replaced that of the member, its identity and journal are in `replaced-1`,
 and the directory is free for a new member.
@@ -32,6 +32,7 @@ FORMAT: Final = 1
 JOURNAL: Final = "journal.sqlite"
 SOCKET: Final = "control.sock"
 ADDRESSES: Final = "addresses.json"
+APPLYING: Final = "applying"
 
 _IDENTITY: Final = "member.json"
 
@@ -151,6 +152,7 @@ class DataDirectory:
                 # The journal itself comes last: until then, this directory is the one to finish.
                 for file in sorted(self.path.glob(f"{JOURNAL}*"), reverse=True):
                     file.rename(target / file.name)
+            (self.path / APPLYING).unlink(missing_ok=True)
             (self.path / _IDENTITY).unlink()
         except OSError as error:
             raise DataDirectoryRefused(

@@ -14,14 +14,12 @@ from tests.unit.core.changes import (
     of,
     reply,
     settled,
-    single_voter,
 )
 from tests.unit.core.support import Member, leadership_of, sent
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import ApplyFailed, OperationRequested, Proposed
+from wraft.core.consensus.effects import OperationRequested, Proposed
 from wraft.core.types import Role
-from wraft.core.wire.entries import HOLD
 from wraft.core.wire.messages import (
     DONE,
     REFUSED,
@@ -230,10 +228,3 @@ def test_members_stay_during_a_transfer_of_leadership() -> None:
     member.step(OperationRequested(TransferRequest("me.1", 1, "b")))
     connect(member, "bcde")
     assert member.raft.configuration_index == 1
-
-
-def test_a_leader_that_cannot_apply_an_entry_skips_it_if_all_voters_do() -> None:
-    member = single_voter()
-    member.step(Proposed(1, b"deep"))
-    member.step(ApplyFailed(2, exhausted=True))
-    assert [entry.kind for entry in member.raft.skips.entries] == [HOLD]

@@ -1,6 +1,6 @@
 """The inputs and the output of ``Raft.step``."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Sequence
 from typing import TypeAlias
 
 from msgspec import Struct
@@ -70,12 +70,10 @@ class ApplyFailed(Struct, frozen=True):
     """The state cannot apply an entry or a snapshot (``consensus.faults.state_versions``).
 
     It contains all entries up to ``applied_index``, and gets no more until the next start. 0: this
-    is not known. ``exhausted``: there was no more memory or stack. Then it gets more if all members
-    skip the entry.
+    is not known.
     """
 
     applied_index: Index
-    exhausted: bool = False
 
 
 class SnapshotTaken(Struct, frozen=True):
@@ -214,8 +212,6 @@ class Output(Struct):
     install: Snapshot | None = None
     """Replace the state by this one."""
     apply: Sequence[Entry] = ()
-    skipped: Collection[Index] = ()
-    """Those of them whose commands fail without being applied."""
     resolved: Sequence[Resolved] = ()
     """Which entries of ``apply`` were proposed to this leader, and by whom."""
     answers: Sequence[Answer] = ()

@@ -21,7 +21,7 @@ def campaigns(raft: RaftState) -> bool:
     """
     if raft.removed or raft.recovering:
         return False
-    if not raft.can_apply and not state_versions.may_campaign(raft):
+    if not raft.can_apply and not state_versions.sees_able_voter(raft):
         return False
     if raft.node_id in raft.configuration.all_voters:
         return True

@@ -6,7 +6,6 @@ from typing import Final
 
 from wraft.core.consensus import idle_heartbeats, reads, replication, transfer
 from wraft.core.consensus.effects import Applied, Proposed
-from wraft.core.consensus.faults import state_versions
 from wraft.core.consensus.faults.state_versions import refuse_too_new
 from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.membership import changes, other_clusters, removal
@@ -96,11 +95,10 @@ def on_proposals(
 
     Refuses those that exceed the limit of uncommitted bytes, those that are too large for a
     message, since the proposer's own limit may be higher, and those that some members cannot apply.
-    Refuses all during a leadership transfer, because the successor could never catch up, and if
-    this leader is no longer a voter (``consensus.faults.state_versions``). Skips a repetition of
-    a proposal that is in the log.
+    Refuses all during a leadership transfer, because the successor could never catch up. Ignores a
+    repetition of a proposal that is in the log.
     """
-    if leadership.transfer is not None or raft.node_id not in raft.configuration.all_voters:
+    if leadership.transfer is not None:
         raft.answer(origin, [Answer(proposal.request, NOT_LEADER) for proposal in proposals])
         return
     limit = raft.config.max_uncommitted_bytes
@@ -150,11 +148,7 @@ def on_applied(raft: RaftState, item: Applied) -> None:
     leadership = raft.leadership
     for peer, results in by_peer.items():
         progress = None if leadership is None else leadership.progress.get(peer)
-        commit = 0
-        if progress is not None:
-            commit = min(
-                state_versions.commit_index_for(raft, peer, progress), progress.match_index
-            )
+        commit = 0 if progress is None else min(raft.commit_index, progress.match_index)
         for batch in batches(results, raft.config.max_append_bytes):
             reply = ForwardReply(raft.term, commit, batch)
             raft.send((peer,), reply, durable=raft.role is not LEADER)

@@ -60,14 +60,6 @@ class Leadership(Struct, kw_only=True):
     rounds: "dict[NodeId, CatchUpRound]" = {}
     transfer: "LeadershipTransfer | None" = None
 
-    # Entries that no voter can apply (``faults.state_versions``).
-    holders: set[NodeId] = set()
-    """The voters that will not apply the entry of this leader's last HOLD."""
-    exhausted: dict[NodeId, Index] = {}
-    """What ``exhausted_voters`` has returned to this leader."""
-    exhausted_since: float = inf
-    """Since when it returns the same."""
-
 
 class PendingChange(Struct):
     """A change of members that a client requested (``consensus.membership.changes``)."""

@@ -4,7 +4,7 @@ from math import inf
 
 from wraft.core.consensus import election, reads
 from wraft.core.consensus.effects import Checkpoint, Output, Resolved, Send, Write
-from wraft.core.consensus.faults import amnesia, state_versions
+from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.membership.other_clusters import notify_replaced
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import FOLLOWER, LEADER, Index
@@ -74,7 +74,6 @@ def _reply_when_durable(raft: RaftState, upto: Index) -> None:
             0,
             raft.accepted_round,
             *amnesia.reply_fields(raft),
-            raft.skips.exhausted_at,
         )
         raft.send((raft.leader,), reply, durable=True)
     raft.accepted_upto = None
@@ -133,8 +132,6 @@ def _take_applicable(raft: RaftState, out: Output) -> None:
     if raft.incoming is not None and raft.incoming.index <= raft.commit_index:
         raft.incoming = None  # The entries themselves arrived before the snapshot.
     limit = min(raft.commit_index, raft.pending_writes.durable_index)
-    if raft.skips.entries or raft.skips.exhausted_before:
-        limit, out.skipped = state_versions.next_to_apply(raft, limit)
     if limit <= raft.applied_index or not raft.can_apply:
         return
     if raft.snapshot is not None and raft.applied_index < raft.snapshot.index:

@@ -7,7 +7,7 @@ from typing import Final
 
 from wraft.core.consensus import reads, snapshots, thrifty
 from wraft.core.consensus.effects import Unreachable
-from wraft.core.consensus.faults import amnesia, clones, state_versions
+from wraft.core.consensus.faults import amnesia, clones
 from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
 from wraft.core.consensus.quorum import quorum_reached
@@ -58,8 +58,6 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
             progress.replicate()
         if progress.match_index > raft.commit_index:
             advance_commit(raft, leadership)
-    if message.exhausted_at:
-        state_versions.on_held(raft, leadership, sender, message)
     if message.recovering:
         amnesia.finish_recovery(raft, sender, progress, message)
 
@@ -245,27 +243,11 @@ def _send_entries(
     if prev_term is None:
         raise InvariantBroken(f"next_index {next_index} of {peers} is outside the log")
     waits = raft.uncommitted_configuration < inf and amnesia.was_alone(raft)
-    for commit, group in _by_commit_index(raft, leadership, peers).items():
-        message = AppendEntries(
-            raft.term, prev, prev_term, commit, tuple(entries), leadership.read_round, raft.idle
-        )
-        raft.send(tuple(group), message, durable=waits)
-        known = min(commit, prev + len(entries))
-        for peer in group:
-            leadership.progress[peer].sent_commit = max(
-                leadership.progress[peer].sent_commit, known
-            )
-
-
-def _by_commit_index(
-    raft: RaftState, leadership: Leadership, peers: Sequence[NodeId]
-) -> dict[Index, Sequence[NodeId]]:
-    """Group the peers by the commit index that they may know."""
-    if not raft.configuration.learners:
-        return {raft.commit_index: peers}
-    groups: dict[Index, list[NodeId]] = {}
+    commit = raft.commit_index
+    message = AppendEntries(
+        raft.term, prev, prev_term, commit, tuple(entries), leadership.read_round, raft.idle
+    )
+    raft.send(tuple(peers), message, durable=waits)
+    known = min(commit, prev + len(entries))
     for peer in peers:
-        groups.setdefault(
-            state_versions.commit_index_for(raft, peer, leadership.progress[peer]), []
-        ).append(peer)
-    return dict(groups)
+        leadership.progress[peer].sent_commit = max(leadership.progress[peer].sent_commit, known)

@@ -8,7 +8,7 @@ from typing import Final
 from wraft.core.config import TRAILING_BYTES
 from wraft.core.consensus import reads
 from wraft.core.consensus.effects import SnapshotTaken
-from wraft.core.consensus.faults import amnesia, state_versions
+from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.follower import follow_leader
 from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.log import Snapshot
@@ -55,7 +55,6 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     if base > raft.log.base_index:
         raft.log.compact(base)
     raft.configurations = [place for place in raft.configurations if place[0] >= position]
-    state_versions.on_compacted(raft)
     raft.pending_writes.replaces_all = True
 
 
@@ -75,7 +74,7 @@ def _last_to_compact(raft: RaftState, index: Index) -> Index:
             lowest = min(lowest, progress.next_index - 1)
             # As many bytes as the log gets between two snapshots (``journal.writer``).
             limit = max(limit, config.snapshot_bytes, size_of_state)
-    lowest = max(lowest, raft.log.base_index, state_versions.last_skip_until(raft, index))
+    lowest = max(lowest, raft.log.base_index)
     size = 0
     while index > lowest:
         size += len(raft.log.entry(index).data)

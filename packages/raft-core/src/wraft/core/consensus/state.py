@@ -21,7 +21,7 @@ from wraft.core.consensus.pending_writes import PendingWrites
 from wraft.core.consensus.snapshot_chunks import EncodedSnapshot, IncomingSnapshot
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import FOLLOWER, LEADER, Index, NodeId, RequestId, Role, Term, WriteId
-from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
+from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import (
     UNKNOWN,
     Answer,
@@ -98,7 +98,6 @@ class RaftState:
         """Whether the state can apply the next entry (``faults.state_versions``)."""
         self.has_waited = False
         """This member cannot apply the log, and no other one was elected in a whole timeout."""
-        self.skips = Skips(known_index=self.log.last_index)
 
         # Members (``membership``).
         self.configurations: list[tuple[Index, Configuration]]
@@ -295,7 +294,7 @@ class RaftState:
         self._start_configurations(snapshot, ())
         self.commit_index = snapshot.index
         # It may be the way past an entry that the state could not apply.
-        self.can_apply, self.skips.exhausted_at = True, 0
+        self.can_apply = True
         self.accepted_upto = max(self.accepted_upto or 0, snapshot.index)
         self.pending_writes.install()
 
@@ -306,7 +305,6 @@ class RaftState:
         index = 0 if snapshot is None else snapshot.configuration_index
         configuration = Configuration() if snapshot is None else snapshot.configuration
         self.configurations = [(index, configuration)]
-        self.skips.entries = []
         self.uncommitted_configuration = index or inf
         self._use_last()
         self.add_configurations(entries)
@@ -315,18 +313,13 @@ class RaftState:
         """Put the configurations in force that were appended to the log."""
         known = self.configuration_index
         for entry in entries:
-            if entry.kind <= COMMAND:
-                continue
-            if entry.kind != CONFIGURATION:
-                self.skips.entries.append(entry)
-            elif entry.index > known:
+            if entry.kind == CONFIGURATION and entry.index > known:
                 self.configurations.append((entry.index, decode_configuration(entry.data)))
                 self.uncommitted_configuration = entry.index
                 self._use_last()
 
     def truncate_configurations(self, index: Index) -> None:
         """Return to the configuration before ``index``: the log was truncated from there."""
-        self.skips.entries = [entry for entry in self.skips.entries if entry.index < index]
         while self.configurations[-1][0] >= index:
             self.configurations.pop()
             self._use_last()
@@ -410,19 +403,3 @@ class Amnesia(Struct):
         """Drop which peers recover: another member leads, and they tell that one."""
         self.recovering_members.clear()
         self.clones.clear()
-
-
-class Skips(Struct):
-    """What a member knows about entries that no voter can apply (``faults.state_versions``)."""
-
-    known_index: Index
-    """Entries up to here may have been applied by earlier incarnations of this member."""
-    exhausted_at: Index = 0
-    """The entry for which the state has no more memory or stack, if this member knows that it has
-    never applied it."""
-    exhausted_before: Index = 0
-    """The same of the last incarnation. It is tried again once the journal does not name it."""
-    entries: list[Entry] = []
-    """The entries of the kinds HOLD and SKIP in the log."""
-    last_skip: Index = 0
-    """The last SKIP that the state takes into account."""

@@ -12,7 +12,7 @@ from wraft.core.errors import StateFailed, UnsupportedVersion
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId, RequestId, begins_generation
-from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
+from wraft.core.wire.entries import COMMAND, CONFIGURATION, SKIPPED, Entry
 from wraft.core.wire.messages import EXPIRED, Answer, Forward
 
 
@@ -29,13 +29,13 @@ def apply_committed(
     that must be repeated. If something cannot be applied, it sets ``StateMachine.problem`` and
     ignores everything from there on.
     """
-    machine.problem = None
-    try:
-        _prepare(out, machine)
-    except UnsupportedVersion as error:
-        machine.problem = str(error)
-        return [ApplyFailed(0)]
+    machine.problem, machine.stuck_entry = None, 0
     if out.install is not None:
+        try:
+            machine.restore(out.install.data, out.install.configuration.state_version)
+        except UnsupportedVersion as error:
+            machine.problem = str(error)
+            return [ApplyFailed(0)]
         proposals.on_snapshot_installed()
         queue.on_snapshot_installed()
         clients.on_snapshot_installed()
@@ -44,14 +44,14 @@ def apply_committed(
     follows: list[Input] = []
     for entry in out.apply:
         try:
-            if entry.kind != COMMAND:
+            if entry.kind not in (COMMAND, SKIPPED):
                 _take_configuration(entry, machine)
                 continue
-            skipped = entry.index in out.skipped
-            client, first, outcomes = machine.apply(entry.data, skipped=skipped)
+            client, first, outcomes = _apply_commands(entry, machine)
         except (UnsupportedVersion, StateFailed) as error:
             machine.problem = f"entry {entry.index} cannot be applied: {error}"
-            follows.append(ApplyFailed(entry.index - 1, isinstance(error, StateFailed)))
+            machine.stuck_entry = entry.index if entry.kind == COMMAND else 0
+            follows.append(ApplyFailed(entry.index - 1))
             break
         count = machine.sessions.command_count
         if client == proposals.client:
@@ -69,23 +69,14 @@ def apply_committed(
     return follows
 
 
-def _prepare(out: Output, machine: StateMachine[Any, Any]) -> None:
-    """Bring the state to the entry before the first one to apply.
-
-    :raises UnsupportedVersion: this member cannot read the snapshot, or that contains an entry that
-        all voters skip
-    """
-    if out.install is None:
-        if out.apply[0].index == 1:
-            machine.start()
-        return
-    wrong = [index for index in out.skipped if index <= out.install.index]
-    if wrong:
-        raise UnsupportedVersion(
-            f"this member has applied entry {wrong[0]} and stored a snapshot, but the cluster has "
-            "skipped that entry: start this member with an empty storage and a new id"
-        )
-    machine.restore(out.install.data, out.install.configuration.state_version)
+def _apply_commands(
+    entry: Entry, machine: StateMachine[Any, Any]
+) -> tuple[str, int, list[Outcome]]:
+    machine.applying[0] = entry.index
+    try:
+        return machine.apply(entry.data, skipped=entry.kind == SKIPPED)
+    finally:
+        machine.applying[0] = 0
 
 
 def _take_configuration(entry: Entry, machine: StateMachine[Any, Any]) -> None:

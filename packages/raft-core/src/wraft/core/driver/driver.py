@@ -30,11 +30,7 @@ from wraft.core.consensus.effects import (
     StepDown,
 )
 from wraft.core.consensus.faults.amnesia import own_incarnation
-from wraft.core.consensus.faults.state_versions import (
-    exhausted_voters,
-    outdated_members,
-    refuse_too_new,
-)
+from wraft.core.consensus.faults.state_versions import outdated_members, refuse_too_new
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.membership.needed_peers import NeededPeers, needed_peers
 from wraft.core.consensus.membership.other_clusters import own_header
@@ -103,8 +99,6 @@ class Driver:
 
     storage_failed = False  # True: this is why the member has stopped
     _pumping = False
-    _last_skip: Index = 0
-    """The last SKIP for which a snapshot was requested."""
 
     def __init__(
         self,
@@ -160,6 +154,11 @@ class Driver:
     def state_problem(self) -> str | None:
         """Why this member applies no more entries; None while it does."""
         return self._machine.problem
+
+    @property
+    def stuck_entry(self) -> Index:
+        """The entry with commands that this member cannot apply; 0 if there is none."""
+        return self._machine.stuck_entry
 
     # --- clients -------------------------------------------------------------------------------
 
@@ -617,20 +616,15 @@ class Driver:
             self.dropped.add_incompatible(peer, sentence)
 
     def _apply(self, out: Output) -> None:
-        raft, had_failed = self.raft, self._machine.problem is not None
+        had_failed = self._machine.problem is not None
         follows = apply_committed(out, self._machine, self._proposals, self._queue, self.clients)
         self._timers.on_applied(self._now)
         if self.problem is None:  # A callback may have halted the member.
             self._inbox.extend(follows)
         if self._machine.problem is not None:
             self._on_state_failed(self._machine.problem)
-            return
-        if had_failed:
-            _log.warning("member %s applies entries again, without a skipped one", raft.node_id)
+        elif had_failed:  # A leader's snapshot has replaced the entry.
             self._last_leader = (None, 0)  # Tell the peers.
-        if self._last_skip < raft.skips.last_skip <= raft.applied_index:
-            self._last_skip = raft.skips.last_skip
-            self._snapshot_requested = True  # New members must not receive the skipped entry.
 
     def _on_state_failed(self, problem: str) -> None:
         """The state stays as it is until the next start. This member still stores and votes."""
@@ -644,16 +638,9 @@ class Driver:
         self._last_leader = (None, 0)
 
     def _end_hopeless_proposals(self, problem: str) -> None:
-        """If no voter can apply the log, there is no leader until one gets a newer program.
-
-        Unless all members are about to skip an entry.
-        """
+        """If no voter can apply the log, there is no leader until an operator acts."""
         raft = self.raft
-        if (
-            len(self._proposals)
-            and outdated_members(raft) >= raft.configuration.all_voters
-            and not exhausted_voters(raft)
-        ):
+        if len(self._proposals) and outdated_members(raft) >= raft.configuration.all_voters:
             reason = f"no member can apply the log, so this command may be applied later: {problem}"
             self._proposals.fail_all(lambda: StateFailed(reason))
 
@@ -674,8 +661,6 @@ class Driver:
 
     def _take_snapshot(self) -> None:
         """Give the algorithm a snapshot of the state, which has applied all of its entries."""
-        if self.raft.applied_index < self.raft.skips.last_skip:
-            return  # A restart would not know that the snapshot already lacks the skipped entry.
         self._snapshot_requested = False
         if self._machine.problem is not None:
             return  # The state may have changed in part.

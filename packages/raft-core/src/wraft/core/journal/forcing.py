@@ -1,19 +1,27 @@
-"""Forces a new cluster from one survivor, after the majority of the voters is lost for ever."""
+"""Forces a new cluster from one survivor.
+
+That is the way out if the majority of the voters is lost for ever, and also past an entry that no
+member can apply. Skipping an entry changes the survivor's log. Other members may have applied the
+entry, but they belong to an earlier generation, and new members get the changed log. So no two
+copies differ. Nothing here applies an entry, so it does not matter how ``State.apply`` fails.
+"""
 
 import logging
 import time
+from collections.abc import Collection
 
 from msgspec import Struct
 from msgspec.structs import replace
 
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.log import Restored
-from wraft.core.errors import OperationRefused
+from wraft.core.errors import OperationRefused, UnsupportedVersion
 from wraft.core.interfaces import Storage, TearingStorage
 from wraft.core.journal.records import restore
 from wraft.core.journal.startup import append_and_wait, check_cluster_id, latest_configuration
+from wraft.core.state_machine.sessions import decode_session_commands
 from wraft.core.types import Index, NodeId, Term, generation_of, next_generation
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.wire.entries import COMMAND, CONFIGURATION, NOOP, SKIPPED, Entry
 from wraft.core.wire.records import Incarnation, Step, encode_record
 
 _log = logging.getLogger("wraft.core")
@@ -46,19 +54,19 @@ class Survivor(Struct, frozen=True):
     known_committed: Index
     recovering: bool = False
     """It may have lost entries that it had acknowledged. Better choose another one."""
+    skipped: dict[Index, tuple[bytes, ...]] = {}
+    """The encoded commands of each entry that would be skipped."""
 
 
-async def survey(storage: Storage, node_id: NodeId) -> Survivor:
+async def survey(storage: Storage, node_id: NodeId, *, skip: Collection[Index] = ()) -> Survivor:
     """Return what a member could recover. This changes nothing.
 
     :param storage: not loaded yet, of a member that does not run. It is closed on return
-    :raises OperationRefused: there is nothing to recover
+    :param skip: as for ``force_new_cluster``
+    :raises OperationRefused: there is nothing to recover, or an entry cannot be skipped
     :raises StorageError, UnsupportedVersion: as ``force_new_cluster``
     """
-    try:
-        restored = restore(await storage.load(), node_id)
-    finally:
-        await storage.close()
+    restored = await _read(storage, node_id)
     configuration = _recoverable_configuration(restored)
     return Survivor(
         node_id,
@@ -68,18 +76,71 @@ async def survey(storage: Storage, node_id: NodeId) -> Survivor:
         restored.entries[-1].term if restored.entries else restored.base_term,
         restored.commit_index,
         restored.incarnation.recovering,
+        {index: _commands(_entry_to_skip(restored, index)) for index in sorted(skip)},
     )
 
 
+async def log_end(storage: Storage, node_id: NodeId) -> tuple[Term, Index]:
+    """Return the term and the index of a member's last entry. This changes nothing.
+
+    A log with a higher pair can have committed entries that one with a lower pair lacks (paper,
+    5.4.1). What ``force_new_cluster`` has appended last does not count.
+
+    :param storage: as for ``survey``
+    :raises StorageError, UnsupportedVersion: as ``force_new_cluster``
+    """
+    return _log_end(await _read(storage, node_id))
+
+
+async def has_more_than(storage: Storage, node_id: NodeId, survivor: tuple[Term, Index]) -> bool:
+    """Whether a member may have a committed command that a survivor lacks. This changes nothing.
+
+    :param storage: as for ``survey``
+    :param survivor: its ``log_end``
+    :raises StorageError, UnsupportedVersion: as ``force_new_cluster``
+    """
+    restored = await _read(storage, node_id)
+    if _log_end(restored) <= survivor:
+        return False
+    # Leaders that were elected after the stuck entry have often added nothing but a NOOP.
+    term, last_index = survivor
+    for entry in reversed(restored.entries):
+        if entry.term == term and entry.index <= last_index:
+            return False  # The survivor has this entry, and so all before it (log matching).
+        if entry.kind in (COMMAND, SKIPPED):
+            break
+    return True
+
+
+def _log_end(restored: Restored) -> tuple[Term, Index]:
+    ends = [(restored.base_term, restored.base_index)]
+    ends += [(entry.term, entry.index) for entry in restored.entries]
+    while len(ends) > 1 and generation_of(ends[-1][0]) > generation_of(ends[-2][0]):
+        ends.pop()
+    return ends[-1]
+
+
+async def _read(storage: Storage, node_id: NodeId) -> Restored:
+    try:
+        return restore(await storage.load(), node_id)
+    finally:
+        await storage.close()
+
+
 async def force_new_cluster(
-    storage: Storage, node_id: NodeId, *, others_are_gone_for_ever: bool, now: float | None = None
+    storage: Storage,
+    node_id: NodeId,
+    *,
+    others_are_gone_for_ever: bool,
+    skip: Collection[Index] = (),
+    now: float | None = None,
 ) -> NewCluster:
     """Make the member that owns this journal the only voter of a new cluster with its data.
 
     Use this only if more voters are lost than the cluster tolerates, or if so many are recovering
     (``Status.recovering_members``) that no leader can be elected. While there is a leader, use
     ``Admin.change_members``: it loses nothing. Also use it to go on from a backup, even of a
-    cluster with one member.
+    cluster with one member, and to ``skip`` an entry.
 
     1. Stop all members. Of several survivors choose the one with the most data (``survey``).
     2. Call this with its storage. It writes one record and logs a warning.
@@ -98,7 +159,10 @@ async def force_new_cluster(
     :param storage: the survivor's, not loaded yet. It is closed on return
     :param others_are_gone_for_ever: pass True to confirm that you have read this
     :param now: seconds since 1970, for a ``ForcedState``. The default is this machine's clock
-    :raises OperationRefused: not confirmed, or there is nothing to recover; nothing was changed
+    :param skip: entries that no member can apply (``Status.stuck_entry``). All their commands fail
+        with ``CommandFailed``, also if they are proposed again. Later entries are applied
+    :raises OperationRefused: not confirmed, there is nothing to recover, or an entry cannot be
+        skipped; nothing was changed
     :raises StorageError: the journal is damaged, belongs to another member, or cannot be written
     :raises UnsupportedVersion: a later version wrote the journal
     """
@@ -109,7 +173,7 @@ async def force_new_cluster(
         )
     try:
         restored = restore(await storage.load(), node_id)
-        record, recovery = _plan(restored, time.time() if now is None else now)
+        record, recovery = _plan(restored, skip, time.time() if now is None else now)
         if restored.torn and isinstance(storage, TearingStorage):
             storage.drop_last()
         await append_and_wait(storage, record)
@@ -131,7 +195,7 @@ def _warn(recovery: NewCluster) -> None:
     )
 
 
-def _plan(restored: Restored, now: float) -> tuple[bytes, NewCluster]:
+def _plan(restored: Restored, skip: Collection[Index], now: float) -> tuple[bytes, NewCluster]:
     """Return the record to write: what the leader of a new term with all votes would write."""
     node_id = restored.node_id
     before = _recoverable_configuration(restored)
@@ -148,21 +212,67 @@ def _plan(restored: Restored, now: float) -> tuple[bytes, NewCluster]:
     )
     last = restored.base_index + len(restored.entries)
     entry = Entry(last + 1, term, CONFIGURATION, encode_configuration(configuration))
-    record = _record(restored, term, entry)
+    record = _record(restored, term, (*_without(restored, skip), entry))
     return record, NewCluster(node_id, generation, gone, last, last - restored.commit_index)
 
 
-def _record(restored: Restored, term: Term, entry: Entry) -> bytes:
+def _without(restored: Restored, skip: Collection[Index]) -> list[Entry]:
+    """Return the log from the first entry to skip on, with these entries skipped."""
+    skipped = {index: _skipped(_entry_to_skip(restored, index)) for index in skip}
+    rest = restored.entries[min(skip) - restored.base_index - 1 :] if skip else ()
+    return [skipped.get(entry.index, entry) for entry in rest]
+
+
+def _skipped(entry: Entry) -> Entry:
+    # The data stays. It names the client, which would otherwise propose the commands again.
+    if _commands(entry):
+        return replace(entry, kind=SKIPPED)
+    return replace(entry, kind=NOOP, data=b"")
+
+
+def _commands(entry: Entry) -> tuple[bytes, ...]:
+    try:
+        return decode_session_commands(entry.data).commands
+    except UnsupportedVersion:
+        return ()
+
+
+def _entry_to_skip(restored: Restored, index: Index) -> Entry:
+    """:raises OperationRefused: this member cannot skip it"""
+    member, last = restored.node_id, restored.base_index + len(restored.entries)
+    if not 0 < index <= last:
+        raise OperationRefused(
+            f"member {member} has no entry {index}, its last one is {last}: choose a member that "
+            "has stopped at this entry"
+        )
+    if restored.snapshot is not None and index <= restored.snapshot.index:
+        raise OperationRefused(
+            f"entry {index} is applied in the snapshot of member {member}: choose a member that "
+            "has stopped at this entry. To keep its effect, force a new cluster here without "
+            "skipping it"
+        )
+    entry = restored.entries[index - restored.base_index - 1]
+    if entry.kind not in (COMMAND, SKIPPED):
+        raise OperationRefused(
+            f"entry {index} of member {member} has no commands: check the number. If it raises the "
+            "version of the state, start the program that has that version"
+        )
+    return entry
+
+
+def _record(restored: Restored, term: Term, entries: tuple[Entry, ...]) -> bytes:
+    """Return one record, so that no crash leaves a changed log in the old generation."""
+    truncate_from = entries[0].index if len(entries) > 1 else 0
     sequence, commit_index = restored.sequence + 1, restored.commit_index
     before = restored.incarnation
     incarnation = Incarnation(
         before.memory_epoch,
-        configuration_index=entry.index,
+        configuration_index=entries[-1].index,
         start=before.start,
         nonces=before.nonces,
     )
     return encode_record(
-        Step(sequence, term, restored.node_id, 0, (entry,), commit_index, incarnation)
+        Step(sequence, term, restored.node_id, truncate_from, entries, commit_index, incarnation)
     )
 
 

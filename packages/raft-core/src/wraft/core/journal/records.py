@@ -14,7 +14,7 @@ from wraft.core.consensus.effects import Checkpoint, Write
 from wraft.core.consensus.log import Log, Restored, decode_snapshot, encode_snapshot
 from wraft.core.errors import InvariantBroken, JournalDamaged, UnsupportedVersion, WrongJournal
 from wraft.core.interfaces import LoadedJournal, LossyJournal
-from wraft.core.types import NodeId, Term
+from wraft.core.types import NodeId, Term, generation_of
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.records import (
     CheckpointRecord,
@@ -188,12 +188,13 @@ def _apply_step(restored: Restored, log: Log, record: Step) -> None:
         raise JournalDamaged("record 1 does not name the member: earlier records are missing")
     if record.term < restored.term:
         raise JournalDamaged(f"{name} has term {record.term}, after term {restored.term}")
+    is_forced = generation_of(record.term) > generation_of(restored.term)
     restored.term = record.term
     restored.voted_for = record.voted_for
     restored.incarnation = record.incarnation or restored.incarnation
     restored.bootstraps = False
     if record.truncate_from:
-        if record.truncate_from <= restored.commit_index:
+        if record.truncate_from <= restored.commit_index and not is_forced:
             raise JournalDamaged(f"{name} removes committed entries")
         log.truncate_from(record.truncate_from)
     try:

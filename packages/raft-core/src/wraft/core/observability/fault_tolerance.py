@@ -85,6 +85,10 @@ def _of_a_voter(status: Status) -> FaultTolerance:
         sentence = f"{lost} may have lost their latest data: nobody can be elected. {_CHOOSE}"
         return FaultTolerance(Level.HALTED, sentence)
     if status.leader is None:
+        able = {status.node_id, *status.connected} - set(status.outdated_members)
+        if able.isdisjoint(status.voters):
+            sentence = f"{here} members here: none can apply the log, writes wait."
+            return FaultTolerance(Level.HALTED, sentence)
         return FaultTolerance(Level.HALTED, f"{here} members here: electing a leader, writes wait.")
     if status.fault_tolerance > 0:
         return FaultTolerance(

@@ -116,6 +116,9 @@ class Status(Struct, frozen=True, kw_only=True):
     still stores entries and votes."""
     outdated_members: tuple[NodeId, ...] = ()
     """All members in this situation, as far as this one knows."""
+    stuck_entry: Index = 0
+    """The entry at which this member has stopped, if that has commands; otherwise 0. If no program
+    can apply it, skip it: see ``force_new_cluster``."""
     voter_priorities: dict[NodeId, int] = {}
     """The ``Config.voter_priority`` of this member, and of each peer that has said it: 2 for a
     process, 1 for a browser window, 0 for a phone on battery."""
@@ -132,6 +135,7 @@ def status_of_member(driver: Driver) -> Status:
         incompatible=dict(driver.dropped.incompatible),
         other_clusters=dict(driver.peer_headers.other_clusters),
         state_problem=driver.state_problem,
+        stuck_entry=driver.stuck_entry,
         storage_failed=driver.storage_failed,
     )
 

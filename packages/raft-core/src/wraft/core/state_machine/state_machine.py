@@ -21,6 +21,7 @@ from wraft.core.state_machine.sessions import (
     Sessions,
     decode_session_commands,
 )
+from wraft.core.types import Index
 from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED
 
@@ -33,8 +34,8 @@ MAX_ERROR_CHARACTERS: Final = 1000
 
 _SKIPPED: Final = Outcome(
     FAILED,
-    b"not applied: every member ran out of memory or stack in apply, "
-    b"with this command or with one that was proposed together with it",
+    b"not applied: this command, or one that was proposed together with it, could not be applied "
+    b"and was skipped",
 )
 
 
@@ -63,6 +64,10 @@ class StateMachine(Generic[Command, Result]):
         """The version in force at the next command (``interfaces.VersionedState``)."""
         self.problem: str | None = None
         """Why this member cannot apply the next entry; None while it can."""
+        self.stuck_entry: Index = 0
+        """That entry if it has commands, so that an operator can skip it; otherwise 0."""
+        self.applying: list[Index] | memoryview = [0]
+        """Its one item is the entry whose commands are being applied now; otherwise 0."""
         self.on_applied: Callable[[Command, Result], None] | None = None
         """Called after each applied command, but not for failed or repeated ones."""
         self._encode = msgspec.msgpack.Encoder().encode
@@ -75,8 +80,6 @@ class StateMachine(Generic[Command, Result]):
             ) from error
         self._serializer = serializer_of(state)
         self._takes_version = takes_version(state)
-        self._first_snapshot: bytes | None = None
-        """The state before the first entry of the log; None until ``start``."""
 
     def encode_command(self, command: Command) -> bytes:
         """Encode a command, and check that every member can decode it.
@@ -142,31 +145,17 @@ class StateMachine(Generic[Command, Result]):
         self._decode_commands(batch.commands)
         return None
 
-    def start(self) -> None:
-        """Prepare to apply the log from its first entry on.
-
-        The first call saves the state as it is, later ones return to it.
-
-        :raises UnsupportedVersion: it could not be saved
-        """
-        if self._first_snapshot is not None:
-            self.restore(self._first_snapshot)
-            return
-        try:
-            self._first_snapshot = self.snapshot()
-        except Exception:  # noqa: BLE001 - the user's code. Few members ever need this snapshot.
-            self._first_snapshot = b""
-
     def apply(self, data: bytes, *, skipped: bool = False) -> tuple[str, int, list[Outcome]]:
         """Apply the data of a COMMAND entry.
 
-        :param skipped: all members skip this entry, so all of its commands fail
+        :param skipped: the entry is SKIPPED, so all of its commands fail
 
         Returns the client, the sequence number of its first command, and all outcomes. An exception
         in ``State.apply`` is an outcome as well: it happens on every member alike.
 
         :raises UnsupportedVersion: this version cannot decode a command
-        :raises StateFailed: there was no more memory or stack, which may be so only on this member
+        :raises StateFailed: there was no more memory or stack, which may be so only on this
+            member, or ``apply`` called ``sys.exit``
         """
         batch = decode_session_commands(data)
         known = self.sessions.find_outcomes(batch)
@@ -260,7 +249,7 @@ class StateMachine(Generic[Command, Result]):
             try:
                 result = apply(command)
                 data = encode(result)
-            except (MemoryError, RecursionError) as error:
+            except (MemoryError, RecursionError, SystemExit) as error:
                 raise StateFailed(
                     f"a command could not be applied here: {type(error).__name__}: {error}"
                 ) from error
@@ -276,7 +265,7 @@ class StateMachine(Generic[Command, Result]):
                 outcomes.append(Outcome(FAILED, message.encode()))
             else:
                 outcomes.append(Outcome(APPLIED, data))
-        if on_applied is not None:  # Not before: if another command fails, all may be skipped.
+        if on_applied is not None:  # Not before: an entry that fails may be skipped whole.
             for command, result in applied:
                 on_applied(command, result)
         return outcomes

@@ -11,12 +11,10 @@ NOOP: Final = 0
 (paper, 5.4.2 and 8)."""
 COMMAND: Final = 1
 CONFIGURATION: Final = 2
-HOLD: Final = 3
-"""No member applies the entry that ``named_entry`` returns, until this is decided."""
-SKIP: Final = 4
-"""No member ever applies that entry (``consensus.faults.state_versions``)."""
+SKIPPED: Final = 3
+"""Was a COMMAND until an operator skipped it (``journal.forcing``). Its commands fail."""
 
-EntryKind: TypeAlias = Literal[0, 1, 2, 3, 4]
+EntryKind: TypeAlias = Literal[0, 1, 2, 3]
 
 
 class Entry(Struct, frozen=True, array_like=True, gc=False):
@@ -26,13 +24,3 @@ class Entry(Struct, frozen=True, array_like=True, gc=False):
     term: Term
     kind: EntryKind
     data: bytes
-
-
-def name_entry(index: Index) -> bytes:
-    """Encode the data of a HOLD or a SKIP for the entry at ``index``."""
-    return index.to_bytes(8, "big")
-
-
-def named_entry(entry: Entry) -> Index:
-    """Return the index of the entry for which this HOLD or SKIP is."""
-    return int.from_bytes(entry.data, "big")

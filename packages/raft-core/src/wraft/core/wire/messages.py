@@ -71,7 +71,7 @@ class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
     ``memory_epoch`` counts how often the sender's storage may have lost records that it had
     acknowledged. ``recovering``: no leader has confirmed yet that it has them again
     (``consensus.faults.amnesia``). ``cloned``: terms and votes may be lost as well
-    (``consensus.faults.clones``). ``exhausted_at`` is as in the header.
+    (``consensus.faults.clones``).
     """
 
     term: Term
@@ -83,7 +83,6 @@ class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
     memory_epoch: int = 0
     recovering: bool = False
     cloned: bool = False
-    exhausted_at: Index = 0
 
 
 class InstallSnapshot(Struct, frozen=True, array_like=True, tag=7, gc=False):
@@ -463,8 +462,7 @@ class Header(Struct, frozen=True, array_like=True):
     leader without asking the others, and how long it votes for nobody after it has heard a leader.
     ``state_version`` is the latest version of the replicated state that it can apply. Without
     ``can_apply``, it has stopped at an entry that it cannot apply. ``precedence`` is that of its
-    configuration. ``voter_priority`` is that of its ``Config``. ``exhausted_at`` is the entry that
-    it cannot apply if the cluster may skip that (``consensus.faults.state_versions``).
+    configuration. ``voter_priority`` is that of its ``Config``.
     """
 
     cluster: str = ""
@@ -476,7 +474,6 @@ class Header(Struct, frozen=True, array_like=True):
     precedence: int = 0
     can_apply: bool = True
     voter_priority: int = 2
-    exhausted_at: Index = 0
 
     @property
     def cluster_id(self) -> str:

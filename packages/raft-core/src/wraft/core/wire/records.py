@@ -31,8 +31,6 @@ class Incarnation(Struct, frozen=True, array_like=True, gc=False):
     that need it (``journal.startup``), and ``nonces`` are random names of the latest starts, this
     one's last. ``superseded``: a newer incarnation runs from a clone of this journal. ``cloned``:
     the member recovers because its journal is an older clone (``consensus.faults.clones``).
-    ``exhausted_at``: the entry for which ``State.apply`` had no more memory or stack, and which
-    this member has never applied (``consensus.faults.state_versions``).
     """
 
     memory_epoch: int = 0
@@ -42,7 +40,6 @@ class Incarnation(Struct, frozen=True, array_like=True, gc=False):
     superseded: bool = False
     nonces: tuple[str, ...] = ()
     cloned: bool = False
-    exhausted_at: Index = 0
 
 
 class Identity(Struct, frozen=True, array_like=True, tag=0, gc=False):
@@ -62,7 +59,7 @@ class Step(Struct, frozen=True, array_like=True, tag=1):
     First the entry ``truncate_from`` and all after it are removed (0: none), then ``entries`` are
     appended. ``commit_index`` is what the member knew to be committed: Raft does not need it, but a
     member that starts alone can then show its state. ``incarnation`` is in synced records only;
-    None: unchanged.
+    None: unchanged. Only the record that forces a new cluster may remove committed entries.
     """
 
     sequence: int

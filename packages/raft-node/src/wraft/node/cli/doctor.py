@@ -22,6 +22,7 @@ from wraft.node.doctor.diagnosis import examine_running, examine_stopped, is_run
 from wraft.node.doctor.finding import Finding
 from wraft.node.doctor.introducer import examine_introducers
 from wraft.node.errors import ExitCode
+from wraft.node.stuck_entry import describe_unfinished, skip_advice, unfinished_entry
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -56,6 +57,8 @@ def _examine(options: argparse.Namespace) -> Iterator[Finding]:
     if data is None and options.introducer is not None and _given_key(options) is None:
         return examine_introducers(read_network(options))
     directory = Path(data or ".")
+    if index := unfinished_entry(directory):
+        return iter([Finding("entry", describe_unfinished(index), skip_advice(index, directory))])
     if is_running(directory):
         return examine_running(directory)
     return examine_stopped(directory, _given_key(options), read_network(options, may_be_empty=True))

@@ -7,10 +7,12 @@ import asyncio
 import logging
 import sys
 import time
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
 from pathlib import Path
-from typing import Final
+from typing import NamedTuple
 
-from wraft.core.journal.forcing import NewCluster, Survivor, force_new_cluster, survey
+from wraft.core.journal.forcing import Survivor, force_new_cluster, survey
 from wraft.node.cli.options import (
     InvalidArgument,
     add_data_option,
@@ -22,8 +24,6 @@ from wraft.node.cli.subcommand import subcommand
 from wraft.node.data_directory import DataDirectory, Identity
 from wraft.node.errors import DataDirectoryRefused, ExitCode
 from wraft.storage.sqlite import SqliteStorage
-
-_CONFIRMATION: Final = "force"
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -40,43 +40,56 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 @subcommand("force-new-cluster", add_arguments)
 def run(options: argparse.Namespace) -> ExitCode:
     """Describe the survivor, ask for confirmation, and make it the only voter."""
-    directory = DataDirectory.open(data_directory(options), create=False)
-    # This command prints the warnings itself, with what to do next.
-    logging.getLogger("wraft.core").addHandler(logging.NullHandler())
-    try:
-        identity = directory.identity
-        if identity is None or not directory.journal.exists():
-            raise DataDirectoryRefused(f"{directory.path} has no member")
-        _describe(asyncio.run(_survey(directory.journal, identity)))
+    with stopped_member(data_directory(options)) as member:
+        node_id = member.identity.node_id
+        _describe(asyncio.run(survey(member.storage(), node_id)))
         if not options.yes:
-            _confirm()
-        recovery = asyncio.run(_recover(directory.journal, identity))
-    finally:
-        directory.close()
+            confirm("force")
+        recovery = asyncio.run(
+            force_new_cluster(member.storage(), node_id, others_are_gone_for_ever=True)
+        )
     if options.json:
         write_json(recovery)
-    _write(
+    tell(
         f"NEW CLUSTER: member {recovery.node_id} is the only voter of generation "
         f"{recovery.generation}. It has {recovery.last_index} entries. "
         f"{recovery.not_known_committed} of them were not known to be committed, and are now.\n"
-        f"Start it with: wraft run --data {directory.path} ... Start new members in new "
-        "directories."
+        f"Start it with: wraft run --data {member.directory.path} ... Start new members in "
+        "new directories."
     )
     return ExitCode.DONE
 
 
-async def _survey(journal: Path, identity: Identity) -> Survivor:
-    storage = SqliteStorage(journal, cluster_name=identity.cluster_name, node_id=identity.node_id)
-    return await survey(storage, identity.node_id)
+class StoppedMember(NamedTuple):
+    """A member that does not run, in a directory that this process has locked."""
+
+    directory: DataDirectory
+    identity: Identity
+
+    def storage(self) -> SqliteStorage:
+        """Return its storage, not loaded yet."""
+        identity = self.identity
+        return SqliteStorage(
+            self.directory.journal, cluster_name=identity.cluster_name, node_id=identity.node_id
+        )
 
 
-async def _recover(journal: Path, identity: Identity) -> NewCluster:
-    storage = SqliteStorage(journal, cluster_name=identity.cluster_name, node_id=identity.node_id)
-    return await force_new_cluster(storage, identity.node_id, others_are_gone_for_ever=True)
+@contextmanager
+def stopped_member(path: Path) -> Iterator[StoppedMember]:
+    """Lock the member's directory for the block.
+
+    :raises DataDirectoryInUse, DataDirectoryRefused: the member runs, or there is none
+    """
+    # The commands print the warnings themselves, with what to do next.
+    logging.getLogger("wraft.core").addHandler(logging.NullHandler())
+    with closing(DataDirectory.open(path, create=False)) as directory:
+        if directory.identity is None or not directory.journal.exists():
+            raise DataDirectoryRefused(f"{directory.path} has no member")
+        yield StoppedMember(directory, directory.identity)
 
 
 def _describe(survivor: Survivor) -> None:
-    _write(
+    tell(
         f"Member {survivor.node_id} has {survivor.last_index} entries, the last one from term "
         f"{survivor.last_term}. {survivor.known_committed} of them are known to be committed.\n"
         f"The voters of its cluster were {', '.join(survivor.voters)}.\n"
@@ -91,14 +104,16 @@ def _describe(survivor: Survivor) -> None:
     )
 
 
-def _confirm() -> None:
+def confirm(word: str) -> None:
+    """:raises InvalidArgument: the operator has not typed this word"""
     if not sys.stdin.isatty():
         raise InvalidArgument("nothing was changed: give --yes, or run this command in a terminal")
-    _write(f'Type "{_CONFIRMATION}" to continue:')
-    if sys.stdin.readline().strip() != _CONFIRMATION:
+    tell(f'Type "{word}" to continue:')
+    if sys.stdin.readline().strip() != word:
         raise InvalidArgument("nothing was changed")
 
 
-def _write(text: str) -> None:
+def tell(text: str) -> None:
+    """Write a line to the standard error, at once."""
     sys.stderr.write(f"{text}\n")
     sys.stderr.flush()

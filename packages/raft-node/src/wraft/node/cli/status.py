@@ -8,12 +8,14 @@ import sys
 import time
 from contextlib import suppress
 from functools import partial
+from pathlib import Path
 from typing import Final
 
 from wraft.core import Status
 from wraft.node.cli.options import (
     add_member_options,
     add_request_options,
+    data_directory,
     find_member,
     write_json,
     write_line,
@@ -22,7 +24,9 @@ from wraft.node.cli.subcommand import subcommand
 from wraft.node.client.command_connection import CommandConnection, call_member
 from wraft.node.client.reconnection import Connector
 from wraft.node.errors import ExitCode, RequestFailed
+from wraft.node.service.control_socket import LocalConnector
 from wraft.node.service.requests import GetStatus, Report
+from wraft.node.stuck_entry import describe_unfinished, skip_advice, unfinished_entry
 
 REFRESH_INTERVAL: Final = 0.5
 """Seconds between two updates of a live status."""
@@ -41,12 +45,21 @@ def add_status_arguments(parser: argparse.ArgumentParser) -> None:
 def status(options: argparse.Namespace) -> ExitCode:
     """Show the member."""
     member = find_member(options)
+    if isinstance(member, LocalConnector):
+        _require_answering(data_directory(options))
     if options.json:
         write_json(call_member(member, GetStatus(), Report))
     else:
         with suppress(KeyboardInterrupt):
             asyncio.run(_show(member, once=options.once or not sys.stdout.isatty()))
     return ExitCode.DONE
+
+
+def _require_answering(directory: Path) -> None:
+    """:raises RequestFailed: the member hangs in an entry, or has ended there"""
+    if index := unfinished_entry(directory):
+        message = f"{describe_unfinished(index)} {skip_advice(index, directory)}"
+        raise RequestFailed(ExitCode.NOT_RUNNING, "StuckEntry", message)
 
 
 async def _show(member: Connector, *, once: bool) -> None:

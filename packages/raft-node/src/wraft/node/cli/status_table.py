@@ -14,6 +14,7 @@ from wraft.core.observability.fault_tolerance import Level, describe_fault_toler
 from wraft.node.cli.members import roles
 from wraft.node.doctor.diagnosis import advice_without_majority
 from wraft.node.service.requests import Report
+from wraft.node.stuck_entry import skip_advice
 from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 _COLOURS: Final = {Level.SAFE: "green", Level.FRAGILE: "yellow", Level.HALTED: "red"}
@@ -47,6 +48,8 @@ def _advice(status: Status) -> Iterator[Text]:
     """Say what an operator can do, or must know first."""
     if status.other_clusters:
         yield Text("Another cluster has this cluster key as well: see below.", style="bold red")
+    if status.stuck_entry:
+        yield Text(skip_advice(status.stuck_entry), style="bold red")
     if status.problem is None and (advice := advice_without_majority(status)):
         yield Text(advice)
 

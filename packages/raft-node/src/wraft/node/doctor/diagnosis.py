@@ -24,6 +24,7 @@ from wraft.node.errors import RequestFailed
 from wraft.node.member.network import DEFAULT_LISTEN, Network, probe_addresses
 from wraft.node.service.control_socket import LocalConnector, socket_address
 from wraft.node.service.requests import WAITS_FOR_DISK, GetStatus, ProbeAddresses, Report
+from wraft.node.stuck_entry import skip_advice
 from wraft.transport.common import AddressReport
 
 
@@ -148,6 +149,8 @@ def check_cluster(report: Report) -> Finding:
         advice = f"Start {', '.join(lost)} again, with the same command even if its disk was lost."
     elif level is Level.SAFE or (status.target_size == 1 and status.leader is not None):
         advice = ""
+    elif status.leader is None and status.state_problem is not None:
+        advice = "Start a voter with a program that can apply the log, or see below."
     elif status.leader is None and status.voters:
         advice = "Wait a few seconds for an election, and look again."
     elif not status.term and not status.peers_in_cluster:
@@ -160,6 +163,8 @@ def check_cluster(report: Report) -> Finding:
 def check_versions(report: Report) -> Finding:
     """Say which members need an update."""
     status = report.status
+    if status.stuck_entry:
+        return Finding("entry", str(status.state_problem), skip_advice(status.stuck_entry))
     if status.state_problem is not None:
         return Finding("versions", status.state_problem, "Update the program of this member.")
     if status.incompatible:

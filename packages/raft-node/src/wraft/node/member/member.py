@@ -24,6 +24,7 @@ from wraft.node.member.network import IntroducerTransport, Network, TransportWit
 from wraft.node.member.state_loader import reference_of
 from wraft.node.service.client_server import ClientServer, refuse_request
 from wraft.node.service.requests import Init, Request
+from wraft.node.stuck_entry import watch_applying
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.common import NAME_DESCRIPTION, is_member_name, new_member_id
 from wraft.transport.common.cluster_key import cluster_name, parse_invitation
@@ -130,7 +131,7 @@ class Member(Generic[Command, Result]):
         :raises RaftError: as `Node` and `Node.__aenter__`
         """
         async with AsyncExitStack() as stack:
-            storage = self._storage
+            storage, applying = self._storage, None
             identity = Identity(
                 node_id=self._new_id,
                 cluster_name=self.cluster_name,
@@ -145,6 +146,7 @@ class Member(Generic[Command, Result]):
                     directory.journal, cluster_name=identity.cluster_name, node_id=identity.node_id
                 )
                 stack.push_async_callback(storage.close)
+                applying = stack.enter_context(watch_applying(directory.path))
             self.node_id = identity.node_id
             self.node = Node(
                 self._state,
@@ -153,6 +155,7 @@ class Member(Generic[Command, Result]):
                 transport=self.transport,
                 config=self._config,
                 metrics=self._metrics,
+                applying=applying,
             )
             await stack.enter_async_context(self.node)
             self.client_server.start(self.node, parts_of(self.transport))

@@ -26,6 +26,7 @@ from wraft.node.process.metrics_server import MetricsServer
 from wraft.node.process.request_handler import RequestHandler
 from wraft.node.process.writable import wait_until_writable
 from wraft.node.service.control_socket import ControlServer
+from wraft.node.stuck_entry import skip_advice
 from wraft.transport.common import SupersededBy
 
 REQUEST_GRACE: Final = 2.0
@@ -193,6 +194,7 @@ class Shutdown:
         self._restart: Restart | None = None
         self._is_signalled = False
         self._superseded = False
+        self._stuck_entry = 0
 
     def handle_signals(self) -> None:
         """Let the first SIGTERM or SIGINT request a shutdown, and the second end the process."""
@@ -246,7 +248,11 @@ class Shutdown:
         log_event(event)
 
     def on_status(self, status: Status) -> None:
-        """Request a shutdown if the node has stopped by itself."""
+        """Request a shutdown if the node has stopped by itself. Log a stuck entry."""
+        if status.stuck_entry and status.stuck_entry != self._stuck_entry:
+            fields = {"event": "StuckEntry", "entry": status.stuck_entry}
+            _log.error("%s", skip_advice(status.stuck_entry), extra={"fields": fields})
+        self._stuck_entry = status.stuck_entry
         if status.problem is not None and not self.requested.is_set():
             if self._superseded:
                 self.exit_code = ExitCode.SUPERSEDED

@@ -238,9 +238,7 @@ class StateMachineSafety(Invariant):
 
     After each start a member applies all entries in order and without a gap; a snapshot may replace
     the first ones. It applies only what is committed, and what is durable in its own journal
-    (thesis, section 3.8). Otherwise a crash could undo what it has already reported to a client. It
-    may start again without a restart when a SKIP is committed
-    (``consensus.faults.state_versions``).
+    (thesis, section 3.8). Otherwise a crash could undo what it has already reported to a client.
 
     Entries that stopped members had applied count as well. The invariant holds within a generation.
     A new generation starts with the survivor's journal.
@@ -255,11 +253,8 @@ class StateMachineSafety(Invariant):
         """By generation and index: the snapshot of all entries up to there."""
         self._positions: dict[NodeId, tuple[int, Index]] = {}
         """By member: its generation, and the index of the last entry that it has applied."""
-        self._skipped: dict[NodeId, set[Index]] = {}
-        """By member: the entries that it has skipped since its start."""
 
     def started(self, member: MemberView, durable: Durable) -> None:
-        self._skipped[member.node_id] = set()
         self._positions[member.node_id] = (generation_of(member.term), 0)
         if durable.snapshot is not None:
             self._compare_snapshot(member, durable.snapshot)
@@ -288,7 +283,6 @@ class StateMachineSafety(Invariant):
         known, position = self._positions[node_id]
         if known != generation and position:
             self._check_change_of_generation(member, applied, position)
-        position = self._start(node_id, output, position)
         if output.install is not None:
             if output.install.index <= position:
                 raise self.fail(f"{node_id} goes back from {position} to {output.install.index}")
@@ -313,14 +307,6 @@ class StateMachineSafety(Invariant):
                 f"{member.durable_index}"
             )
         self._positions[node_id] = (generation, position)
-
-    def _start(self, node_id: NodeId, output: Output, position: Index) -> Index:
-        """Return 0 if the member applies its log again, because it must skip another entry."""
-        known = self._skipped[node_id]
-        new = known.union(output.skipped) - known
-        known.update(new)
-        again = output.install is not None or output.apply[0].index <= position
-        return 0 if new and again else position
 
     def _check_change_of_generation(
         self, member: MemberView, applied: Sequence[Entry | None], position: Index

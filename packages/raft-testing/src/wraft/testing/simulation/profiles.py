@@ -591,24 +591,6 @@ _PROFILES: Final = (
         write_every=0.08,
         read_every=0.2,
     ),
-    # Most members run older programs, for which some commands need too much stack.
-    Profile(
-        name="exhausted-members",
-        spare_members=2,
-        update_every=2.0,
-        crash_every=1.5,
-        down_time=0.3,
-        partition_every=3.0,
-        partition_length=0.5,
-        transfer_every=2.0,
-        snapshot_every=0.5,
-        loss=0.01,
-        duplicate=0.03,
-        slow=0.02,
-        reorder=0.05,
-        write_every=0.05,
-        read_every=0.1,
-    ),
 )
 
 PROFILES: Final[dict[str, Profile]] = {profile.name: profile for profile in _PROFILES}

@@ -1,4 +1,6 @@
-"""Detects that too few voters are here to elect a leader, and offers to force a new cluster.
+"""Detects that the voters that are here can elect no leader, and offers to force a new cluster.
+
+They are too few, or none of them can apply an entry, which the new cluster then skips.
 
 The user first reads what may be lost. `shell.member_runner` then forces the new cluster from this
 member's journal.
@@ -55,14 +57,25 @@ class MajorityWatch:
         elif now - self._surveyed >= SURVEY_INTERVAL:
             self._surveyed = now
             self._survey_logs()
-        if not is_majority_lost(status):
+        if not needs_new_cluster(status):
             self._lost_since = None
         elif self._lost_since is None:
             self._lost_since = now
         lost_for = 0.0 if self._lost_since is None else now - self._lost_since
-        is_alone = not (status.connected or status.recovering_members)
+        is_alone = not (status.connected or status.recovering_members or status.stuck_entry)
         self.asks = lost_for >= (ASK_ALONE_AFTER if is_alone else OFFER_AFTER)
         return lost_for >= OFFER_AFTER
+
+
+def needs_new_cluster(status: Status) -> bool:
+    """Whether nothing is saved until other devices come, or the user forces a new cluster."""
+    return is_majority_lost(status) or is_stuck(status)
+
+
+def is_stuck(status: Status) -> bool:
+    """Whether this member has stopped at an entry, and no connected voter can apply the log."""
+    able = ({*status.connected} & {*status.voters}) - {*status.outdated_members}
+    return status.stuck_entry > 0 and _lacks_leader(status) and not able
 
 
 def is_majority_lost(status: Status) -> bool:
@@ -124,13 +137,17 @@ class NewClusterOffer(NamedTuple):
 
 
 def new_cluster_offer(status: Status) -> NewClusterOffer:
-    """The offer while `is_majority_lost`."""
+    """The offer while `needs_new_cluster`."""
     logs = member_logs(status)
     newest = {log.node_id for log in logs if log.newest}
     if status.node_id in newest:
         advice = "No device that is here has a newer copy than this one."
     else:
         advice = f"Device {_names(newest)} has a newer copy: go on there instead."
+    if status.stuck_entry:
+        why = f"This page cannot carry out change number {status.stuck_entry}, so all others wait."
+        wait = "Reload the page first: a newer version may be able to. Otherwise drop the change."
+        return NewClusterOffer(why, wait, tuple(logs), advice)
     return NewClusterOffer(_why(status), _wait(status), tuple(logs), advice)
 
 
@@ -152,6 +169,8 @@ def member_logs(status: Status) -> list[MemberLog]:
 
 def new_cluster_question(status: Status) -> Question:
     """The dialog that tells in numbers what forcing a new cluster means."""
+    if status.stuck_entry:
+        return _skip_question(status)
     others = {*status.voters, *status.outgoing, *status.learners} - {status.node_id}
     lines = ["This device goes on alone with its copy. Others can then join it by the same link."]
     if others:
@@ -170,6 +189,16 @@ def new_cluster_question(status: Status) -> Question:
         confirm="Go on with this copy",
         cancel="Wait for the others",
     )
+
+
+def _skip_question(status: Status) -> Question:
+    lines = (
+        f"Change number {status.stuck_entry} is dropped, with any that were sent with it.",
+        "The other devices join this one again, and send the changes that wait there.",
+        *_losses(status),
+        "Do this on one device only.",
+    )
+    return Question("Go on without this change?", lines, confirm="Drop the change", cancel="Wait")
 
 
 def _why(status: Status) -> str:

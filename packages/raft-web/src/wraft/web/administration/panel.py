@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from wraft.web.administration.lost_majority import (
     MajorityWatch,
-    is_majority_lost,
+    needs_new_cluster,
     new_cluster_offer,
     new_cluster_question,
 )
@@ -135,11 +135,15 @@ class AdministrationPanel:
     def _draw_offer(self, status: Status) -> None:
         """Show the offer to force a new cluster from this member, or hide it."""
         document = self._document
-        document.show_part("lost", shown=self._offers_new_cluster and self._majority.asks)
+        asks, is_stuck = self._offers_new_cluster and self._majority.asks, status.stuck_entry > 0
+        document.show_part("lost", shown=asks and not is_stuck)
+        document.show_part("stuck", shown=asks and is_stuck)
         document.show_part("new-cluster", shown=self._offers_new_cluster)
         if not self._offers_new_cluster:
             return
         offer = new_cluster_offer(status).with_names(self._with_names)
+        title = "If a change blocks all others" if is_stuck else "If the others are gone for good"
+        document.find("field", "new-cluster-title").textContent = title
         document.set_text("new-cluster-why", offer.why)
         document.set_text("new-cluster-wait", offer.wait)
         document.set_text("new-cluster-advice", offer.advice)
@@ -192,7 +196,7 @@ class AdministrationPanel:
 
     def _force_new_cluster(self) -> None:
         status = self._node.status()
-        if is_majority_lost(status):
+        if needs_new_cluster(status):
             self._restart(AfterStop.FORCE_NEW_CLUSTER)
         elif status.problem is not None or status.removed:  # the status line says why
             self._note("This device has stopped: nothing was changed.")

@@ -69,6 +69,11 @@ def outdated_notice(status: Status) -> str:
     """What to do if this window does not understand newer data; "" if it does."""
     if status.state_problem is None:
         return ""
+    if status.stuck_entry:
+        return (
+            "This page cannot carry out one of the changes. What you see is out of date. Reload "
+            "the page: there may be a newer version."
+        )
     return (
         "This is an older version of this page, which does not understand the newest changes. "
         "What you see is out of date. Reload the page. Nothing is lost."

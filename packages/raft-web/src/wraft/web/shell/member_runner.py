@@ -210,8 +210,13 @@ class MemberRunner:
         """Carry out what the user decided, now that the member has stopped."""
         store = self._store
         if after_stop is AfterStop.FORCE_NEW_CLUSTER:
-            member = self._node.node_id
-            await force_new_cluster(store.open(member), member, others_are_gone_for_ever=True)
+            member, stuck = self._node.node_id, self._node.status().stuck_entry
+            await force_new_cluster(
+                store.open(member),
+                member,
+                others_are_gone_for_ever=True,
+                skip=(stuck,) if stuck else (),
+            )
         else:
             await clear_cluster(store.area, store.browser, store.app, store.name)
         if after_stop is AfterStop.START:
@@ -294,9 +299,11 @@ class MemberRunner:
     # --- called by the member and its parts -----------------------------------------------------
 
     def _on_status(self, status: Status) -> None:
-        # Another part of the split cluster was chosen. If this one's data cannot be stored, the
-        # user decides when it is cleared, and can save a file before.
-        is_replaced = status.replaced_by and self._after_stop is None
+        # Another part of the split cluster was chosen, or another device goes on without the entry
+        # at which this one is stuck. If this one's data cannot be stored, the user decides when it
+        # is cleared, and can save a file before.
+        is_given_up = status.replaced_by or (status.removed and status.stuck_entry)
+        is_replaced = is_given_up and self._after_stop is None
         if is_replaced and self._replaced_data.save(self._node.state, self._page.make_state()):
             self._restart(AfterStop.REJOIN)
         self._panel.on_status(status)

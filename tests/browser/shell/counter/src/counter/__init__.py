@@ -13,7 +13,7 @@ from wraft.web.dom import JsElement
 
 
 class Add(msgspec.Struct, tag=True):
-    """Add to the number; 13 fails, on every member alike."""
+    """Add to the number; 13 fails, on every member alike, and 99 recurses for ever."""
 
     amount: int
 
@@ -27,7 +27,7 @@ class Counter(msgspec.Struct):
         if command.amount == 13:
             raise ValueError("13 is not counted")
         self.total += command.amount
-        return self.total
+        return self.apply(command) if command.amount == 99 else self.total
 
 
 class CounterPage:
@@ -45,7 +45,7 @@ class CounterPage:
         self.route = self.add("output", root, "route")
         self.writable = self.add("output", root, "writable")
         self.count = self.add("output", root, "refreshes")
-        for amount in (1, 13):
+        for amount in (1, 13, 99):
             button = self.add("button", root, f"add-{amount}")
             button.textContent = f"add {amount}"
             listener = create_proxy(lambda _event, amount=amount: member.propose(Add(amount)))

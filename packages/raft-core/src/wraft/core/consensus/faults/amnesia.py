@@ -44,8 +44,7 @@ def on_start(raft: RaftState, incarnation: Incarnation) -> None:
     raft.amnesia.recovered_alone = incarnation.recovering and is_alone
     raft.recovering = incarnation.recovering and not (is_alone or is_new)
     raft.pending_writes.configuration_index = raft.configuration_index
-    raft.skips.exhausted_before = incarnation.exhausted_at
-    raft.pending_writes.hard_state = incarnation.recovering or incarnation.exhausted_at > 0
+    raft.pending_writes.hard_state = incarnation.recovering
 
 
 def own_incarnation(raft: RaftState) -> Incarnation:
@@ -64,7 +63,6 @@ def own_incarnation(raft: RaftState) -> Incarnation:
         raft.amnesia.start,
         nonces=raft.amnesia.nonces,
         cloned=raft.amnesia.cloned,
-        exhausted_at=raft.skips.exhausted_at,
     )
 
 
@@ -92,7 +90,6 @@ def on_recovered(raft: RaftState, leader: NodeId, message: Recovered) -> None:
         if raft.amnesia.cloned and raft.voted_for is None:
             raft.voted_for = leader
         raft.recovering = raft.amnesia.cloned = False
-        raft.skips.known_index = raft.log.last_index
         raft.pending_writes.hard_state = True
 
 

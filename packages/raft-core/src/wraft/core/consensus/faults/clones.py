@@ -43,8 +43,6 @@ def on_clone_detected(raft: RaftState, *, known_epoch: int = -1) -> None:
     raft.sends.clear()  # These messages ignore what is lost.
     amnesia.cloned = amnesia.clone_detected = raft.recovering = True
     amnesia.recovered_alone = False
-    # The original may have applied that entry.
-    raft.skips.exhausted_at = raft.skips.exhausted_before = 0
     # The epoch must be higher than the original's, or its messages would be ignored. And it must
     # differ from that of another clone, or a leader would count entries that only that one has.
     random = int(amnesia.nonces[-1][:_NONCE_DIGITS], 16) if amnesia.nonces else 0

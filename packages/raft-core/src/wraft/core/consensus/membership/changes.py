@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from wraft.core.consensus import transfer
 from wraft.core.consensus.configuration import MAX_CHOSEN, Configuration, encode_configuration
-from wraft.core.consensus.faults import amnesia, state_versions
+from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.faults.state_versions import common_version, why_no_upgrade
 from wraft.core.consensus.leadership import CatchUpRound, Leadership, PendingChange
 from wraft.core.consensus.membership.automatic import next_configuration
@@ -181,11 +181,7 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
         if leadership.change is not None:
             return
     if transfer.should_hand_over(raft):
-        exhausted = state_versions.exhausted_voters(raft)
-        if exhausted:
-            state_versions.advance_skip(raft, leadership, exhausted)
-        else:
-            transfer.hand_over(raft, leadership)
+        transfer.hand_over(raft, leadership)
     elif leadership.transfer is None:
         grown = next_configuration(raft, leadership, caught_up(raft, leadership))
         if grown is not None:

@@ -68,7 +68,6 @@ def own_header(raft: RaftState) -> Header:
         configuration.precedence,
         raft.can_apply,
         raft.config.voter_priority,
-        raft.skips.exhausted_at,
     )
 
 

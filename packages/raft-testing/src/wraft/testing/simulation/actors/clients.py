@@ -114,11 +114,8 @@ class Writers(_Callers):
         cluster = self._cluster
         self._end(name, succeeded=isinstance(reply, Outcome))
         if isinstance(reply, Outcome) and reply.status == FAILED:
-            if not reply.data.startswith(b"not applied"):
-                raise AssertionError(f"write {name} failed: {reply.data.decode()}")
-            cluster.record("skipped", name)
-            cluster.check(cluster.history_of(member_name).denied, name)
-        elif isinstance(reply, Outcome):
+            raise AssertionError(f"write {name} failed: {reply.data.decode()}")
+        if isinstance(reply, Outcome):
             cluster.record("acknowledged", name)
             position = cluster.members[member_name].position(reply)
             cluster.check(cluster.history_of(member_name).acknowledged, name, position)

@@ -1,0 +1,135 @@
+"""`wraft skip-entry` gets real servers past an entry, however `apply` fails.
+
+`tests/docs` follows the how-to, whose command loops for ever.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.headless.conftest import only_tcp
+from tests.headless.processes import Cluster, MemberProcess, wait_until
+
+pytestmark = [pytest.mark.slow, only_tcp]
+
+PROGRAM = """
+import os
+from msgspec import Struct
+
+class Words(Struct):
+    words: list[str] = []
+
+    def apply(self, word: COMMAND) -> int:
+        self.words.append(str(word))
+        if word == "recurse":
+            self.apply(word)
+        if word == "die":
+            os._exit(70)
+        return len(self.words)
+"""
+
+
+def program(directory: Path, command_type: str) -> Path:
+    directory.mkdir()
+    (directory / "words.py").write_text(PROGRAM.replace("COMMAND", command_type))
+    return directory
+
+
+@pytest.fixture
+def members(new_cluster: Cluster, tmp_path: Path) -> list[MemberProcess]:
+    """Three voters that have applied "before". The first one leads, and also takes numbers."""
+    old, new = program(tmp_path / "old", "str"), program(tmp_path / "new", "str | int")
+    members = [new_cluster.member(name, state="words:Words") for name in "abc"]
+    for member, directory in zip(members, (new, old, old), strict=True):
+        member.program = directory
+        member.start_without_waiting()
+    members[0].init()
+    for member in members:
+        member.run("wait")
+    members[0].run("transfer", members[0].node_id)
+    members[0].run("propose", '"before"')
+    return members
+
+
+def named_entry(member: MemberProcess) -> str:
+    """Return the entry that the log, `status` and `doctor` say to skip."""
+    wait_until(lambda: bool(member.events("StuckEntry")))
+    status, doctor = member.call("status"), member.call("doctor")
+    texts = (member.log, status.out + status.error, doctor.out)
+    commands = [re.findall(r"`wraft\s+skip-entry\s+(\d+)\s+--data", text)[0] for text in texts]
+    assert (len(set(commands)), doctor.code) == (1, 1)
+    return str(commands[0])
+
+
+def skip_at(member: MemberProcess, entry: str) -> str:
+    """Return the value of `--survivor` for the others."""
+    return str(re.findall(r"--survivor (\S+)", member.run("skip-entry", entry, "--yes"))[0])
+
+
+def finish(members: list[MemberProcess], survivor: MemberProcess, entry: str) -> list[str]:
+    """Skip the entry, start all members, write, and return the words that all of them have."""
+    token = skip_at(survivor, entry)
+    assert "just start it" in survivor.call("skip-entry", entry, "--survivor", token).error
+    for member in members:
+        if member is not survivor:
+            member.run("skip-entry", entry, "--survivor", token)
+        member.program = members[-1].program
+        member.start_without_waiting()
+    for member in members:
+        member.run("wait")
+    members[0].run("propose", '"after"')
+    (state,) = {member.run("state") for member in members}
+    words: list[str] = json.loads(state)["words"]
+    return words
+
+
+def test_a_command_that_only_the_leader_knows_is_skipped_and_later_writes_stay(
+    new_cluster: Cluster, members: list[MemberProcess]
+) -> None:
+    leader, behind, complete = members
+    leader.run("propose", "1")
+    entry = named_entry(behind)
+    behind.kill()
+    leader.run("propose", '"later"')
+    leader.run("snapshot")
+    assert "stop it first" in complete.call("skip-entry", entry, "--yes").error
+    new_cluster.kill()
+    assert "applied in the snapshot" in leader.call("skip-entry", entry, "--yes").error
+    assert "give --yes" in behind.call("skip-entry", entry).error
+
+    refused = complete.call("skip-entry", entry, "--survivor", skip_at(behind, entry))
+    assert (refused.code, "would be LOST" in refused.error) == (1, True)
+    assert finish(members, complete, entry) == ["before", "later", "after"]
+
+
+def test_a_command_that_kills_its_leader_and_then_each_next_one_is_skipped(
+    new_cluster: Cluster, members: list[MemberProcess]
+) -> None:
+    leader = members[0]
+    assert leader.call("propose", '"die"').code != 0
+    wait_until(lambda: len(new_cluster.running) <= 1)
+    new_cluster.kill()
+    for member in members:
+        member.start_without_waiting()
+    wait_until(lambda: len(new_cluster.running) <= 1)
+    new_cluster.kill()
+    died = [member for member in members if "skip-entry" in member.call("status").error]
+    stuck = next(member for member in died if member.events("StuckEntry"))
+    assert finish(members, stuck, named_entry(stuck)) == ["before", "after"]
+
+
+def test_a_command_that_recurses_is_skipped_after_restarts(
+    new_cluster: Cluster, members: list[MemberProcess]
+) -> None:
+    assert members[0].call("propose", '"recurse"').code != 0
+    new_cluster.kill()
+    for member in members:
+        member.start_without_waiting()
+    wait_until(lambda: all("none can apply" in member.call("status").out for member in members))
+    entry = named_entry(members[1])
+    new_cluster.kill()
+    assert finish(members, members[1], entry) == ["before", "after"]
