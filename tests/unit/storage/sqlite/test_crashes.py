@@ -22,12 +22,12 @@ KILLED = {-signal.SIGKILL, -signal.SIGXFSZ}
 class Member:
     """A member that is killed and started again on one file."""
 
-    def __init__(self, path: Path, who: str) -> None:
+    def __init__(self, path: Path, outstanding: int) -> None:
         self.path = path
         self.acknowledged = 0
         self.deaths = 0
         self.process = subprocess.Popen(
-            [sys.executable, VICTIM, path, who],
+            [sys.executable, VICTIM, path, str(outstanding)],
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
             text=True,
@@ -65,9 +65,9 @@ class Member:
         self.acknowledged = last
 
 
-@pytest.fixture(params=["thread", "loop"])
+@pytest.fixture(params=[5, 1])
 def member(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Member]:
-    """A member whose commits are made by the thread, or by the event loop."""
+    """A member whose commits have several records, or one."""
     member = Member(tmp_path / "member.db", request.param)
     try:
         yield member

@@ -5,7 +5,6 @@ import sqlite3
 import threading
 import time
 from collections.abc import Callable, Sequence
-from math import inf
 from pathlib import Path
 
 import pytest
@@ -20,8 +19,8 @@ from tests.unit.storage.sqlite.support import (
     until,
 )
 from wraft.core import StorageError, StorageFull
-from wraft.storage.sqlite import SqliteStorage, database, writer
-from wraft.storage.sqlite.writer import FAST_COMMITS, SMALL_RECORD, Writer
+from wraft.storage.sqlite import SqliteStorage, database
+from wraft.storage.sqlite.writer import Writer
 
 LOOP, THREAD = "loop", "thread"
 
@@ -29,13 +28,6 @@ LOOP, THREAD = "loop", "thread"
 @pytest.fixture
 def path(tmp_path: Path) -> Path:
     return tmp_path / "member.db"
-
-
-@pytest.fixture
-def fast(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Every commit counts as fast, and one of them is enough."""
-    monkeypatch.setattr(writer, "FAST_COMMIT", inf)
-    monkeypatch.setattr(writer, "FAST_COMMITS", 1)
 
 
 def writer_of(storage: SqliteStorage) -> Writer:
@@ -63,79 +55,50 @@ async def append_each(storage: SqliteStorage, count: int) -> None:
         assert await append(storage, b"record") is None
 
 
-@pytest.mark.parametrize("limit, later", [(inf, LOOP), (0.0, THREAD)])
-async def test_the_loop_writes_after_a_number_of_fast_commits(
-    path: Path, monkeypatch: pytest.MonkeyPatch, limit: float, later: str
-) -> None:
-    monkeypatch.setattr(writer, "FAST_COMMIT", limit)
+async def test_the_event_loop_never_waits_for_the_disk(path: Path) -> None:
+    """However fast the earlier commits were: the next one may hang."""
     async with opened(path) as storage:
         found = watch_commits(storage)
-        await append_each(storage, FAST_COMMITS + 2)
-    assert found == [THREAD] * FAST_COMMITS + [later] * 2
-    assert len((await loaded(path)).records) == len(found)
-
-
-@pytest.mark.usefixtures("fast")
-async def test_after_a_slow_commit_the_thread_writes_again(
-    path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    async with opened(path) as storage:
-        await append_each(storage, 1)
-        found = watch_commits(storage)
-        monkeypatch.setattr(writer, "FAST_COMMIT", 0.0)
-        await append_each(storage, 3)
-        monkeypatch.setattr(writer, "FAST_COMMIT", inf)
-        await append_each(storage, 2)
-    assert found == [LOOP, THREAD, THREAD, THREAD, LOOP]
-
-
-@pytest.mark.usefixtures("fast")
-async def test_the_thread_writes_large_records_checkpoints_and_several_records(path: Path) -> None:
-    async with opened(path) as storage:
-        await append_each(storage, 1)
-        found = watch_commits(storage)
-        assert await append(storage, bytes(SMALL_RECORD + 1)) is None
-        assert await append(storage, bytes(SMALL_RECORD)) is None
+        await append_each(storage, 50)
         assert await checkpoint(storage, b"small") is None
-        assert await append(storage, b"one", b"two") is None
-    assert found == [THREAD, LOOP, THREAD, THREAD]
+    assert found == [THREAD] * 51
 
 
-@pytest.mark.usefixtures("fast")
-async def test_the_loop_waits_for_jobs_in_the_thread(path: Path) -> None:
-    order: list[str] = []
+async def test_records_that_arrive_during_a_commit_share_the_next_one(path: Path) -> None:
+    order: list[bytes] = []
     async with opened(path) as storage:
         await append_each(storage, 1)
         found = watch_commits(storage)
         resume = threading.Event()
         connection_of(storage).set_progress_handler(lambda: not resume.wait(10), 1)
-        storage.append(bytes(SMALL_RECORD + 1), lambda _: order.append("first"))
+        storage.append(b"1", lambda _: order.append(b"1"))
         await until(lambda: bool(found))
-        storage.append(b"small", lambda _: order.append("second"))
+        storage.append(b"2", lambda _: order.append(b"2"))
+        await asyncio.sleep(0)
+        storage.append(b"3", lambda _: order.append(b"3"))
         await asyncio.sleep(0)
         assert not order
         resume.set()
-    assert order == ["first", "second"]
-    assert found == [THREAD, THREAD]
-    assert [len(one) for one in (await loaded(path)).records] == [6, SMALL_RECORD + 1, 5]
+    assert order == [b"1", b"2", b"3"]
+    assert len(found) == 2
+    assert (await loaded(path)).records == [b"record", *order]
 
 
-@pytest.mark.usefixtures("fast")
-async def test_an_error_in_the_loop_fails_all_later_writes(path: Path) -> None:
+async def test_an_error_fails_all_later_writes(path: Path) -> None:
     async with opened(path) as storage:
         await append_each(storage, 1)
         found = watch_commits(storage)
         connection = connection_of(storage)
         (pages,) = connection.execute("PRAGMA page_count").fetchone()
         connection.execute(f"PRAGMA max_page_count = {pages}")
-        while (first := await append(storage, bytes(SMALL_RECORD))) is None:
+        while (first := await append(storage, bytes(4096))) is None:
             pass
         connection.execute("PRAGMA max_page_count = 100000")
         count = len(found)
         assert isinstance(first, StorageFull)
         assert await append(storage, b"small") is first
         assert await append(storage, b"two", b"at once") is first
-        assert found == [LOOP] * count, "no later write is attempted"
+        assert len(found) == count, "no later write is attempted"
 
 
 async def test_a_commit_that_succeeds_before_one_that_fails_is_acknowledged(path: Path) -> None:
@@ -171,7 +134,6 @@ def spin(condition: Callable[[], bool]) -> None:
     assert condition()
 
 
-@pytest.mark.usefixtures("fast")
 async def test_the_thread_merges_a_long_log_after_it_has_acknowledged(
     path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -200,5 +162,4 @@ async def test_the_thread_merges_a_long_log_after_it_has_acknowledged(
     assert answers == [None] * 200
     assert len(merges) > 4
     assert all(who == found[count - 1] == THREAD for who, count in merges)
-    assert found.count(LOOP) > 150
     assert (await loaded(path)).records == [b"record"] + [bytes(1000)] * 200

@@ -1,6 +1,6 @@
-"""The member process that `test_crashes.py` kills. Started with a file, and `thread` or `loop`.
+"""The member process that `test_crashes.py` kills. Started with a file and a number.
 
-The second argument says who makes the commits. Each line on standard input, `WHEN COUNT`, starts a
+It keeps that many records outstanding. Each line on standard input, `WHEN COUNT`, starts a
 run of the member in a forked process, and says how it dies:
 
 - `statement`: before SQL statement number COUNT
@@ -20,13 +20,11 @@ import resource
 import signal
 import sys
 from collections.abc import Callable, Sequence
-from math import inf
 
 from wraft.core import Journal
-from wraft.storage.sqlite import SqliteStorage, database, journal, writer
+from wraft.storage.sqlite import SqliteStorage, database, journal
 
 CLUSTER = "0123456789abcdef"
-OUTSTANDING = {"thread": 5, "loop": 1}
 CHECKPOINT_EVERY = 23
 RECORDS = 400
 WRITE_FAILED = 4
@@ -95,7 +93,7 @@ def prepare_death(storage: SqliteStorage, when: str, count: int) -> None:
             resource.setrlimit(resource.RLIMIT_FSIZE, (count, resource.RLIM_INFINITY))
 
 
-async def run(path: str, who: str, when: str, count: int) -> None:
+async def run(path: str, outstanding: int, when: str, count: int) -> None:
     storage = SqliteStorage(path, cluster_name=CLUSTER)
     last = check(await storage.load())
     say("found", last)
@@ -128,7 +126,7 @@ async def run(path: str, who: str, when: str, count: int) -> None:
     while acknowledged == last:  # noqa: ASYNC110 - `done` sets no event
         await asyncio.sleep(0)
     prepare_death(storage, when, count)
-    for _ in range(OUTSTANDING[who]):
+    for _ in range(outstanding):
         put_next()
     await complete.wait()
     if when == "any":
@@ -137,15 +135,14 @@ async def run(path: str, who: str, when: str, count: int) -> None:
 
 
 def main() -> None:
-    path, who = sys.argv[1:]
+    path, outstanding = sys.argv[1:]
     journal.PART = 2000
     database.LONG_LOG = 12 * 4096
-    writer.FAST_COMMIT, writer.FAST_COMMITS = (inf, 1) if who == "loop" else (0.0, 1)
     for line in sys.stdin:
         when, count = line.split()
         child = os.fork()
         if child == 0:
-            asyncio.run(run(path, who, when, int(count)))
+            asyncio.run(run(path, int(outstanding), when, int(count)))
             os._exit(0)
         say("run", child)
         _, status = os.waitpid(child, 0)

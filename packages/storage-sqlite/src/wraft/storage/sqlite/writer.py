@@ -1,17 +1,12 @@
-"""Writes to the database, in a thread or in the event loop, whichever is faster.
+"""Writes to the database in a thread.
 
-A commit waits for the disk, so a thread makes it. Everything that is appended meanwhile goes into
-the next commit: the slower the disk, the larger the commits. The event loop wakes once a commit.
-
-With a fast disk, however, the way into the thread and back takes a third as long as the commit.
-So while commits are fast and the thread is idle, the event loop itself writes single small records.
-The first slow commit ends that for a while. The event loop never writes a checkpoint and never
-merges the write-ahead log.
+A commit waits for the disk, and any commit may take seconds. So the event loop makes none: it must
+send heartbeats meanwhile. Everything that is appended during a commit goes into the next one: the
+slower the disk, the larger the commits. The event loop wakes once a commit.
 """
 
 import asyncio
 import threading
-import time
 from collections import deque
 from collections.abc import Callable
 from contextlib import suppress
@@ -27,15 +22,6 @@ from wraft.storage.sqlite.error_mapping import storage_error
 Done = Callable[[Exception | None], None]
 _T = TypeVar("_T")
 
-FAST_COMMIT = 0.001
-"""The most seconds that a fast commit takes."""
-
-FAST_COMMITS = 32
-"""The event loop writes only after this many fast commits in a row."""
-
-SMALL_RECORD = 4096
-"""The most bytes of a record that the event loop writes."""
-
 
 class Job(Struct, frozen=True, gc=False):
     """A record to append, or a checkpoint that replaces everything before it."""
@@ -48,7 +34,7 @@ class Job(Struct, frozen=True, gc=False):
 class Writer:
     """Writes jobs in the order of `put`, until `stop`.
 
-    The database belongs to the thread, and to the event loop while the thread is idle.
+    The database belongs to the thread.
 
     :param loop: the event loop that calls each `done`
     """
@@ -61,10 +47,6 @@ class Writer:
         self._stopping = False
         self._problem: StorageError | None = None
         """The first error. Every later job fails with it."""
-        self._fast_commits = 0
-        """How many commits in a row were fast."""
-        self._in_thread = 0
-        """How many jobs the thread still has, as far as the event loop knows."""
         self._new: deque[Job] = deque()
         """Jobs that are not started yet."""
         self._queue: SimpleQueue[Job | None] = SimpleQueue()
@@ -80,7 +62,7 @@ class Writer:
         """
         self._new.append(job)
         if len(self._new) == 1:
-            self._loop.call_soon(self._start)
+            self._loop.call_soon(self._hand_over)
 
     @property
     def is_open(self) -> bool:
@@ -103,30 +85,11 @@ class Writer:
 
     # --- in the event loop ---------------------------------------------------------------------
 
-    def _start(self) -> None:
-        if len(self._new) == 1 and self._may_write_here(self._new[0]):
-            job = self._new.popleft()
-            self._finish([job.done], self._write([job]), 0)
-        else:
-            self._hand_over()
-
-    def _may_write_here(self, job: Job) -> bool:
-        return (
-            self._fast_commits >= FAST_COMMITS
-            and not self._in_thread
-            and not job.is_checkpoint
-            and len(job.content) <= SMALL_RECORD
-            and not self._database.is_log_long
-        )
-
     def _hand_over(self) -> None:
         while self._new:
-            self._in_thread += 1
             self._queue.put(self._new.popleft())
 
-    def _finish(self, dones: list[Done], problem: StorageError | None, count: int) -> None:
-        """Call each `done`. `count` jobs have left the thread."""
-        self._in_thread -= count
+    def _finish(self, dones: list[Done], problem: StorageError | None) -> None:
         for done in dones:
             try:
                 done(problem)
@@ -170,17 +133,10 @@ class Writer:
             job = queue.get_nowait()
         if batch:
             problem = self._write(batch)
-            merge = self._database.is_log_long
-            dones = [one.done for one in batch]
-            # One job counts as unfinished during the merge, so that the event loop does not use the
-            # database. No caller waits for the merge.
-            self._call_in_loop(self._finish, dones, problem, len(batch) - merge)
-            if merge:
+            self._call_in_loop(self._finish, [one.done for one in batch], problem)
+            if self._database.is_log_long:
                 self._database.merge_log()
-                self._call_in_loop(self._finish, [], None, 1)
         return job is not None
-
-    # --- in either -----------------------------------------------------------------------------
 
     def _write(self, batch: list[Job]) -> StorageError | None:
         """Write all jobs in one commit. Return the error of this commit or an earlier one."""
@@ -195,10 +151,7 @@ class Writer:
                 records = []
             else:
                 records.append(job.content)
-        started = time.perf_counter()
         self._problem = self._attempt(self._database.write, checkpoint, records)
-        is_fast = time.perf_counter() - started <= FAST_COMMIT
-        self._fast_commits = self._fast_commits + 1 if is_fast else 0
         return self._problem
 
     def _attempt(self, change: Callable[..., None], *arguments: object) -> StorageError | None:
