@@ -11,6 +11,22 @@ REPLICATION_BUGS = (
         ("durable before send",),
     ),
     Bug(
+        "an early reply acknowledges entries that are not durable",
+        "_reply_when_durable",
+        "min(upto, raft.pending_writes.durable_index)",
+        "upto",
+        ("durable before send",),
+        "slow-storage",
+    ),
+    Bug(
+        "an early reply names a term that is not durable",
+        "replies_early",
+        "pending.hard_state or pending.writes_hard_state",
+        "False",
+        ("durable before send",),
+        "slow-storage",
+    ),
+    Bug(
         "a leader counts its own entries before they are durable",
         "advance_commit",
         "raft.pending_writes.durable_index",

@@ -86,10 +86,12 @@ def test_a_leader_with_a_stalled_storage_steps_down() -> None:
     member = leader()
     member.slow = True
     member.step(Proposed(1, b"x"))
-    for _ in range(20):
+    roles = []
+    for _ in range(round(member.raft.config.storage_timeout / HEARTBEAT) + 2):
         member.accept("b", 4)
         member.step(after=HEARTBEAT)
-    assert member.raft.role is not Role.LEADER
+        roles.append(member.raft.role)
+    assert (roles[-5], roles[-1]) == (Role.LEADER, Role.FOLLOWER)
     alone = Member(configuration=Configuration.of("a"))
     alone.step()
     alone.slow = True
@@ -101,7 +103,7 @@ def test_a_leader_stays_while_it_stores_a_checkpoint() -> None:
     member = leader()
     member.slow = True
     member.step(SnapshotTaken(4, bytes(100)))
-    for _ in range(20):
+    for _ in range(round(2 * member.raft.config.storage_timeout / HEARTBEAT)):
         member.accept("b")
         member.step(after=HEARTBEAT)
     assert member.raft.role is Role.LEADER

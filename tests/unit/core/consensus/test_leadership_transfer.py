@@ -139,7 +139,7 @@ def test_a_leader_continues_if_the_successor_is_not_elected_in_time() -> None:
         if not out.replies:
             member.accept("b")
             out = member.step(after=HEARTBEAT)
-    reason = "c did not become leader: it was not elected within 1 s"
+    reason = "c did not become leader: it was not elected in time"
     assert reply(out) == OperationReply("me.1", 1, REFUSED, reason)
     assert member.raft.role is Role.LEADER
     assert member.step(Proposed(2, b"y")).write is not None

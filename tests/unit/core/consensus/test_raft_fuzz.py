@@ -160,6 +160,7 @@ class CheckedMember:
             self.lead()
 
     def lead(self) -> None:
+        self.persist()
         self.now += 2.0
         self.step()
         self.step(Received("b", VoteReply(self.raft.term + 1, granted=True, pre=True)))

@@ -104,6 +104,26 @@ FIVE = ("a", "b", "c", "d", "e")
             "Three members decide; this one follows.",
         ),
         (
+            {"node_id": "d", "learners": ("d",), "connected": ("a", "b"), "fault_tolerance": 0},
+            Level.FRAGILE,
+            "Three members decide; this one follows. If one more fails, writes wait.",
+        ),
+        (
+            {"lagging_members": ("c",), "fault_tolerance": 0},
+            Level.FRAGILE,
+            "3 of 3 members here, but c does not keep up: if one more fails, writes wait.",
+        ),
+        (
+            {"lagging_members": ("b", "c"), "fault_tolerance": 0},
+            Level.HALTED,
+            "3 of 3 members here, but b, c do not keep up: writes wait.",
+        ),
+        (
+            {"voters": FIVE, "connected": FIVE[1:], "lagging_members": ("c",)},
+            Level.SAFE,
+            "5 of 5 members here, but c does not keep up: one more may fail.",
+        ),
+        (
             {"node_id": "d", "learners": ("d",), "connected": (), "leader": None},
             Level.HALTED,
             "No leader: writes wait.",

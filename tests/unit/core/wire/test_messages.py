@@ -45,7 +45,7 @@ FORMS: list[tuple[AnyMessage, object]] = [
     (VoteReply(3, False, True, True), [2, 3, False, True, True]),
     (
         AppendEntries(3, 6, 2, 5, (Entry(7, 3, NOOP, b""), Entry(8, 3, 1, b"x"))),
-        [3, 3, 6, 2, 5, [[7, 3, 0, b""], [8, 3, 1, b"x"]], 0, False],
+        [3, 3, 6, 2, 5, [[7, 3, 0, b""], [8, 3, 1, b"x"]], 0, False, []],
     ),
     (AppendReply(3, accepted=True, match_index=8), [4, 3, True, 8, 0, 0, 0, 0, False, False]),
     (AppendReply(3, False, 8, 5, 2, 9, 4, True), [4, 3, False, 8, 5, 2, 9, 4, True, False]),

@@ -35,6 +35,11 @@ ALONE = {"voters": ("a",), "connected": (), "fault_tolerance": 0}
             "fragile",
             "Saved on 2 of 3 devices. If one closes, new changes wait for it.",
         ),
+        (
+            {"lagging_members": ("c",), "fault_tolerance": 0},
+            "fragile",
+            "Saved on 2 of 3 devices. If one closes, new changes wait for it.",
+        ),
         (  # Only its leader can be reached from here, and the leader reaches the others.
             {"node_id": "d", "learners": ("d",), "connected": ("a",), "leader": "a"},
             "fragile",

@@ -46,6 +46,10 @@ class Config(Struct, frozen=True, kw_only=True):
     a few heartbeat intervals if its connection to the leader ends. Also how long a leader waits for
     a majority before it steps down (thesis, 6.2)."""
     election_timeout_max: float = 1.5
+    storage_timeout: float = 6.0
+    """A storage that completes no write for so long counts as failed until it does: a leader steps
+    down, and a follower stops answering heartbeats. A faster one only slows writes down. Also how
+    far a voter may be behind and still count for the fault tolerance (``consensus.lagging``)."""
     idle_after: float = 5.0
     """A leader sends fewer heartbeats when nothing has happened for so long
     (``consensus.idle_heartbeats``). If it fails then, and its connections stay open, it is replaced

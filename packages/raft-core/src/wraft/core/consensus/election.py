@@ -1,4 +1,9 @@
-"""Elections: pre-vote, vote and count (paper, section 5.2; thesis, 9.6)."""
+"""Elections: pre-vote, vote and count (paper, section 5.2; thesis, 9.6).
+
+A vote counts only once it is durable, and that may take longer than an election timeout. So a
+member whose term or vote is not durable neither starts the next election nor grants a pre-vote for
+it, and a candidate that has timed out still counts late votes.
+"""
 
 from math import inf
 
@@ -60,10 +65,10 @@ def on_disconnected(raft: RaftState, lost: frozenset[NodeId]) -> None:
 def campaign(raft: RaftState) -> None:
     """Ask for pre-votes: whether the others would vote for this member in the next term.
 
-    So a member that was disconnected does not disturb the others when it returns. A candidate whose
-    own vote is not durable yet waits: a new term would need another write after that one.
+    So a member that was disconnected does not disturb the others when it returns. A member whose
+    term or vote is not durable yet waits: a new term would need another write after that one.
     """
-    if raft.candidacy is not None and raft.node_id not in raft.candidacy.votes:
+    if raft.pending_writes.writes_hard_state:
         raft.reset_election_timer()
         return
     candidacy = raft.become_pre_candidate()
@@ -91,6 +96,9 @@ def _request_votes(raft: RaftState, *, pre: bool, transfer: bool = False) -> Non
 
 def on_vote_reply(raft: RaftState, sender: NodeId, message: VoteReply) -> None:
     """Count a reply, if it belongs to the current election."""
+    undecided = None if raft.candidacy is None else raft.candidacy.undecided
+    if undecided is not None and message.granted and not message.pre:
+        raft.become_candidate_again(undecided)
     wanted = Role.PRE_CANDIDATE if message.pre else Role.CANDIDATE
     if raft.candidacy is None or raft.role is not wanted:
         return
@@ -137,7 +145,7 @@ def on_request_vote(raft: RaftState, sender: NodeId, message: RequestVote) -> No
         return
     newer = raft.log.is_up_to_date(message.last_log_index, message.last_log_term)
     if message.pre:
-        granted = newer and message.term > raft.term
+        granted = newer and message.term > raft.term and not raft.pending_writes.writes_hard_state
         term = message.term if granted else raft.term
     else:
         free = raft.voted_for == sender or (

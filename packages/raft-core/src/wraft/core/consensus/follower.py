@@ -40,6 +40,7 @@ def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -
     if raft.role is LEADER or not _is_valid(message):
         return  # A term has one leader, and it sends valid entries: the sender is faulty.
     raft.idle = message.idle
+    raft.lagging = message.lagging
     follow_leader(raft, sender)
     log = raft.log
     last = prev + len(entries)
@@ -107,7 +108,7 @@ def refuse(raft: RaftState, sender: NodeId, message: AppendEntries, *, read_roun
     reply = AppendReply(
         raft.term, False, prev, hint, known, read_round, *amnesia.reply_fields(raft)
     )
-    raft.send((sender,), reply, durable=True)
+    raft.send((sender,), reply, durable=not raft.replies_early())
 
 
 # --- proposals ----------------------------------------------------------------------------------

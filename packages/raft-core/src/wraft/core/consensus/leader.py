@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from operator import attrgetter
 from typing import Final
 
-from wraft.core.consensus import idle_heartbeats, reads, replication, transfer
+from wraft.core.consensus import idle_heartbeats, lagging, reads, replication, transfer
 from wraft.core.consensus.effects import Applied, Proposed
 from wraft.core.consensus.faults.state_versions import refuse_too_new
 from wraft.core.consensus.leadership import Leadership
@@ -45,6 +45,7 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
             raft.become_follower(raft.term, None)
             return
         idle_heartbeats.schedule_heartbeat(raft, leadership)
+        lagging.on_heartbeat(raft, leadership)
         reads.on_heartbeat(raft, leadership)
         leadership.reconsider = True
         for progress in leadership.progress.values():
@@ -74,12 +75,11 @@ def _hears_quorum(raft: RaftState, leadership: Leadership) -> bool:
 
 
 def _is_blocked(raft: RaftState) -> bool:
-    """Whether the storage has stalled, and another member could lead instead.
+    """Whether the storage hangs, and another member could lead instead.
 
     Such a leader would still send heartbeats, but apply nothing and soon refuse all proposals.
     """
-    stalled = raft.pending_writes.is_stalled(raft.now, raft.config.election_timeout)
-    return stalled and raft.configuration.all_voters != {raft.node_id}
+    return raft.storage_hangs() and raft.configuration.all_voters != {raft.node_id}
 
 
 # --- proposals ----------------------------------------------------------------------------------

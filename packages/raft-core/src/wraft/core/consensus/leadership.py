@@ -22,6 +22,8 @@ class Leadership(Struct, kw_only=True):
     """How much of the log each other member has."""
     fast_quorum: "FastQuorum | None"
     """None unless the leader is thrifty."""
+    commits: deque[tuple[float, Index]] = field(default_factory=deque)
+    """The time and the commit index of the latest heartbeats (``lagging``)."""
 
     # Proposals.
     pending: dict[Index, tuple[NodeId, RequestId]] = {}

@@ -2,6 +2,8 @@
 
 from math import inf
 
+from msgspec.structs import replace
+
 from wraft.core.consensus import election, reads
 from wraft.core.consensus.effects import Checkpoint, Output, Resolved, Send, Write
 from wraft.core.consensus.faults import amnesia
@@ -63,7 +65,9 @@ def take_output(raft: RaftState) -> Output:
 def _reply_when_durable(raft: RaftState, upto: Index) -> None:
     """Send one reply for all messages of the leader in this step.
 
-    It waits for the disk: ``take_output`` names the newest write in ``Send.after``.
+    It waits for the disk: ``take_output`` names the newest write in ``Send.after``. If the disk is
+    slow, another reply leaves at once, so that the leader hears this member. That one acknowledges
+    only what is durable already.
     """
     if raft.role is FOLLOWER and raft.leader is not None:
         reply = AppendReply(
@@ -75,6 +79,9 @@ def _reply_when_durable(raft: RaftState, upto: Index) -> None:
             raft.accepted_round,
             *amnesia.reply_fields(raft),
         )
+        if raft.replies_early():
+            stored = min(upto, raft.pending_writes.durable_index)
+            raft.send((raft.leader,), replace(reply, match_index=stored))
         raft.send((raft.leader,), reply, durable=True)
     raft.accepted_upto = None
     raft.accepted_round = 0

@@ -9,7 +9,7 @@ from typing import Final
 
 from wraft.core.types import Index, WriteId
 
-CHECKPOINT_FACTOR: Final = 10
+CHECKPOINT_FACTOR: Final = 3
 """A storage may take this many times longer for a checkpoint than for another write."""
 
 
@@ -22,6 +22,7 @@ class PendingWrites:
     """
 
     __slots__ = (
+        "_hard_state_write",
         "_last_progress",
         "_newest_checkpoint",
         "_under_way",
@@ -32,6 +33,7 @@ class PendingWrites:
         "first_unwritten",
         "hard_state",
         "last_write",
+        "latency",
         "replaces_all",
         "save_deadline",
         "truncated_from",
@@ -42,7 +44,9 @@ class PendingWrites:
         """The last entry that a crash cannot remove from the log."""
         self.last_write: WriteId = 0
         self.durable_write: WriteId = 0
-        # The changes since that write.
+        self.latency = 0.0
+        """How many seconds that write took."""
+        # The changes since the last write.
         self.hard_state = False
         """The term, the vote or the incarnation changed."""
         self.first_unwritten: Index = last_index + 1
@@ -56,8 +60,9 @@ class PendingWrites:
         self.commit_index = commit_index
         self.save_deadline = inf
         """When a new commit index needs a write of its own; ``inf`` if there is none."""
-        self._under_way: deque[tuple[WriteId, Index]] = deque()
-        """Each write that is not durable, with the log's last index then."""
+        self._under_way: deque[tuple[WriteId, Index, float]] = deque()
+        """Each write that is not durable, with the log's last index and the time at its start."""
+        self._hard_state_write: WriteId = 0
         self._newest_checkpoint: WriteId = 0
         self._last_progress = now
 
@@ -65,6 +70,11 @@ class PendingWrites:
     def next_write(self) -> WriteId:
         """The id of the write that will contain the changes of this step."""
         return self.last_write + 1
+
+    @property
+    def writes_hard_state(self) -> bool:
+        """Whether a write with a new term, vote or incarnation is under way."""
+        return self._hard_state_write > self.durable_write
 
     def save_commit_index(self, commit_index: Index, deadline: float) -> None:
         """Write the commit index no later than ``deadline``, unless the last write has it."""
@@ -77,14 +87,14 @@ class PendingWrites:
             self.first_unwritten = index
             self.truncated_from = min(self.truncated_from or index, index)
         self.durable_index = min(self.durable_index, index - 1)
-        self._under_way = deque((write, min(last, index - 1)) for write, last in self._under_way)
+        self._under_way = deque((w, min(last, index - 1), at) for w, last, at in self._under_way)
 
     def install(self) -> None:
         """A leader's snapshot replaced the log. Nothing of it is durable."""
         self.replaces_all = True
         self.truncated_from = 0
         self.durable_index = 0
-        self._under_way = deque((write, 0) for write, _ in self._under_way)
+        self._under_way = deque((write, 0, at) for write, _, at in self._under_way)
 
     def start_write(
         self, last_index: Index, commit_index: Index, configuration_index: Index, now: float
@@ -93,12 +103,14 @@ class PendingWrites:
         self.last_write += 1
         if self.replaces_all:
             self._newest_checkpoint = self.last_write
+        if self.hard_state:
+            self._hard_state_write = self.last_write
         self.commit_index = commit_index
         self.configuration_index = configuration_index
         self.save_deadline = inf
         if not self._under_way:
             self._last_progress = now
-        self._under_way.append((self.last_write, last_index))
+        self._under_way.append((self.last_write, last_index, now))
         self.first_unwritten = last_index + 1
         self.truncated_from = 0
         self.hard_state = self.replaces_all = False
@@ -109,7 +121,12 @@ class PendingWrites:
         self.durable_write = write_id
         writes = self._under_way
         while writes and writes[0][0] <= write_id:
-            self.durable_index = writes.popleft()[1]
+            _, self.durable_index, started = writes.popleft()
+            self.latency = now - started
+
+    def waiting_time(self, now: float) -> float:
+        """Return for how many seconds the oldest write has been under way; 0 without one."""
+        return now - self._under_way[0][2] if self._under_way else 0.0
 
     def is_stalled(self, now: float, timeout: float) -> bool:
         """Whether writes are under way and none has become durable for ``timeout`` seconds.

@@ -140,7 +140,7 @@ class Raft(RaftState):
         if self.commit_index > self.applied_index or self.role is Role.CANDIDATE:
             return True
         if self.leadership is None:
-            return False
+            return self.pending_writes.writes_hard_state
         # One of several voters is no quorum, so a peer must have an entry that is not committed.
         commit_index = self.commit_index
         for progress in self.leadership.progress.values():
@@ -244,7 +244,11 @@ _WITHOUT_TERM: Final = frozenset(get_args(WithoutTerm))
 
 
 def _on_persisted(raft: Raft, item: Persisted) -> None:
-    raft.pending_writes.finish(item.write_id, raft.now)
+    pending = raft.pending_writes
+    wrote_hard_state = pending.writes_hard_state
+    pending.finish(item.write_id, raft.now)
+    if wrote_hard_state and pending.latency >= raft.config.heartbeat_interval:
+        raft.reset_election_timer()  # The vote leaves only now: give the election its time.
     leadership, candidacy = raft.leadership, raft.candidacy
     if leadership is not None:
         if raft.awaits_write():

@@ -245,7 +245,14 @@ def _send_entries(
     waits = raft.uncommitted_configuration < inf and amnesia.was_alone(raft)
     commit = raft.commit_index
     message = AppendEntries(
-        raft.term, prev, prev_term, commit, tuple(entries), leadership.read_round, raft.idle
+        raft.term,
+        prev,
+        prev_term,
+        commit,
+        tuple(entries),
+        leadership.read_round,
+        raft.idle,
+        raft.lagging,
     )
     raft.send(tuple(peers), message, durable=waits)
     known = min(commit, prev + len(entries))

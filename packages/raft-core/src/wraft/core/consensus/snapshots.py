@@ -208,4 +208,4 @@ def _reply(raft: RaftState, sender: NodeId, message: InstallSnapshot, offset: in
     reply = SnapshotReply(
         raft.term, message.digest, offset, probe, message.read_round, *amnesia.reply_fields(raft)
     )
-    raft.send((sender,), reply, durable=True)
+    raft.send((sender,), reply, durable=not raft.replies_early())

@@ -88,6 +88,8 @@ class RaftState:
         self.headers: dict[NodeId, Header] = {}
         """What peers say about themselves (``membership.other_clusters``). Each change makes a new
         dict, so that ``observability`` sees it at once."""
+        self.lagging: tuple[NodeId, ...] = ()
+        """The voters that do not keep up, as the latest leader has said (``lagging``)."""
 
         # Rare faults (``faults``).
         self.recovering = False
@@ -181,9 +183,12 @@ class RaftState:
 
     def become_pre_candidate(self) -> "Candidacy":
         """Ask for pre-votes next (thesis, 9.6). The term does not change."""
+        earlier = self.candidacy
+        if earlier is not None and self.role is Role.PRE_CANDIDATE:
+            earlier = earlier.undecided
         self.role = Role.PRE_CANDIDATE
         self.leader = None
-        self.candidacy = Candidacy({self.node_id: True})
+        self.candidacy = Candidacy({self.node_id: True}, undecided=earlier)
         self.reset_election_timer()
         return self.candidacy
 
@@ -194,6 +199,12 @@ class RaftState:
         self.term += 1
         self.vote_for(self.node_id)
         self.candidacy = Candidacy({}, self.pending_writes.next_write)
+
+    def become_candidate_again(self, undecided: "Candidacy") -> None:
+        """Return from the pre-vote to the election of the current term."""
+        self.role = Role.CANDIDATE
+        self.candidacy = undecided
+        self.reset_election_timer()
 
     def become_leader(self) -> Leadership:
         """Lead. The caller must call ``leader.start_term`` next.
@@ -258,6 +269,10 @@ class RaftState:
     def durable_index(self) -> Index:
         """The last entry that a crash cannot remove from this member's log."""
         return self.pending_writes.durable_index
+
+    def storage_hangs(self) -> bool:
+        """Whether the storage has completed no write for ``Config.storage_timeout``."""
+        return self.pending_writes.is_stalled(self.now, self.config.storage_timeout)
 
     def unapplied_bytes(self) -> int:
         """Count the bytes of all entries that are not applied, for the limit of a leader."""
@@ -345,6 +360,19 @@ class RaftState:
         """
         self.sends.append((to, message, durable))
 
+    def replies_early(self) -> bool:
+        """Whether to reply to the leader without waiting for the writes under way.
+
+        A fast storage needs no such replies. One that hangs must look like a failed member. And no
+        reply may name a term or a memory epoch that a crash could take back.
+        """
+        pending = self.pending_writes
+        return (
+            pending.waiting_time(self.now) >= self.config.heartbeat_interval / 2
+            and not (pending.hard_state or pending.writes_hard_state)
+            and not self.storage_hangs()
+        )
+
     def answer(self, origin: NodeId, answers: Sequence[Answer]) -> None:
         """Answer proposals of the member ``origin``; "" is this member."""
         if origin:
@@ -370,6 +398,8 @@ class Candidacy(Struct):
     """Whether each voter that has replied has granted its vote."""
     vote_write: WriteId = 0
     """The write that makes a candidate's own vote durable."""
+    undecided: "Candidacy | None" = None
+    """A pre-candidate's election in the current term, for which votes may still arrive."""
 
 
 class Amnesia(Struct):

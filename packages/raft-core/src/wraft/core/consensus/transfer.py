@@ -2,8 +2,8 @@
 
 The leader refuses new proposals, sends its successor the rest of the log, and then tells it to
 start an election at once. Voters vote for the successor although they hear the leader. If it has
-not won after an election timeout, the leader continues. Messages can get lost or arrive late
-without harm, because the successor needs votes like any other candidate.
+not won after an election timeout and the time for its writes, the leader continues. Messages can
+get lost or arrive late without harm, because the successor needs votes like any other candidate.
 """
 
 from wraft.core.consensus.faults import state_versions
@@ -79,7 +79,9 @@ def _start(
     origin: NodeId,
     request: TransferRequest | None,
 ) -> None:
-    deadline = raft.now + raft.config.election_timeout
+    # The successor stores the last entries and then its vote. Each may wait for an earlier write.
+    writes = min(4 * raft.pending_writes.latency, raft.config.storage_timeout)
+    deadline = raft.now + raft.config.election_timeout + writes
     leadership.transfer = LeadershipTransfer(target, deadline, origin, request)
 
 
@@ -93,12 +95,7 @@ def advance(
     elif not state_versions.may_lead(raft, transfer.target):
         _give_up(raft, leadership, transfer, "it cannot apply the log")
     elif raft.now >= transfer.deadline:
-        _give_up(
-            raft,
-            leadership,
-            transfer,
-            f"it was not elected within {raft.config.election_timeout:g} s",
-        )
+        _give_up(raft, leadership, transfer, "it was not elected in time")
     elif transfer.target in raft.amnesia.recovering_members:
         return  # It would not campaign. It recovers as soon as it has the log.
     elif progress.match_index == raft.log.last_index and (heartbeat or not transfer.sent):

@@ -10,6 +10,7 @@ from msgspec import Struct
 
 from wraft.core.consensus.faults.amnesia import known_recovering
 from wraft.core.consensus.faults.state_versions import outdated_members
+from wraft.core.consensus.lagging import lagging_members
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.peer_headers import OtherCluster
@@ -91,6 +92,12 @@ class StorageSlow(Struct, frozen=True):
     seconds: float
 
 
+class LaggingChanged(Struct, frozen=True):
+    """These members do not keep up now (``Status.lagging_members``); perhaps none."""
+
+    members: tuple[NodeId, ...]
+
+
 class MemberRecovering(Struct, frozen=True):
     """``member`` may have lost what it acknowledged. It does not vote until it has recovered."""
 
@@ -136,6 +143,7 @@ Event: TypeAlias = (
     | NameShared
     | OtherClusterFound
     | StorageSlow
+    | LaggingChanged
     | MemberRecovering
     | MemberRecovered
     | StateVersionRaised
@@ -153,6 +161,7 @@ class Changes:
     def __init__(self, driver: Driver) -> None:
         self.driver = driver
         self._was_slow = False
+        self._lagging: frozenset[NodeId] = frozenset()
         self._other_clusters: dict[NodeId, OtherCluster] = {}
         self._outdated: frozenset[NodeId] = frozenset()
         self._version = driver.raft.configuration.state_version
@@ -196,6 +205,7 @@ class Changes:
             ]
             self._other_clusters = dict(other_clusters)
         events += self._find_slow_storage(raft)
+        events += self._find_lagging(raft)
         if raft.recovering or raft.amnesia.recovering_members or self._recovering:
             events += self._find_recovering(raft)
         events += self._find_versions(raft)
@@ -209,6 +219,10 @@ class Changes:
         timeout = raft.config.election_timeout
         was_slow, self._was_slow = self._was_slow, raft.pending_writes.is_stalled(raft.now, timeout)
         return [StorageSlow(timeout)] if self._was_slow and not was_slow else []
+
+    def _find_lagging(self, raft: Raft) -> list[Event]:
+        before, self._lagging = self._lagging, lagging_members(raft)
+        return [] if self._lagging == before else [LaggingChanged(tuple(sorted(self._lagging)))]
 
     def _find_recovering(self, raft: Raft) -> list[Event]:
         before, self._recovering = self._recovering, known_recovering(raft)

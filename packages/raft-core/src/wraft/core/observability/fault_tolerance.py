@@ -43,13 +43,12 @@ def describe_fault_tolerance(status: Status) -> FaultTolerance:
         return _of_a_recovering_member(status)
     if voters == 0:
         return FaultTolerance(Level.FRAGILE, "Not in a cluster yet: waiting for a leader.")
+    if status.lagging_members and status.leader is not None:
+        return _with_lagging_members(status)
     if voters < status.target_size:
         return FaultTolerance(Level.FRAGILE, _of_a_growing_cluster(status))
     if status.node_id not in status.voters:
-        if status.leader is None:
-            return FaultTolerance(Level.HALTED, "No leader: writes wait.")
-        decide = "one member decides" if voters == 1 else f"{_count(voters)} members decide"
-        return FaultTolerance(Level.SAFE, f"{decide.capitalize()}; this one follows.")
+        return _of_a_learner(status)
     return _of_a_voter(status)
 
 
@@ -68,6 +67,30 @@ def _of_a_recovering_member(status: Status) -> FaultTolerance:
         sentence = f"This member {_LOSS} the leader brings it up to date."
         return FaultTolerance(Level.FRAGILE, sentence)
     return FaultTolerance(Level.HALTED, f"This member {_LOSS} it waits for a leader. {_CHOOSE}")
+
+
+def _with_lagging_members(status: Status) -> FaultTolerance:
+    voters, lagging = len(status.voters), status.lagging_members
+    present = set(status.voters) & {status.node_id, *status.connected}
+    verb = "does" if len(lagging) == 1 else "do"
+    here = f"{len(present)} of {voters} members here, but {', '.join(lagging)} {verb} not keep up"
+    if status.fault_tolerance > 0:
+        more = f"{_count(status.fault_tolerance)} more may fail"
+        return FaultTolerance(Level.SAFE, f"{here}: {more}.")
+    if 2 * len(present.difference(lagging)) > voters:
+        return FaultTolerance(Level.FRAGILE, f"{here}: if one more fails, writes wait.")
+    return FaultTolerance(Level.HALTED, f"{here}: writes wait.")
+
+
+def _of_a_learner(status: Status) -> FaultTolerance:
+    if status.leader is None:
+        return FaultTolerance(Level.HALTED, "No leader: writes wait.")
+    voters = len(status.voters)
+    decide = "one member decides" if voters == 1 else f"{_count(voters)} members decide"
+    follows = f"{decide.capitalize()}; this one follows."
+    if status.fault_tolerance > 0:
+        return FaultTolerance(Level.SAFE, follows)
+    return FaultTolerance(Level.FRAGILE, f"{follows} If one more fails, writes wait.")
 
 
 def _of_a_voter(status: Status) -> FaultTolerance:

@@ -6,6 +6,7 @@ from typing import Generic, ParamSpec, TypeVar
 
 from wraft.core.checks import check_type
 from wraft.core.consensus.faults.state_versions import outdated_members
+from wraft.core.consensus.lagging import lagging_members
 from wraft.core.driver.driver import Driver
 from wraft.core.observability.events import Changes, Event
 from wraft.core.observability.status import Status, status_of_member
@@ -105,7 +106,9 @@ class Notifications(Generic[Command, Result]):
             self._machine.problem,
             driver.problem,
             dropped.count,
+            raft.lagging,
             raft.pending_writes.is_stalled(raft.now, raft.config.election_timeout),
+            raft.storage_hangs(),
         )
         if look_always or causes != self._causes:
             self._causes = causes
@@ -131,6 +134,7 @@ class Notifications(Generic[Command, Result]):
             tuple(driver.peer_headers.other_clusters),
             driver.state_problem,
             outdated_members(raft),
+            lagging_members(raft),
             (raft.recovering, len(raft.amnesia.recovering_members)),
         )
         if status != self._last_status:

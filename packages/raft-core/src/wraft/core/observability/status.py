@@ -5,6 +5,7 @@ from msgspec.structs import replace
 
 from wraft.core.consensus.faults.amnesia import known_recovering
 from wraft.core.consensus.faults.state_versions import members_versions, outdated_members
+from wraft.core.consensus.lagging import lagging_members
 from wraft.core.consensus.membership.bootstrap import peers_in_cluster
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.quorum import fault_tolerance
@@ -64,7 +65,8 @@ class Status(Struct, frozen=True, kw_only=True):
     connected: tuple[NodeId, ...]
     """The peers that this member is connected to."""
     fault_tolerance: int
-    """How many of the connected voters may fail without stopping the cluster."""
+    """How many voters may fail without stopping the cluster. Only those count that are connected,
+    keep up and do not recover."""
     problem: str | None
     """Why this member has stopped; None while it runs."""
     progress: dict[NodeId, PeerStatus]
@@ -92,6 +94,9 @@ class Status(Struct, frozen=True, kw_only=True):
     """All recovering members that this one knows of. If the others have no majority and there is no
     leader, no leader can be elected: either more members return, or an operator recovers the
     cluster from a survivor (``journal.forcing``)."""
+    lagging_members: tuple[NodeId, ...] = ()
+    """Connected voters that do not keep up, mostly because a disk hangs: they are more than
+    ``Config.storage_timeout`` behind. The leader tells all members (``consensus.lagging``)."""
     recovered_alone: bool = False
     """This member was recovering at its start, but continues because it is the only one."""
     log_terms: tuple[tuple[Index, Term], ...] = ()
@@ -148,7 +153,7 @@ def status_of(raft: Raft, problem: str | None) -> Status:
     configuration = raft.configuration
     alive = raft.connected | {raft.node_id} if problem is None else raft.connected
     transfer = None if raft.leadership is None else raft.leadership.transfer
-    recovering_members = known_recovering(raft)
+    recovering_members, lagging = known_recovering(raft), lagging_members(raft)
     return Status(
         node_id=raft.node_id,
         role=_role(raft),
@@ -182,7 +187,8 @@ def status_of(raft: Raft, problem: str | None) -> Status:
         voter_priorities=_voter_priorities(raft),
         transfer=None if transfer is None else transfer.target,
         connected=tuple(sorted(raft.connected)),
-        fault_tolerance=_fault_tolerance(raft, alive - recovering_members),
+        fault_tolerance=_fault_tolerance(raft, alive - recovering_members - lagging),
+        lagging_members=tuple(sorted(lagging)),
         recovering=raft.recovering,
         recovering_members=tuple(sorted(recovering_members)),
         recovered_alone=raft.amnesia.recovered_alone,

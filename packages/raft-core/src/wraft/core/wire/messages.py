@@ -49,7 +49,8 @@ class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
 
     ``read_round`` numbers the latest round of heartbeats that the leader began for reads
     (``consensus.reads``). ``idle``: the next heartbeat comes later than usual
-    (``consensus.idle_heartbeats``).
+    (``consensus.idle_heartbeats``). ``lagging``: the voters that do not keep up
+    (``consensus.lagging``).
     """
 
     term: Term
@@ -59,6 +60,7 @@ class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
     entries: tuple[Entry, ...]
     read_round: int = 0
     idle: bool = False
+    lagging: tuple[NodeId, ...] = ()
 
 
 class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):

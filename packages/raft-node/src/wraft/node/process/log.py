@@ -72,6 +72,7 @@ _LEVELS: Final[dict[type, int]] = {
     events.NameShared: logging.WARNING,
     events.OtherClusterFound: logging.WARNING,
     events.StorageSlow: logging.WARNING,
+    events.LaggingChanged: logging.WARNING,
     events.MemberRecovering: logging.WARNING,
     events.MemberOutdated: logging.ERROR,
     events.ConnectionsChanged: logging.DEBUG,  # the transport's own event has the reason
@@ -136,6 +137,8 @@ def message_of(event: events.Event | TransportEvent) -> str:  # noqa: C901, PLR0
             )
         case events.StorageSlow(seconds):
             return f"a write to the storage takes longer than {seconds:g} s"
+        case events.LaggingChanged(members):
+            return f"members that do not keep up: {', '.join(members) or 'none any more'}"
         case events.MemberRecovering(member):
             return f"{member} may have lost its newest records: it recovers and does not vote"
         case events.MemberRecovered(member):

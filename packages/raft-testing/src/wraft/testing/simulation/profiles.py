@@ -16,6 +16,7 @@ from wraft.core.errors import InvalidConfig
 CONFIG: Final = Config(
     election_timeout=0.3,
     election_timeout_max=0.6,
+    storage_timeout=0.5,
     idle_after=0.2,
     learner_timeout=4.0,
     replacement_timeout=0.8,

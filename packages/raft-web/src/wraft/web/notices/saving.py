@@ -46,7 +46,7 @@ def describe_saving(status: Status) -> Saving:
         return Saving(Level.FRAGILE, "This device is getting the newest changes.")
     if len(voters) == 1:
         return _of_one_voter(status, len(here & {*voters, *status.learners}))
-    present = len(voters & here)
+    present = len((voters & here).difference(status.lagging_members))
     if status.fault_tolerance > 0:
         may_close = f"Any {_count(status.fault_tolerance)} can be closed."
         return Saving(Level.SAFE, f"Saved on {present} devices. {may_close}")

@@ -1,0 +1,37 @@
+"""Which voters do not keep up, and so do not count for the fault tolerance.
+
+A voter *lags* if it lacks an entry that was committed ``Config.storage_timeout`` ago, or if it has
+not replied for longer than that. Only the leader can know this. It names these voters in each
+AppendEntries, so all members report the same. No decision of the algorithm depends on it.
+"""
+
+from wraft.core.consensus.leadership import Leadership
+from wraft.core.consensus.state import RaftState
+from wraft.core.types import NodeId
+
+
+def on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
+    """Find the voters that lag. One that lagged under an earlier leader must first catch up."""
+    config, commits = raft.config, leadership.commits
+    limit = raft.now - config.storage_timeout
+    commits.append((raft.now, raft.commit_index))
+    while len(commits) > 1 and commits[1][0] <= limit:
+        commits.popleft()
+    due = commits[0][1] if commits[0][0] <= limit else 0
+    heard_limit = limit - config.election_timeout - raft.idle_extension()
+    raft.lagging = tuple(
+        voter
+        for voter in sorted(raft.configuration.all_voters)
+        if (progress := leadership.progress.get(voter)) is not None
+        and (
+            progress.match_index < due
+            or progress.last_heard < heard_limit
+            or (voter in raft.lagging and progress.match_index < leadership.term_start)
+        )
+    )
+
+
+def lagging_members(raft: RaftState) -> frozenset[NodeId]:
+    """Return the connected voters that lag. This member also knows if its own storage hangs."""
+    lagging = (raft.connected | {raft.node_id}).intersection(raft.lagging)
+    return lagging | {raft.node_id} if raft.storage_hangs() else lagging
