@@ -25,13 +25,19 @@ services:
       wraft introducer --host 0.0.0.0 --port 8765 --trusted-proxy 10.0.0.0/8
       --trusted-proxy 172.16.0.0/12 --trusted-proxy 192.168.0.0/16
     ports: ["127.0.0.1:8765:8765"]
+    healthcheck:
+      test: [CMD, python, -c, "import urllib.request as r; r.urlopen('http://127.0.0.1:8765/healthz')"]
 
   member:
     <<: *common
     depends_on: [introducer]
     # WebRTC uses any UDP port. Behind the network of a container it would need a TURN server.
     network_mode: host
-    command: wraft run --name always-there --state todo --introducer ws://127.0.0.1:8765/v1
+    command: >-
+      wraft run --name always-there --state todo --introducer ws://127.0.0.1:8765/v1 --metrics-port 9470
+    # Not /readyz: while nobody has the page open, this member may well be without a majority.
+    healthcheck:
+      test: [CMD, python, -c, "import urllib.request as r; r.urlopen('http://127.0.0.1:9470/healthz')"]
     environment:
       WRAFT_KEY: ${WRAFT_KEY:?write it to the file .env}
     volumes: ["member:/data"]

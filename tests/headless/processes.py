@@ -112,7 +112,7 @@ class MemberProcess:
     def start(self, *options: str | Path) -> None:
         """Start the process, and wait until the member takes commands."""
         self.start_without_waiting(*options)
-        wait_until(lambda: not self.is_running or self.call("status").code == 0)
+        wait_until(lambda: not self.is_running or bool(self.call("status").out))
         assert self.is_running, self.log
 
     def start_alone(self, *options: str | Path) -> None:
@@ -184,8 +184,10 @@ class MemberProcess:
 
     @property
     def report(self) -> dict[str, Any]:
-        """The output of `status --json`."""
-        report: dict[str, Any] = json.loads(self.run("status", "--json"))
+        """The output of `status --json`, whatever its exit code says about the cluster."""
+        result = self.call("status", "--json")
+        assert result.out, (result, self.log)
+        report: dict[str, Any] = json.loads(result.out)
         return report
 
     @property

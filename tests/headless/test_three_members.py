@@ -38,7 +38,7 @@ def test_the_status_shows_all_members(cluster: Cluster) -> None:
     assert report["introducer"] == ("joined" if cluster.introducer else None)
     assert {*ids} <= {member.node_id, *report["links"]}
     assert report["storage_bytes"] > 0
-    table = member.run("status")
+    table = member.call("status").out
     assert all(node_id in table for node_id in ids)
 
 

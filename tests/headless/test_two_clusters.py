@@ -84,7 +84,7 @@ def test_the_members_of_the_other_cluster_join_the_chosen_one(
     (event,) = one.events("OtherClusterFound")
     assert event["level"] == "warning"
     before, cluster = other.node_id, other.status["cluster"]
-    assert f"wraft replace-cluster {cluster}" in one.run("status", "--once")
+    assert f"wraft replace-cluster {cluster}" in one.call("status", "--once").out
 
     assert one.call("replace-cluster", "unknown").code == ExitCode.FAILED
     assert "join this one as new members" in one.run("replace-cluster", cluster)

@@ -97,7 +97,7 @@ class Headless:
     def status(self) -> dict[str, Any]:
         """Its status; empty while it does not answer."""
         done = self.run("status")
-        status: dict[str, Any] = json.loads(done.stdout)["status"] if done.returncode == 0 else {}
+        status: dict[str, Any] = json.loads(done.stdout)["status"] if done.stdout else {}
         return status
 
     @property

@@ -36,5 +36,6 @@ def test_the_numbers_never_change() -> None:
         "NO_SUCH_KEY": 7,
         "SUPERSEDED": 8,
         "LOCK_LOST": 9,
+        "DEGRADED": 10,
         "LOCK_HELD": 20,
     }

@@ -33,6 +33,11 @@ def clean_environment(monkeypatch: pytest.MonkeyPatch) -> None:
             ExitCode.USAGE,
             "--tls-cert, --tls-key and --tls-ca together",
         ),
+        (
+            [*KEY, *STATE, "--join", "db1:1", "--heartbeat-interval", "2", "--election-timeout=3"],
+            ExitCode.USAGE,
+            "election_timeout is 3.0, but must be at least twice heartbeat_interval (2.0)",
+        ),
         ([*KEY, *STATE, "--introducer", "localhost"], ExitCode.USAGE, "is not an address like"),
         (
             [*KEY, *STATE, "--introducer", "ws://localhost/v1", "--target-size", "2"],

@@ -1,11 +1,12 @@
-"""When `wraft wait` considers a cluster complete."""
+"""When `wraft wait` considers a cluster complete, and what `wraft status` exits with."""
 
 from typing import Any
 
 import pytest
 
 from tests.unit.statuses import make_status
-from wraft.node.cli.status import is_complete
+from wraft.node.cli.status import exit_code_of_status, is_complete
+from wraft.node.errors import ExitCode
 
 
 @pytest.mark.parametrize(
@@ -14,6 +15,7 @@ from wraft.node.cli.status import is_complete
         ({}, True),
         ({"leader": None}, False),
         ({"settled": False}, False),
+        ({"lagging_members": ("c",)}, False),
         ({"connected": ("b",)}, False),
         ({"voters": ("a",), "connected": ()}, False),
         ({"voters": ("a",), "connected": (), "target_size": 1}, True),
@@ -25,3 +27,23 @@ def test_a_complete_cluster_has_its_size_and_a_leader_and_is_reachable(
     changes: dict[str, Any], complete: bool
 ) -> None:
     assert is_complete(make_status(**changes)) is complete
+
+
+@pytest.mark.parametrize(
+    "changes, code",
+    [
+        ({}, ExitCode.DONE),
+        ({"voters": ("a",), "target_size": 1, "fault_tolerance": 0}, ExitCode.DONE),
+        ({"voters": ("a",), "fault_tolerance": 0}, ExitCode.DEGRADED),
+        ({"connected": ("b",), "fault_tolerance": 0}, ExitCode.DEGRADED),
+        ({"lagging_members": ("c",), "fault_tolerance": 0}, ExitCode.DEGRADED),
+        ({"lagging_members": ("b", "c"), "fault_tolerance": 0}, ExitCode.NO_LEADER),
+        ({"connected": (), "fault_tolerance": 0}, ExitCode.NO_LEADER),
+        ({"leader": None, "target_size": 5}, ExitCode.NO_LEADER),
+        ({"leader": None, "voters": ()}, ExitCode.NO_LEADER),
+        ({"problem": "a bug"}, ExitCode.FAILED),
+        ({"problem": "it was removed", "removed": True}, ExitCode.REMOVED),
+    ],
+)
+def test_the_exit_code_says_how_the_cluster_is(changes: dict[str, Any], code: ExitCode) -> None:
+    assert exit_code_of_status(make_status(**changes)) is code

@@ -33,6 +33,7 @@ def report(**changes: Any) -> Report:
         ({"connected": ("b",), "fault_tolerance": 0}, "Start c again"),
         ({"voters": ("a",), "connected": (), "fault_tolerance": 0}, "Start the other members"),
         ({"connected": (), "leader": None}, "Start b, c again. Only if their disks are lost"),
+        ({"lagging_members": ("c",)}, "Check the disk and the load of c"),
         ({"leader": None}, "Wait a few seconds"),
         ({"other_clusters": {"d": OtherCluster("x", 3, 1)}}, "`wraft status` says"),
     ],

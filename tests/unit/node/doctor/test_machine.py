@@ -1,7 +1,9 @@
 """What `wraft doctor` says about the machine."""
 
+import os
 import resource
 import subprocess
+import threading
 from pathlib import Path
 
 import pytest
@@ -18,6 +20,16 @@ def test_a_slow_disk_is_a_problem(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
     monkeypatch.setattr(machine, "SLOW_WRITE", 0)
     assert check_disk_speed(new).is_problem
     assert list(tmp_path.iterdir()) == []
+
+
+def test_a_disk_that_hangs_is_a_problem(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    returns = threading.Event()
+    monkeypatch.setattr(os, "fsync", lambda _: returns.wait())
+    monkeypatch.setattr(machine, "DISK_TIMEOUT", 0.01)
+    finding = check_disk_speed(tmp_path)
+    returns.set()
+    assert finding.is_problem
+    assert "take more than 0.01 s" in finding.text
 
 
 def test_a_full_disk_is_a_problem(tmp_path: Path) -> None:

@@ -1,4 +1,4 @@
-"""The metrics server has one page, for Prometheus."""
+"""The metrics server has a page for Prometheus, and two for probes."""
 
 import asyncio
 
@@ -44,3 +44,26 @@ async def test_prometheus_can_read_the_metrics_of_a_node() -> None:
 
         with pytest.raises(NodeError, match="choose another --metrics-port"):
             await MetricsServer(metrics, node, "127.0.0.1", server.port).__aenter__()
+
+
+@pytest.mark.parametrize("has_cluster", [True, False])
+async def test_a_member_is_healthy_while_it_runs_and_ready_while_it_can_read(
+    has_cluster: bool,
+) -> None:
+    node = Node(
+        KeyValue(),
+        node_id="a",
+        storage=MemoryStorage(),
+        transport=MemoryNetwork().transport(),
+        bootstrap=has_cluster,
+    )
+    ok, unavailable = ("HTTP/1.1 200 OK", "ok\n"), "HTTP/1.1 503 Service Unavailable"
+    async with MetricsServer(Metrics(), node, "127.0.0.1", 0) as server:
+        async with node:
+            if has_cluster:
+                await node.propose(Put("k", "v"))
+            assert await fetch(server.port, b"GET /healthz HTTP/1.1") == ok
+            expected = ok if has_cluster else (unavailable, "this member knows no leader\n")
+            assert await fetch(server.port, b"GET /readyz?verbose HTTP/1.1") == expected
+        for request in (b"GET /healthz HTTP/1.1", b"GET /readyz HTTP/1.1"):
+            assert await fetch(server.port, request) == (unavailable, "this node was stopped\n")

@@ -76,6 +76,8 @@ class ExitCode(IntEnum):
     """A clone of this member was started later and replaced it."""
     LOCK_LOST = 9
     """The lock was lost, so the command was terminated."""
+    DEGRADED = 10
+    """`status`: writes succeed, but a voter is missing or does not keep up."""
     LOCK_HELD = 20
     """Another program has the lock, so the command was not run."""
 

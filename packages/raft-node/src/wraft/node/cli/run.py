@@ -6,6 +6,7 @@ import argparse
 import asyncio
 import os
 from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
@@ -73,7 +74,28 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     )
     _add_tcp(parser)
     _add_webrtc(parser)
+    _add_timeouts(parser)
     _add_monitoring_arguments(parser)
+
+
+def _add_timeouts(parser: argparse.ArgumentParser) -> None:
+    timeouts = parser.add_argument_group("timeouts", "Give the same ones to all members.")
+    meanings = {
+        "heartbeat_interval": "how often the leader sends heartbeats: about one round trip",
+        "election_timeout": "how long a member waits for the leader before it starts an election, "
+        "and at random up to half as long again: about ten heartbeat intervals. A slow disk needs "
+        "no higher one",
+        "storage_timeout": "how long a write to the disk may take, and how far a member may be "
+        "behind, before it counts as failed. A leader then steps down",
+    }
+    for name, meaning in meanings.items():
+        timeouts.add_argument(
+            f"--{name.replace('_', '-')}",
+            type=_timeout,
+            default=getattr(Config(), name),
+            metavar="SECONDS",
+            help=f"{meaning} (default: %(default)g)",
+        )
 
 
 def _add_monitoring_arguments(parser: argparse.ArgumentParser) -> None:
@@ -81,7 +103,8 @@ def _add_monitoring_arguments(parser: argparse.ArgumentParser) -> None:
         "--metrics-port",
         type=_port,
         metavar="PORT",
-        help="serve metrics for Prometheus at http://HOST:PORT/metrics; 0 chooses a free port",
+        help="serve /metrics for Prometheus, and /healthz and /readyz for probes, over HTTP; 0 "
+        "chooses a free port",
     )
     parser.add_argument(
         "--metrics-host", default="127.0.0.1", metavar="HOST", help="(default: %(default)s)"
@@ -104,6 +127,13 @@ def _name(text: str) -> str:
     if not is_member_name(text):
         raise argparse.ArgumentTypeError(f"{text!r} is invalid: a name has {NAME_DESCRIPTION}")
     return text
+
+
+def _timeout(text: str) -> float:
+    with suppress(ValueError):
+        if 0.001 <= (value := float(text)) <= 60:
+            return value
+    raise argparse.ArgumentTypeError(f"{text} is invalid: give 0.001 to 60 seconds")
 
 
 def _port(text: str) -> int:
@@ -135,7 +165,14 @@ def run(options: argparse.Namespace) -> ExitCode:
 
 
 def _config(options: argparse.Namespace) -> Config:
-    return Config(target_size=options.target_size, manual_upgrade=options.manual_upgrade)
+    return Config(
+        target_size=options.target_size,
+        manual_upgrade=options.manual_upgrade,
+        heartbeat_interval=options.heartbeat_interval,
+        election_timeout=options.election_timeout,
+        election_timeout_max=1.5 * options.election_timeout,
+        storage_timeout=options.storage_timeout,
+    )
 
 
 def _state_name(name: str | None, directory: Path) -> str:

@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Final
 
 from wraft.core import Status
+from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
 from wraft.node.cli.options import (
     add_member_options,
     add_request_options,
@@ -39,19 +40,24 @@ def add_status_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--once", action="store_true", help="print once instead of updating until Ctrl-C"
     )
+    parser.epilog = (
+        "It exits with 0 only if the cluster is complete and all voters keep up, with 10 if writes "
+        "succeed all the same, and with 5 if they wait."
+    )
 
 
 @subcommand("status", add_status_arguments)
 def status(options: argparse.Namespace) -> ExitCode:
-    """Show the member."""
+    """Show the member. Unless it is shown live, the exit code says how its cluster is."""
     member = find_member(options)
     if isinstance(member, LocalConnector):
         _require_answering(data_directory(options))
     if options.json:
-        write_json(call_member(member, GetStatus(), Report))
-    else:
-        with suppress(KeyboardInterrupt):
-            asyncio.run(_show(member, once=options.once or not sys.stdout.isatty()))
+        write_json(report := call_member(member, GetStatus(), Report))
+        return exit_code_of_status(report.status)
+    with suppress(KeyboardInterrupt):
+        report = asyncio.run(_show(member, once=options.once or not sys.stdout.isatty()))
+        return exit_code_of_status(report.status)
     return ExitCode.DONE
 
 
@@ -62,7 +68,16 @@ def _require_answering(directory: Path) -> None:
         raise RequestFailed(ExitCode.NOT_RUNNING, "StuckEntry", message)
 
 
-async def _show(member: Connector, *, once: bool) -> None:
+def exit_code_of_status(status: Status) -> ExitCode:
+    """Return `DONE` if the cluster is complete, and otherwise how bad it is."""
+    if status.problem is not None:
+        return ExitCode.REMOVED if status.removed else ExitCode.FAILED
+    if status.leader is None or describe_fault_tolerance(status).level is Level.HALTED:
+        return ExitCode.NO_LEADER
+    return ExitCode.DONE if is_complete(status) else ExitCode.DEGRADED
+
+
+async def _show(member: Connector, *, once: bool) -> Report:
     from rich.console import Console, Group  # noqa: PLC0415  rich loads slowly
     from rich.live import Live  # noqa: PLC0415  likewise
 
@@ -70,10 +85,11 @@ async def _show(member: Connector, *, once: bool) -> None:
 
     console = Console()
     async with CommandConnection(member) as connection:
-        table = report_table(await connection.call(GetStatus(), Report))
+        report = await connection.call(GetStatus(), Report)
+        table = report_table(report)
         if once:
             console.print(table, soft_wrap=True)
-            return
+            return report
         with Live(console=console, auto_refresh=False) as live:
             while True:
                 live.update(
@@ -110,8 +126,7 @@ def _check(options: argparse.Namespace) -> RequestFailed | None:
     except RequestFailed as error:
         return error
     if report.status.problem is not None and not report.status.replaced_by:
-        code = ExitCode.REMOVED if report.status.removed else ExitCode.FAILED
-        raise RequestFailed(code, "Stopped", report.status.problem)
+        raise RequestFailed(exit_code_of_status(report.status), "Stopped", report.status.problem)
     if is_complete(report.status):
         if options.json:
             write_json(report)
@@ -128,7 +143,7 @@ def _why_incomplete(report: Report) -> str:
 
 
 def is_complete(status: Status) -> bool:
-    """Whether the cluster has a leader and its full size, and this member can reach all voters."""
+    """Whether the cluster has a leader and its full size, and all voters are here and keep up."""
     members = {*status.voters, *status.learners}
     reachable = {status.node_id, *status.connected}
     return (
@@ -137,4 +152,5 @@ def is_complete(status: Status) -> bool:
         and status.settled
         and status.node_id in members
         and set(status.voters) <= reachable
+        and not status.lagging_members
     )

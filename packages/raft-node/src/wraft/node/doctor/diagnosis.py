@@ -145,6 +145,8 @@ def check_cluster(report: Report) -> Finding:
     lost = sorted({*status.voters} - {status.node_id, *status.connected})
     if advice := advice_without_majority(status):
         pass
+    elif status.lagging_members:
+        advice = f"Check the disk and the load of {', '.join(status.lagging_members)}."
     elif lost:
         advice = f"Start {', '.join(lost)} again, with the same command even if its disk was lost."
     elif level is Level.SAFE or (status.target_size == 1 and status.leader is not None):

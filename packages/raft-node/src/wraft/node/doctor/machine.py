@@ -6,8 +6,10 @@ import os
 import resource
 import shutil
 import tempfile
+import threading
 import time
 from pathlib import Path
+from queue import Empty, SimpleQueue
 from statistics import median
 from typing import Final
 
@@ -20,12 +22,26 @@ MIN_FREE: Final = 100 * 2**20
 """Free bytes. A snapshot needs as much again as the journal, besides."""
 MIN_FILES: Final = 1024
 """Open files of a process. Each connection is one, also those of strangers and clients."""
+DISK_TIMEOUT: Final = 10.0
+"""Seconds after which the measurement of a disk gives up."""
 
 _WRITES: Final = 15
+_FASTER_DISK: Final = "Use a local SSD, or see what else writes to this disk."
 
 
 def check_disk_speed(directory: Path) -> Finding:
     """Measure how long a small write takes until it is on the disk."""
+    findings: SimpleQueue[Finding] = SimpleQueue()
+    # A daemon, because a disk that hangs never lets it end.
+    threading.Thread(target=lambda: findings.put(_time_writes(directory)), daemon=True).start()
+    try:
+        return findings.get(timeout=DISK_TIMEOUT)
+    except Empty:
+        text = f"{_WRITES} writes to {directory} take more than {DISK_TIMEOUT:g} s."
+        return Finding("disk", text, _FASTER_DISK)
+
+
+def _time_writes(directory: Path) -> Finding:
     times = []
     try:
         with tempfile.TemporaryFile(dir=_existing(directory), buffering=0) as file:
@@ -43,7 +59,7 @@ def check_disk_speed(directory: Path) -> Finding:
     text = f"A write to {directory} takes {median(times) * 1000:.1f} ms until it is on the disk."
     if median(times) < SLOW_WRITE:
         return Finding("disk", text)
-    return Finding("disk", text, "Use a local SSD, or see what else writes to this disk.")
+    return Finding("disk", text, _FASTER_DISK)
 
 
 def check_free_space(directory: Path) -> Finding:

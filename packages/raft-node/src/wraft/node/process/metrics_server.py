@@ -1,4 +1,4 @@
-"""An HTTP server for Prometheus. It serves `GET /metrics` and nothing else."""
+"""An HTTP server for monitoring: `/metrics` for Prometheus, `/healthz` and `/readyz` for probes."""
 
 from __future__ import annotations
 
@@ -7,15 +7,17 @@ from contextlib import suppress
 from types import TracebackType
 from typing import Any, Final, Self
 
-from wraft.core import Node
+from wraft.core import Node, RaftError
 from wraft.core.observability.metrics import Metrics, prometheus_text
 from wraft.node.errors import NodeError
 
+READY_TIMEOUT: Final = 4.0
+"""Seconds that the read of `/readyz` may take. With a slow disk it waits for two writes."""
 _REQUEST_TIMEOUT: Final = 10.0
 
 
 class MetricsServer:
-    """Serves the metrics of a running node inside an `async with` block.
+    """Serves the metrics and the health of a running node inside an `async with` block.
 
     :param port: 0 chooses a free port
     :raises NodeError: when the block is entered, if the address cannot be used
@@ -55,20 +57,43 @@ class MetricsServer:
         with suppress(OSError, asyncio.IncompleteReadError, asyncio.LimitOverrunError):
             async with asyncio.timeout(_REQUEST_TIMEOUT):
                 head = await reader.readuntil(b"\r\n\r\n")
-                writer.write(self._response(head.split(b"\r\n", 1)[0]))
+                writer.write(await self._response(head.split(b"\r\n", 1)[0]))
                 await writer.drain()
         writer.close()
 
-    def _response(self, request_line: bytes) -> bytes:
+    async def _response(self, request_line: bytes) -> bytes:
         method, _, rest = request_line.partition(b" ")
-        if method != b"GET" or rest.partition(b" ")[0] != b"/metrics":
-            status, kind, text = "404 Not Found", "text/plain", "metrics are at /metrics\n"
-        else:
-            status, kind = "200 OK", "text/plain; version=0.0.4; charset=utf-8"
+        path = rest.partition(b" ")[0].partition(b"?")[0] if method in (b"GET", b"HEAD") else b""
+        status, kind = "200 OK", "text/plain; charset=utf-8"
+        if path == b"/metrics":
+            kind = "text/plain; version=0.0.4; charset=utf-8"
             text = prometheus_text(self._metrics, self._node.status())
+        elif path in (b"/healthz", b"/readyz"):
+            reads = path == b"/readyz"
+            problem = await self._why_not_ready() if reads else self._node.status().problem
+            text = f"{problem or 'ok'}\n"
+            if problem is not None:
+                status = "503 Service Unavailable"
+        else:
+            status, text = "404 Not Found", "there are /metrics, /healthz and /readyz\n"
         body = text.encode()
         head = (
             f"HTTP/1.1 {status}\r\nContent-Type: {kind}\r\n"
             f"Content-Length: {len(body)}\r\nConnection: close\r\n\r\n"
         )
-        return head.encode() + body
+        return head.encode() + (b"" if method == b"HEAD" else body)
+
+    async def _why_not_ready(self) -> str | None:
+        """Return why clients should use another member, or None. As etcd does, it tries a read."""
+        status = self._node.status()
+        if status.problem is not None:
+            return status.problem
+        if status.leader is None:
+            return "this member knows no leader"
+        if status.node_id in status.lagging_members:
+            return "this member does not keep up"
+        try:
+            await self._node.read(lambda _: None, timeout=READY_TIMEOUT)
+        except RaftError as error:
+            return f"a linearizable read fails: {error}"
+        return None
