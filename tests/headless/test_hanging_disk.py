@@ -1,0 +1,79 @@
+"""What the commands, the metrics and the probes say while the disk of a real member hangs.
+
+`tests/scenarios/test_slow_disks.py` has the cases of the algorithm.
+"""
+
+from __future__ import annotations
+
+from http.client import HTTPConnection
+
+import pytest
+
+from tests.headless.conftest import only_tcp
+from tests.headless.processes import TIMEOUT, Cluster, wait_until
+from tests.unit.transport.tcp.ports import free_ports
+from wraft.node.errors import ExitCode
+
+pytestmark = [pytest.mark.slow, only_tcp]
+
+PROGRAM = '''
+"""The usual State. No commit ends while the data directory has a file `hangs`."""
+import time
+
+from wraft.coordination import Coordination
+from wraft.storage.sqlite.database import Database
+
+
+def write(self, *arguments, write=Database.write):
+    while self.path.with_name("hangs").exists():
+        time.sleep(0.01)
+    write(self, *arguments)
+
+
+Database.write = write
+'''
+
+
+def get(port: int, path: str) -> tuple[int, str]:
+    connection = HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)
+    try:
+        connection.request("GET", path)
+        response = connection.getresponse()
+        return response.status, response.read().decode()
+    finally:
+        connection.close()
+
+
+def test_a_leader_whose_disk_hangs_is_replaced_and_counts_nowhere(new_cluster: Cluster) -> None:
+    (new_cluster.directory / "disk.py").write_text(PROGRAM)
+    members = [
+        new_cluster.member(name, "--storage-timeout", "2", state="disk:Coordination")
+        for name in "abc"
+    ]
+    ports = dict(zip(members, free_ports(3, besides=new_cluster.addresses), strict=True))
+    for member, port in ports.items():
+        member.program = new_cluster.directory
+        member.start_without_waiting("--metrics-port", str(port))
+    members[0].init()
+    for member in members:
+        member.run("wait")
+    broken = new_cluster.leader()
+    other = next(member for member in members if member is not broken)
+
+    (broken.directory / "hangs").touch()
+    other.run("put", "colour", "red")
+    sentence = f"{broken.node_id} does not keep up: if one more fails, writes wait."
+    for member, port in ports.items():
+        wait_until(lambda member=member: sentence in member.report["safety"])  # type: ignore[misc]
+        assert member.call("status").code == ExitCode.DEGRADED
+        assert f'raft_fault_tolerance{{node="{member.node_id}"}} 0' in get(port, "/metrics")[1]
+        assert get(port, "/healthz")[0] == 200
+        assert get(port, "/readyz")[0] == (503 if member is broken else 200)
+    doctor = other.call("doctor")
+    assert (doctor.code, sentence in doctor.out) == (ExitCode.FAILED, True)
+    assert new_cluster.leader() is not broken
+
+    (broken.directory / "hangs").unlink()
+    wait_until(lambda: broken.call("status").code == ExitCode.DONE)
+    assert get(ports[broken], "/readyz") == (200, "ok\n")
+    assert broken.run("get", "colour", "--local") == "red\n"
