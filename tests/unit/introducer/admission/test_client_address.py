@@ -52,9 +52,19 @@ def test_others_cannot_choose_their_address() -> None:
     assert find("10.1.1.1", "198.51.100.7, nonsense, 192.0.2.1") == "192.0.2.1"
 
 
-@pytest.mark.parametrize("forwarded", [[], [""], ["unknown"], ["_hidden"], ["192.0.2.1, unknown"]])
-def test_a_client_is_unknown_if_its_proxy_does_not_tell(forwarded: list[str]) -> None:
-    assert find("10.1.1.1", *forwarded) is None
+def test_a_client_has_no_limits_if_its_proxy_sends_no_header() -> None:
+    assert find("10.1.1.1") is None
+
+
+@pytest.mark.parametrize(
+    "forwarded", ["", "unknown", "_hidden", "192.0.2.1, unknown", "192.0.2.1.7, 10.2.2.2", "for="]
+)
+@pytest.mark.parametrize("header", ["X-Forwarded-For", "Forwarded"])
+@pytest.mark.parametrize("peer", ["10.1.1.1", ""])
+def test_all_clients_with_a_malformed_header_share_the_limits_of_one_address(
+    forwarded: str, header: str, peer: str
+) -> None:
+    assert find(peer, forwarded, header=header) == "unknown"
 
 
 @pytest.mark.parametrize(

@@ -1,3 +1,4 @@
+import asyncio
 import json
 import time
 from typing import Any
@@ -7,7 +8,7 @@ import pytest
 from websockets.datastructures import Headers
 from websockets.http11 import Request
 
-from tests.unit.introducer.clients import Client, join_both, request
+from tests.unit.introducer.clients import TIMEOUT, Client, join_both, request
 from wraft import introducer
 from wraft.introducer.limits import Limits
 from wraft.introducer.network.handshake import Handshake, Visitor, parse_origin
@@ -49,6 +50,32 @@ async def test_other_requests_get_a_hint(
         response, _, body = await request(server, path, *headers)
         assert response == status
         assert text in body
+
+
+@pytest.mark.parametrize(
+    "begun",
+    [b"GET /v1 HTTP/1.1\r\n" + (b"X: " + b"x" * 8000 + b"\r\n") * lines for lines in (3, 120)],
+    ids=["24 KB", "1 MB"],
+)
+async def test_a_long_request_is_refused_before_it_ends(begun: bytes) -> None:
+    limits = Limits(join_seconds=3600)
+    async with introducer.serve(limits=limits) as server, asyncio.timeout(TIMEOUT):
+        reader, writer = await asyncio.open_connection("127.0.0.1", server.port)
+        writer.write(begun)
+        assert (await reader.readline()).split()[1] == b"431"
+        writer.transport.abort()
+
+
+async def test_a_request_with_large_cookies_is_served() -> None:
+    async with introducer.serve() as server:
+        status, _, _ = await request(server, "/v1", *UPGRADE, *["Cookie: " + "x" * 7000] * 2)
+        assert status == 101
+
+
+async def test_a_malformed_header_does_not_lift_the_limits() -> None:
+    async with introducer.serve(limits=Limits(address_attempts=2)) as server:
+        answers = [await request(server, "/healthz", f"X-Forwarded-For: x{n}") for n in range(3)]
+        assert [status for status, _, _ in answers] == [200, 200, 429]
 
 
 ONE, TWO = "https://one.example", "https://two.example"

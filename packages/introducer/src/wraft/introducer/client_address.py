@@ -18,6 +18,8 @@ Network = ipaddress.IPv4Network | ipaddress.IPv6Network
 
 FORWARDED: Final = "Forwarded"
 """The header of RFC 7239, which has a format of its own."""
+_UNKNOWN: Final = "unknown"
+"""All clients with a malformed address count as this one. Otherwise they would have no limits."""
 _IPV6_PREFIX: Final = 56
 _MAX_PROXIES: Final = 16
 """Addresses in a header that are read, from the last one on."""
@@ -56,24 +58,27 @@ class ClientAddresses:
     def find(self, peer: str, forwarded: Sequence[str]) -> str | None:
         """Return the address to which a client's connections count; for IPv6 the /56 network.
 
-        None if it is this machine, or a trusted proxy does not tell the address of its client.
+        None if it is this machine, or a trusted proxy sends no header.
 
         :param peer: the address at the other end of the connection; "" for a Unix socket
         :param forwarded: all values of the header `header`
         """
-        if self.is_proxy(peer):
-            address = self._first_untrusted(forwarded) if forwarded else None
-        else:
+        if not self.is_proxy(peer):
             address = parse_address(peer)
-        return None if address is None or address.is_loopback else _subscriber(address)
+        elif forwarded:
+            address = self._first_untrusted(forwarded)
+        else:
+            return None
+        if address is None:
+            return _UNKNOWN
+        return None if address.is_loopback else _subscriber(address)
 
     def _first_untrusted(self, forwarded: Sequence[str]) -> Address | None:
         """Return the last address that is not a trusted proxy; if there is none, the first one.
 
-        Each proxy adds its client at the end. What stands before that can be forged.
+        Each proxy adds its client at the end. What stands before that can be forged. None: the
+        address is malformed.
         """
-        if not forwarded:
-            return None
         address = None
         for text in reversed(",".join(forwarded).rsplit(",", _MAX_PROXIES)[-_MAX_PROXIES:]):
             address = parse_address(_for_parameter(text) if self._has_parameters else text)

@@ -25,6 +25,8 @@ BUFFER_BYTES = 4096
 wait until all of them are handled."""
 _SMALL_BYTES = 512
 """So much is read at once from a client that has sent pings or fragments, which can be empty."""
+_LONGEST_REQUEST = 16_384
+"""Bytes of an HTTP request, as in Node.js. The library alone would keep a megabyte of headers."""
 _MOST_AFTER_CLOSE = 16_384
 """Bytes that a client may send after the introducer's close frame. They were on their way."""
 _UNKNOWN = Visitor()
@@ -80,6 +82,7 @@ class WebSocket(asyncio.BufferedProtocol):
         "_library",
         "_owner",
         "_read_size",
+        "_request_bytes",
         "_transport",
         "connection",
         "frames",
@@ -97,6 +100,7 @@ class WebSocket(asyncio.BufferedProtocol):
         self._library = library
         self._transport: asyncio.Transport
         self._read_size = BUFFER_BYTES
+        self._request_bytes = 0
         self._is_refused = False
         """Whether the request was answered without a WebSocket. Nothing more is parsed then."""
         self._after_close = 0
@@ -218,6 +222,7 @@ class WebSocket(asyncio.BufferedProtocol):
         if self.is_opened:
             self._on_frames(library.events_received())
         else:
+            self._request_bytes += len(data)
             self._on_handshake(library.events_received())
         self._write_answers()
         if library.close_expected():
@@ -226,10 +231,12 @@ class WebSocket(asyncio.BufferedProtocol):
 
     def _on_handshake(self, events: list[Event]) -> None:
         library = self._library
-        if len(events) == 1 and isinstance(events[0], Request) and not library.close_expected():
+        if self._request_bytes > _LONGEST_REQUEST:
+            self._reject(431, f"The request has more than {_LONGEST_REQUEST} bytes.\n")
+        elif len(events) == 1 and isinstance(events[0], Request) and not library.close_expected():
             request = events[0]
             library.send_response(self._owner.on_request(self, request) or library.accept(request))
-            # The library keeps the request as long as the connection, and it can have a megabyte.
+            # The library keeps the request as long as the connection.
             request.headers.clear()
             request.path = ""
             if self._is_open:
@@ -239,10 +246,15 @@ class WebSocket(asyncio.BufferedProtocol):
             # The request is invalid or has a body, or the client did not wait. The library has no
             # answer to that. But without one, a web server takes the introducer for dead, and sends
             # nobody there for some seconds.
-            self._write(library.reject(400, "This is no valid request.\n").serialize())
-            library.data_to_send()  # answers to frames that came too early
-            self._write_eof()
-            library.fail(CloseCode.PROTOCOL_ERROR)
+            self._reject(400, "This is no valid request.\n")
+
+    def _reject(self, status: int, text: str) -> None:
+        """Answer a request that the library has not accepted, and parse nothing more."""
+        library = self._library
+        self._write(library.reject(status, text).serialize())
+        library.data_to_send()  # answers to frames that came too early
+        self._write_eof()
+        library.fail(CloseCode.PROTOCOL_ERROR)
 
     def _on_frames(self, events: Iterable[Event]) -> None:
         for frame in events:
