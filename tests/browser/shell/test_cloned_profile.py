@@ -60,6 +60,11 @@ def test_one_clone_stops_and_the_user_can_force_a_new_cluster_from_the_other(
         page.goto(address, wait_until="commit")
     for page in pages:
         wait_for(page, "running")
+    # The introducer's word stops neither. A third device links to both, and tells the older one.
+    for page in pages:
+        expect(page.get_by_test_id("message")).to_contain_text("has seen this device twice")
+        expect(page.get_by_test_id("problem")).to_be_hidden()
+    open_profile(tmp_path / "third").new_page().goto(address, wait_until="commit")
     stopped, running = _sorted(pages)
     expect(stopped.get_by_test_id("problem")).to_contain_text("was started later in another place")
     expect(stopped.get_by_test_id("message")).to_contain_text("This device has stopped")

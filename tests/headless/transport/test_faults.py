@@ -8,17 +8,28 @@ import pytest
 from tests.headless.transport.conftest import MakeMember, connect
 from tests.headless.transport.member_process import MemberProcess
 from tests.headless.transport.members import Member, check_messages, connected, until
+from tests.unit.introducer.clients import Client
 from tests.unit.transport.common.leftovers import Leftovers
 from wraft import introducer
 from wraft.introducer.websocket_server import Server
 from wraft.transport.common import ConnectionFailed, LinkSettings
-from wraft.transport.webrtc import MeshSettings
+from wraft.transport.common.cluster_key import room_id
+from wraft.transport.webrtc import (
+    IntroducerRefused,
+    IntroducerState,
+    MeshSettings,
+    SignallingSettings,
+)
 from wraft.transport.webrtc.signalling.signals import Offer
 
 pytestmark = pytest.mark.slow
 
 FAST_DETECTION = MeshSettings(link=LinkSettings(ping_interval=0.1, dead_after=0.5))
 NO_DETECTION = MeshSettings(link=LinkSettings(dead_after=3600))
+
+
+def was_replaced(member: Member) -> bool:
+    return any(isinstance(it, IntroducerRefused) and it.code == "replaced" for it in member.events)
 
 
 async def test_a_killed_process_is_lost_and_can_return(
@@ -42,14 +53,15 @@ async def test_a_killed_process_is_lost_and_can_return(
 
 
 async def test_a_restarted_member_replaces_its_old_link(make_member: MakeMember) -> None:
-    old, peer = await connect(make_member, 2, NO_DETECTION)
+    stays_away = MeshSettings(link=NO_DETECTION.link, signalling=SignallingSettings(lost_delay=1e9))
+    old, peer = await connect(make_member, 2, stays_away)
     new = make_member(1)
     await new.start()
     await until(lambda: peer.lost, "the old link is dropped")
     await connected(new, peer)
     assert peer.lost == [(new.node_id, "restarted")]
     await check_messages(new, peer)
-    assert old.transport.introducer_state == "refused"
+    assert was_replaced(old)
 
 
 @pytest.mark.parametrize("fault", ["sockets aborted", "ICE consent expired"])
@@ -141,3 +153,17 @@ async def test_a_machine_without_a_network_reports_it(
     await one.start()
     await two.start()
     await failure(one, "no network address")
+
+
+async def test_a_member_returns_after_a_stranger_has_joined_with_its_id_and_left(
+    make_member: MakeMember, server: Server, key: str
+) -> None:
+    one = make_member(1, MeshSettings(signalling=SignallingSettings(lost_delay=0.2)))
+    await one.start()
+    await until(lambda: one.transport.introducer_state is IntroducerState.JOINED, "it joins")
+    async with Client(server) as stranger:
+        await stranger.join(one.node_id, room_id(key))
+    await until(lambda: was_replaced(one), "it is replaced")
+    two = make_member(2)
+    await two.start()
+    await connected(one, two)
