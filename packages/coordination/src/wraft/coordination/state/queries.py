@@ -60,11 +60,8 @@ class GetEntries(Struct, frozen=True, array_like=True, tag="entries"):
     prefix: str = ""
 
     def answer(self, state: Coordination, /) -> Entries:
-        """Return them. This takes about a millisecond for each 10,000 keys of the state."""
-        prefix = self.prefix
-        found = [entry for key, entry in state.store.entries.items() if key.startswith(prefix)]
-        found.sort(key=lambda entry: entry.key)
-        return Entries(tuple(found), state.revision)
+        """Return them."""
+        return Entries(tuple(state.store.scan(self.prefix)), state.revision)
 
 
 class GetRevision(Struct, frozen=True, array_like=True, tag="revision"):

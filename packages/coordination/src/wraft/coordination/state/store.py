@@ -7,9 +7,11 @@ no longer has is compacted.
 from __future__ import annotations
 
 from bisect import bisect_right
+from collections.abc import Iterator
 from typing import Final
 
 from msgspec import Struct
+from sortedcontainers import SortedList
 
 # All members must compact alike, so an existing cluster cannot change these limits.
 
@@ -34,7 +36,7 @@ class Entry(Struct, frozen=True, array_like=True, gc=False):
     revision: int = 0
 
 
-class Store(Struct):
+class Store(Struct, dict=True):
     """The keys of a cluster."""
 
     entries: dict[str, Entry] = {}
@@ -50,8 +52,26 @@ class Store(Struct):
     A whole key ends with a zero character here. If there are too many, all are cut shorter.
     """
 
+    def __post_init__(self) -> None:
+        self._keys = SortedList(self.entries)
+        """The index for `scan`. It is in no snapshot."""
+
+    def scan(self, prefix: str, after: str | None = None) -> Iterator[Entry]:
+        """Yield the entries whose keys begin with `prefix`, in their order. Change none meanwhile.
+
+        :param after: only keys behind this one
+        """
+        entries = self.entries
+        first = prefix if after is None else max(prefix, after + "\0")
+        for key in self._keys.irange(first):
+            if not key.startswith(prefix):
+                return
+            yield entries[key]
+
     def put(self, key: str, value: str, revision: int) -> None:
         """Set a key."""
+        if key not in self.entries:
+            self._keys.add(key)
         entry = self.entries[key] = Entry(key, value, revision)
         self.history.append(entry)
         self.characters += len(key) + len(value)
@@ -61,6 +81,7 @@ class Store(Struct):
     def delete(self, key: str, revision: int) -> None:
         """Delete an existing key."""
         del self.entries[key]
+        self._keys.remove(key)
         self.history.append(Entry(key, None, revision))
         self.characters += len(key)
         if len(self.history) > MAX_EVENTS or self.characters > MAX_EVENT_CHARACTERS:
