@@ -13,8 +13,21 @@ from typing import Any
 import pytest
 
 from tests.unit.coordination.state.rules import State
-from wraft.coordination.state.commands import Delete, Put
-from wraft.coordination.state.queries import GetEntries
+from wraft.coordination.state.commands import (
+    Acquire,
+    Delete,
+    DeletePrefix,
+    Finish,
+    Push,
+    Put,
+    Release,
+    Revoke,
+    Take,
+)
+from wraft.coordination.state.queries import GetEntries, GetHolders, GetItem, GetToken
+
+FIRST, MANY, LAST = 1, 2, 10_000
+"""Two leases, and a claim that comes after all others."""
 
 
 def lines_run(work: Callable[[], object]) -> int:
@@ -37,15 +50,41 @@ def lines_run(work: Callable[[], object]) -> int:
 def filled(count: int) -> State:
     """Return a state with so many of each thing, and ten keys with the prefix "few/"."""
     state = State()
+    first, many = state.lease(), state.lease()
+    assert (first, many) == (FIRST, MANY)
+    state.do(Acquire("lock", first, 0), Push("idle", "v"), Take("idle", first, 0))
     state.do(*(Put(f"few/{number}", "v") for number in range(10)))
     for number in range(count):
         state.do(Put(f"a/{number}", "v"), Put(f"z/{number}", "v", ttl=5.0))
+        state.do(
+            Acquire("lock", many, number),
+            Take("idle", many, number),
+            Release("", many, -1 - number),
+        )
+        state.do(Push("busy", "v"), Push("busy", "v"), Take("busy", many, number))
+    state.changed_timers()
     return state
 
 
 WORK: dict[str, Callable[[State], object]] = {
     "read a prefix": lambda state: GetEntries("few/").answer(state),
     "put and delete": lambda state: state.do(Put("b", "v"), Delete("b")),
+    "delete a prefix": lambda state: state.do(DeletePrefix("few/")),
+    "find changed timers": lambda state: (state.lease(), state.changed_timers()),
+    "end a lease": lambda state: state.do(Revoke(FIRST)),
+    "wait for a lock": lambda state: (
+        state.do(Acquire("lock", MANY, LAST)),
+        GetToken("lock", MANY, LAST, 0).answer(state),
+        GetHolders("lock").answer(state),
+        state.do(Release("lock", MANY, LAST)),
+    ),
+    "wait for an item": lambda state: (
+        state.do(Take("idle", MANY, LAST), Push("idle", "v")),
+        GetItem("idle", MANY, LAST, 0).answer(state),
+    ),
+    "return an item": lambda state: state.do(
+        Take("busy", MANY, LAST), Finish("busy", MANY, LAST, done=False)
+    ),
 }
 
 

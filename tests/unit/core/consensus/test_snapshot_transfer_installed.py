@@ -6,7 +6,6 @@ from hashlib import sha256
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.rig import alone
 from tests.unit.core.support import Member, append, indexes, only
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
@@ -124,22 +123,12 @@ def test_a_snapshot_in_a_newer_format_is_reported_and_not_received_again() -> No
     assert member.raft.snapshot == SNAPSHOT
 
 
-def test_a_snapshot_that_is_too_large_is_not_received() -> None:
-    member = Member([1, 1], config=Config(max_snapshot_bytes=10_000))
-    large = prepare_snapshot(replace(SNAPSHOT, data=bytes(100_000)))
-    assert member.receive("b", chunk(0, 60, encoded=large)).sends == []
-
-
-def test_members_with_the_same_limit_accept_each_others_snapshots() -> None:
-    config = Config(snapshot_entries=1, max_snapshot_bytes=400, trailing_entries=0)
-    for size in range(1, 400):
-        rig = alone(config)
-        rig.submit("k", "x" * size)
-        if rig.raft.snapshot is None:
-            break
-        peer = Member(configuration=None, config=config)
-        peer.receive("b", chunk(0, 1000, encoded=prepare_snapshot(rig.raft.snapshot)))
-        assert peer.raft.snapshot == rig.raft.snapshot
+def test_a_snapshot_above_the_quota_is_received() -> None:
+    """Otherwise this member would stay behind for ever."""
+    member = Member([1, 1], config=Config(quota_bytes=10_000))
+    large = replace(SNAPSHOT, data=bytes(100_000))
+    member.receive("b", chunk(0, 200_000, encoded=prepare_snapshot(large)))
+    assert member.raft.snapshot == large
 
 
 @pytest.mark.parametrize(

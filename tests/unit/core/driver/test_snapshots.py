@@ -11,6 +11,8 @@ from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot, decode_snapshot
 from wraft.core.consensus.snapshot_chunks import prepare_snapshot
 from wraft.core.errors import OutcomeUnknown
+from wraft.core.observability.metrics import Metrics, prometheus_text
+from wraft.core.observability.status import status_of_member
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome, decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
@@ -60,14 +62,35 @@ def test_a_request_without_new_entries_does_not_prevent_later_snapshots() -> Non
     assert len(rig.checkpoints) > 1
 
 
-def test_without_a_snapshot_the_member_continues_and_logs_why(
+def test_without_a_snapshot_the_member_continues_and_says_why(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    rig = alone(Config(snapshot_entries=3, max_snapshot_bytes=20))
+    rig = alone(Config(snapshot_entries=3, snapshot_bytes=1000))
+    rig.state.items["wrong type"] = 1  # type: ignore[assignment]
     for number in range(5):
         rig.submit(str(number), "v")
     assert (rig.driver.problem, rig.checkpoints) == (None, [])
-    assert "member a cannot compact its log: a snapshot of" in caplog.text
+    assert "member a cannot compact its log: the state cannot be saved" in caplog.text
+    status = status_of_member(rig.driver)
+    assert "Expected `str`" in str(status.compaction_problem)
+    assert 'raft_compaction_failed{node="a"} 1' in prometheus_text(Metrics(), status)
+    del rig.state.items["wrong type"]
+    rig.submit("k", "v" * 1000)
+    assert (len(rig.checkpoints), status_of_member(rig.driver).compaction_problem) == (1, None)
+
+
+def test_a_state_without_a_size_is_compacted_above_the_quota_and_gets_the_alarm(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    rig = alone(Config(snapshot_bytes=1000, quota_bytes=10_000))
+    rig.wait(1.0)
+    rig.submit("large", "v" * 20_000)
+    for _ in range(200):
+        rig.submit("k", "v" * 1000)
+    assert sum(map(len, rig.stored)) < 30_000
+    usage = status_of_member(rig.driver).quota
+    assert (usage.alarm, usage.refuses_growth) == (True, False)
+    assert caplog.text.count("does not count its size") == 1
 
 
 def test_the_leaders_snapshot_replaces_the_state() -> None:

@@ -187,10 +187,61 @@ def test_a_timer_that_is_gone_does_not_start_again() -> None:
 def test_many_commands_wait_for_each_other(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(state_timers, "_MAX_PROPOSED", 2)
     member = Member(Expiring(dict.fromkeys("abcdefgh", "v"))).lead(1)
-    member.wait(SECONDS + 0.1)
+    member.wait(SECONDS + LATE)
     assert member.proposed == 2
+    monkeypatch.setattr(state_timers, "_MAX_PROPOSED", 100)
     member.wait(LATE)
     assert member.proposed == 5, "no more than max_inbox"
+
+
+class Many(KeyValue, dict=True):
+    """Each key disappears after 10 seconds. It counts how many timers the leader has read."""
+
+    def __post_init__(self) -> None:
+        self.changed: dict[Hashable, float | None] = {}
+        self.read = 0
+
+    def apply(self, command: KeyValueCommand) -> str | None:
+        if command.key != "stays":
+            self.changed[command.key] = None if isinstance(command, Delete) else SECONDS
+            return super().apply(command)
+        self.items["stays"] += "i"
+        return None
+
+    def timers(self) -> Mapping[Hashable, float]:
+        self.read += len(self.items)
+        return dict.fromkeys(self.items, SECONDS)
+
+    def changed_timers(self) -> Mapping[Hashable, float | None]:
+        changed, self.changed = self.changed, {}
+        return changed
+
+    def on_timer(self, key: Hashable) -> KeyValueCommand:
+        return Delete(str(key))
+
+    def snapshot(self) -> bytes:
+        return b""
+
+    def restore(self, data: bytes) -> None:
+        raise NotImplementedError
+
+
+def test_many_timers_are_read_once_and_end_together() -> None:
+    state = Many(dict.fromkeys(map(str, range(10_000)), "v"))
+    rig = leading(state)
+    rig.wait(SECONDS / 2)
+    rig.submit("later")
+    rig.wait(SECONDS / 2 + 0.2)
+    assert (state.items, state.read) == ({"later": "v"}, 10_000)
+    rig.wait(SECONDS / 2)
+    assert state.items == {}
+
+
+def test_one_of_many_timers_starts_again_if_it_stays() -> None:
+    rig = leading(Many({"stays": ""}))
+    for count in ("", "i", "ii"):
+        assert rig.state.items == {"stays": count}
+        rig.wait(SECONDS + LATE / 2)
 
 
 @pytest.mark.parametrize(

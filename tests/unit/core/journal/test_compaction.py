@@ -170,10 +170,3 @@ def test_no_snapshot_if_the_state_raises() -> None:
     reason = state.take_snapshot(StateMachine(OwnSnapshot(error=OSError("no"))))
     assert reason == "the state cannot be saved: OSError: no"
     assert not state.is_due(1000)
-
-
-def test_no_snapshot_above_max_snapshot_bytes() -> None:
-    state = compaction(config=Config(max_snapshot_bytes=1000))
-    assert "exceeds max_snapshot_bytes (1000)" in str(
-        state.take_snapshot(StateMachine(OwnSnapshot()))
-    )

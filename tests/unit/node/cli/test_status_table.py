@@ -125,6 +125,6 @@ def test_an_update_shows_the_versions_of_the_members() -> None:
 
 def test_sizes_and_times_have_readable_units() -> None:
     assert "100 bytes" in printed(storage_bytes=100)
-    assert "3.0 MB" in printed(storage_bytes=3 * 1024 * 1024)
+    assert "3.0 MiB" in printed(storage_bytes=3 * 1024 * 1024)
     assert "up 59 s" in printed(uptime=59.9)
     assert "up 1 min 1 s" in printed(uptime=61)

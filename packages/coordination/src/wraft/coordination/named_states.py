@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar
 import msgspec
 from msgspec import Raw, Struct
 
-from wraft.core import ForcedState, MsgpackDecoder, State, TimedState
+from wraft.core import ForcedState, ManyTimersState, MsgpackDecoder, SizedState, State, TimedState
 from wraft.core.state_machine.introspection import serializer_of, takes_version, types_of_apply
 
 if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
@@ -31,11 +31,23 @@ class _Part:
         command, result = types_of_apply(state)
         self.state = state
         self.timed = state if isinstance(state, TimedState) else None
+        self.many_timers = state if isinstance(state, ManyTimersState) else None
+        self.known_timers: Mapping[Any, float] = {}
+        """The latest ``timers`` of a state that does not say which have changed."""
+        self.sized = state if isinstance(state, SizedState) else None
         self.takes_version = takes_version(state)
         self.serializer = serializer_of(state)
         self.first_snapshot = self.serializer.save()
         self.wrapper = _wrapper(name, command)
         self.decode_result = MsgpackDecoder(result).decode
+
+    def changed_timers(self) -> Mapping[Any, float | None] | None:
+        """See `ManyTimersState`, also for a state that is none."""
+        if self.many_timers is not None:
+            return self.many_timers.changed_timers()
+        before = self.known_timers
+        self.known_timers = {} if self.timed is None else dict(self.timed.timers())
+        return {**dict.fromkeys(before), **self.known_timers}
 
 
 @functools.cache
@@ -77,7 +89,9 @@ class NamedStates:
         self.states = {**states}
         self.state_version = state_version
         self._parts = {name: _Part(name, state) for name, state in states.items()}
-        parts = {part.wrapper: part for part in self._parts.values()}
+        self._by_wrapper = parts = {part.wrapper: part for part in self._parts.values()}
+        self.uncounted_size = 0
+        """See `SizedState`: what the other parts had in the latest snapshot."""
 
         def apply(command: Any, version: int = 0) -> Raw:
             part = parts[type(command)]
@@ -123,6 +137,16 @@ class NamedStates:
             for key, seconds in part.timed.timers().items()
         }
 
+    def changed_timers(self) -> dict[tuple[str, Any], float | None] | None:
+        """See `ManyTimersState`."""
+        of_parts = {name: part.changed_timers() for name, part in self._parts.items()}
+        changed: dict[tuple[str, Any], float | None] = {}
+        for name, of_part in of_parts.items():
+            if of_part is None:
+                return None
+            changed.update(((name, key), seconds) for key, seconds in of_part.items())
+        return changed
+
     def on_timer(self, key: tuple[str, Any]) -> Any:
         """See `TimedState`."""
         name, own_key = key
@@ -134,9 +158,26 @@ class NamedStates:
             if isinstance(part.state, ForcedState):
                 part.state.on_forced(forced_at)
 
+    def state_size(self) -> int:
+        """See `SizedState`. All parts that are one share the quota."""
+        return sum(
+            part.sized.state_size() for part in self._parts.values() if part.sized is not None
+        )
+
+    def grows_with(self, command: Any) -> bool:
+        """See `SizedState`."""
+        sized = self._by_wrapper[type(command)].sized
+        return sized is not None and sized.grows_with(command.command)
+
+    def _measure(self, saved: Mapping[str, bytes]) -> None:
+        uncounted = (data for name, data in saved.items() if self._parts[name].sized is None)
+        self.uncounted_size = sum(map(len, uncounted))
+
     def snapshot(self) -> bytes:
         """See `SnapshotState`."""
-        return _encode({name: part.serializer.save() for name, part in self._parts.items()})
+        saved = {name: part.serializer.save() for name, part in self._parts.items()}
+        self._measure(saved)
+        return _encode(saved)
 
     def restore(self, data: bytes) -> None:
         """See `SnapshotState`. A state that the snapshot does not have is new."""
@@ -145,6 +186,7 @@ class NamedStates:
             raise LookupError(f"the snapshot has {', '.join(sorted(unknown))}, this program not")
         for name, part in self._parts.items():
             part.serializer.load(saved.get(name, part.first_snapshot))
+        self._measure(saved)
 
 
 class NamedNode(Generic[Command, Result]):

@@ -20,6 +20,7 @@ from wraft.core.errors import (
     OperationRefused,
     OutcomeUnknown,
     Overloaded,
+    QuotaExceeded,
     RaftError,
     Removed,
     StateFailed,
@@ -43,8 +44,10 @@ from wraft.core.interfaces import (
     Journal,
     LoadedJournal,
     LossyJournal,
+    ManyTimersState,
     QueueStorage,
     SelectiveTransport,
+    SizedState,
     SnapshotState,
     State,
     Storage,
@@ -59,6 +62,7 @@ if TYPE_CHECKING:
     from wraft.core.admin import Admin
     from wraft.core.blocking import BlockingNode
     from wraft.core.driver.durable_queue import QueuedCommand
+    from wraft.core.driver.quota import QuotaUsage
     from wraft.core.journal.startup import prepare_bootstrap
     from wraft.core.node import Node
     from wraft.core.observability.status import PeerLogSummary, PeerStatus, Status
@@ -102,6 +106,7 @@ __all__ = [
     "LoadedJournal",
     "LossyJournal",
     "MalformedMessage",
+    "ManyTimersState",
     "MsgpackDecoder",
     "NoLeader",
     "Node",
@@ -113,10 +118,13 @@ __all__ = [
     "PeerStatus",
     "QueueStorage",
     "QueuedCommand",
+    "QuotaExceeded",
+    "QuotaUsage",
     "RaftError",
     "Removed",
     "Role",
     "SelectiveTransport",
+    "SizedState",
     "SnapshotState",
     "State",
     "StateFailed",

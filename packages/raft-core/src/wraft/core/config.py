@@ -16,8 +16,15 @@ PROCESS: Final = 2
 TRAILING_BYTES: Final = 128 * 1024
 """The size of the ``trailing_entries`` at most."""
 
+DEFAULT_QUOTA: Final = 64 * 1024 * 1024
+"""The quota of a cluster until a leader with ``quota_bytes`` sets another one."""
+
+MAX_QUOTA: Final = 1024 * 1024 * 1024
+"""A snapshot can be several times as large as a state counts, and msgpack ends at 4 GiB."""
+
 _MAY_BE_ZERO: Final = frozenset(
     {
+        "quota_bytes",
         "read_lease",
         "thrifty_delay",
         "commit_save_delay",
@@ -134,8 +141,10 @@ class Config(Struct, frozen=True, kw_only=True):
     trailing_entries: int = 1024
     """How many entries stay in the log after a snapshot, for peers that are a little behind.
     Together they have at most 128 KiB."""
-    max_snapshot_bytes: int = 64 * 1024 * 1024
-    """The size of the largest snapshot that a member takes or accepts."""
+    quota_bytes: int = 0
+    """The size of the state from which on commands that make it larger are refused
+    (``docs/how_to/quota.md``). A cluster has one quota, 64 MiB at first. This member makes its own
+    value that of the cluster whenever it leads. 0: it leaves the quota as it is."""
     snapshot_chunk_bytes: int = 32 * 1024
     """The size of the part of a snapshot in one message."""
     max_inflight_snapshot_bytes: int = 256 * 1024
@@ -170,6 +179,8 @@ class Config(Struct, frozen=True, kw_only=True):
         if self.read_lease > MAX_LEASE * self.election_timeout:
             most = f"at most {MAX_LEASE:g} of election_timeout ({self.election_timeout})"
             raise self._error("read_lease", most)
+        if self.quota_bytes > MAX_QUOTA:
+            raise self._error("quota_bytes", f"at most {MAX_QUOTA}, which is 1 GiB")
         if self.target_size % 2 == 0:
             raise self._error("target_size", "odd: one more voter adds no fault tolerance")
         if self.max_members < self.target_size:

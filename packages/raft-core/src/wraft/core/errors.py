@@ -10,6 +10,7 @@ RaftError
 |-- OperationRefused           an operator's request was refused
 |-- ClusterVersionTooLow       a member must be updated before the cluster can take this command
 |-- CommandFailed              State.apply raised an exception for this command
+|   `-- QuotaExceeded          the state is full, and this command would make it larger
 |-- StateFailed                this member cannot apply an entry, so it answers no reads
 |-- OutcomeUnknown             the command may be applied or not
 |   `-- StoppedMeanwhile       as above, because the member stopped. Also a Stopped
@@ -69,6 +70,20 @@ class CommandFailed(RaftError):
 
     The message contains it. Also raised if the result has another type than ``apply`` says.
     """
+
+
+class QuotaExceeded(CommandFailed):
+    """The state has reached its quota, so no member has applied this command.
+
+    Commands that do not make the state larger still work: see ``docs/how_to/quota.md``.
+    """
+
+
+def command_failure(message: bytes) -> CommandFailed:
+    """Return the error of a failed command. Members store and send only its message."""
+    text = message.decode(errors="backslashreplace")
+    name, _, rest = text.partition(": ")
+    return QuotaExceeded(rest) if name == QuotaExceeded.__name__ else CommandFailed(text)
 
 
 class OperationRefused(RaftError):

@@ -373,6 +373,46 @@ class ForcedState(Protocol):
 
 
 @runtime_checkable
+class ManyTimersState(Protocol):
+    """A ``TimedState`` with thousands of timers. The leader reads only those that have changed."""
+
+    def changed_timers(self) -> Mapping[Any, float | None] | None:
+        """Return the timers that have started since the last call, and with None those that ended.
+
+        Return None if that is unknown, as at the first call and after a snapshot was restored. The
+        leader then calls ``timers``. Other members call neither, so what you note for this call
+        needs a limit, and belongs in no snapshot.
+        """
+        ...
+
+
+@runtime_checkable
+class SizedState(Protocol):
+    """A State that stops growing at the quota (``docs/how_to/quota.md``).
+
+    Any other State only gets the alarm, when its snapshot is too large. Both methods must be
+    deterministic like ``apply``, and must change nothing.
+
+    If ``state_size`` leaves out a large part, say how large that is in an attribute
+    ``uncounted_size``. It counts only for the alarm, so it may differ between members.
+    """
+
+    def state_size(self) -> int:
+        """Return about how many bytes a snapshot would have.
+
+        Called for each entry of the log, so keep a count instead of measuring.
+        """
+        ...
+
+    def grows_with(self, command: Any, /) -> bool:
+        """Whether this command would make the state larger. Called only at the quota.
+
+        If so, it is not applied, and its caller gets ``QuotaExceeded``.
+        """
+        ...
+
+
+@runtime_checkable
 class SnapshotState(Protocol):
     """A State that defines what its snapshots contain."""
 

@@ -123,6 +123,10 @@ class BlockingCluster:
         """See `Cluster.delete`."""
         return self._connection.call(lambda: self._cluster.delete(key, revision=revision))
 
+    def delete_prefix(self, prefix: str) -> int:
+        """See `Cluster.delete_prefix`."""
+        return self._connection.call(lambda: self._cluster.delete_prefix(prefix))
+
     def transaction(self, *operations: Operation) -> int:
         """See `Cluster.transaction`."""
         return self._connection.call(lambda: self._cluster.transaction(*operations))

@@ -12,9 +12,11 @@ from wraft.coordination.client.watches import Mirror, Watch
 from wraft.coordination.errors import Conflict, LockLost
 from wraft.coordination.state.commands import (
     CONFLICT,
+    MAX_DELETED,
     Add,
     Check,
     Delete,
+    DeletePrefix,
     Operation,
     Put,
     Transaction,
@@ -32,7 +34,8 @@ class Cluster:
     """The calls of a program whose member has the State `Coordination`: `Cluster(member.node)`.
 
     Use one in the event loop of the member, for as long as the program runs. All calls also raise
-    what `Node.propose` and `Node.read` raise, for example `NoLeader`.
+    what `Node.propose` and `Node.read` raise, for example `NoLeader`, or `QuotaExceeded` if the
+    state is full and the call would make it larger.
 
     :param node: the member, or any other `MemberConnection`
     :param name: that of the `Coordination`, if the member has `NamedStates`
@@ -90,6 +93,18 @@ class Cluster:
             return False
         deleted = await self._connection.propose(Delete(key, revision)) != CONFLICT
         return deleted if revision is None else bool(_require(deleted))
+
+    async def delete_prefix(self, prefix: str) -> int:
+        """Delete all keys that begin with `prefix`. Return how many there were.
+
+        It deletes 1,000 at a time, in their order, so that other calls need not wait. After an
+        error some may remain: call it again.
+        """
+        total, deleted = 0, MAX_DELETED
+        while deleted == MAX_DELETED:
+            deleted = await self._connection.propose(DeletePrefix(prefix))
+            total += deleted
+        return total
 
     async def transaction(self, *operations: Operation) -> int:
         """Do all operations, or none. Return the new revision.

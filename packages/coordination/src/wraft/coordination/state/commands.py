@@ -38,6 +38,16 @@ class Delete(Struct, frozen=True, array_like=True, tag="delete", gc=False):
     """Only if the key has this revision. None: always."""
 
 
+MAX_DELETED: Final = 1000
+"""How many keys one `DeletePrefix` deletes. More would keep all members from other work."""
+
+
+class DeletePrefix(Struct, frozen=True, array_like=True, tag="delete-prefix", gc=False):
+    """Delete the first `MAX_DELETED` keys that begin with `prefix`. Returns how many there were."""
+
+    prefix: str
+
+
 class Check(Struct, frozen=True, array_like=True, tag="check", gc=False):
     """In a transaction: the condition that `key` has this revision; 0: that it does not exist."""
 
@@ -158,7 +168,7 @@ class Finish(Struct, frozen=True, array_like=True, tag="finish", gc=False):
     """Whether the item is removed. Otherwise it returns to the front of the queue."""
 
 
-KeyValueCommand: TypeAlias = Put | Delete | Transaction | Add
+KeyValueCommand: TypeAlias = Put | Delete | DeletePrefix | Transaction | Add
 Command: TypeAlias = (
     KeyValueCommand | Grant | Renew | Revoke | Expire | Acquire | Release | Push | Take | Finish
 )

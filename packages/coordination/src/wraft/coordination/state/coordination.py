@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Mapping
+from itertools import islice
 from typing import Any, Final
 
 import msgspec
@@ -12,10 +13,12 @@ from msgspec import Struct
 from wraft.coordination.state.commands import (
     CONFLICT,
     LEASE_GONE,
+    MAX_DELETED,
     Acquire,
     Add,
     Command,
     Delete,
+    DeletePrefix,
     Expire,
     Finish,
     Grant,
@@ -29,9 +32,10 @@ from wraft.coordination.state.commands import (
     Take,
     Transaction,
 )
-from wraft.coordination.state.leases import Lease, Leases, add_claim, remove_claim
+from wraft.coordination.state.leases import Lease, Leases, Timer, add_claim, remove_claim
 from wraft.coordination.state.locks import Claim, Locks
 from wraft.coordination.state.queues import Item, Queues, Taker
+from wraft.coordination.state.sizes import RESERVE
 from wraft.coordination.state.store import Store
 from wraft.core import MsgpackDecoder
 
@@ -42,7 +46,8 @@ _WHOLE_NUMBER: Final = re.compile(r"\s*[+-]?[0-9]{1,100}\s*", re.ASCII)
 class Coordination(Struct):
     """A replicated key/value store with leases, locks and queues. Use it through `Cluster`.
 
-    It is a `State` of wraft.core, and a `TimedState`: the leader proposes the end of a lease.
+    It is a `State` of wraft.core, and a `TimedState`: the leader proposes the end of a lease. As
+    a `SizedState` it does not grow beyond the quota.
     """
 
     revision: int = 0
@@ -87,7 +92,7 @@ class Coordination(Struct):
         elif command.ttl is not None:
             if revision in leases.by_number:  # That of another key in the same transaction.
                 revision = self.revision = self.revision + 1
-            leases.by_number[revision] = Lease(command.ttl, of_key=True)
+            leases.start(revision, Lease(command.ttl, of_key=True))
             leases.attach(key, revision)
 
     def delete(self, command: Delete) -> int:
@@ -100,6 +105,15 @@ class Coordination(Struct):
         self.revision += 1
         self._delete(key, self.revision)
         return self.revision
+
+    def delete_prefix(self, command: DeletePrefix) -> int:
+        """See `DeletePrefix`."""
+        entries = tuple(islice(self.store.scan(command.prefix), MAX_DELETED))
+        if entries:
+            self.revision += 1
+        for entry in entries:
+            self._delete(entry.key, self.revision)
+        return len(entries)
 
     def _delete(self, key: str, revision: int) -> None:
         self.leases.detach(key)
@@ -148,7 +162,7 @@ class Coordination(Struct):
         """See `Grant`."""
         _require_ttl(command)
         self.revision += 1
-        self.leases.by_number[self.revision] = Lease(command.ttl)
+        self.leases.start(self.revision, Lease(command.ttl))
         return self.revision
 
     def renew(self, command: Renew) -> int:
@@ -156,7 +170,7 @@ class Coordination(Struct):
         lease = self.leases.by_number.get(command.lease)
         if lease is None:
             return LEASE_GONE
-        lease.renewals += 1
+        self.leases.renew(command.lease, lease)
         return 1
 
     def revoke(self, command: Revoke) -> int:
@@ -167,11 +181,11 @@ class Coordination(Struct):
         self.revision += 1
         for key in tuple(lease.keys):
             self._delete(key, self.revision)
-        for name in lease.locks:
-            self.revision = self.locks.end_lease(name, command.lease, self.revision)
-        for name in lease.queues:
-            self.queues.end_lease(name, command.lease)
-        self.leases.by_number.pop(command.lease, None)
+        for name, claims in lease.locks.items():
+            self.revision = self.locks.remove(name, command.lease, claims, self.revision)
+        for name, claims in lease.queues.items():
+            self.queues.finish(name, command.lease, claims, done=False)
+        self.leases.end(command.lease)
         return 1
 
     def expire(self, command: Expire) -> int:
@@ -181,11 +195,15 @@ class Coordination(Struct):
             return LEASE_GONE
         return self.revoke(Revoke(command.lease))
 
-    def timers(self) -> Mapping[tuple[int, int], float]:
+    def timers(self) -> Mapping[Timer, float]:
         """See `TimedState`."""
         return self.leases.timers()
 
-    def on_timer(self, key: tuple[int, int]) -> Command:
+    def changed_timers(self) -> Mapping[Timer, float | None] | None:
+        """See `ManyTimersState`."""
+        return self.leases.changed_timers()
+
+    def on_timer(self, key: Timer) -> Command:
         """See `TimedState`."""
         return Expire(*key)
 
@@ -202,7 +220,7 @@ class Coordination(Struct):
             if lease is None:
                 return LEASE_GONE
             self.revision += 1
-            add_claim(lease.locks, name)
+            add_claim(lease.locks, name, number)
             claim = Claim(command.lease, number, command.limit, command.owner)
             self.revision = self.locks.add(name, claim, self.revision)
         return claim.token or -self.revision
@@ -211,11 +229,13 @@ class Coordination(Struct):
         """See `Release`."""
         claim = self.locks.find(command.name, command.lease, command.claim)
         if claim is None:
-            self._refuse(command.lease, command.claim)
+            self.leases.refuse(command.lease, command.claim)
             return 0
         self.revision += 1
-        remove_claim(self.leases.by_number[command.lease].locks, command.name)
-        self.revision = self.locks.remove(command.name, claim, self.revision)
+        remove_claim(self.leases.by_number[command.lease].locks, command.name, command.claim)
+        self.revision = self.locks.remove(
+            command.name, command.lease, (command.claim,), self.revision
+        )
         return 1 if claim.token else 0
 
     def push(self, command: Push) -> int:
@@ -233,7 +253,7 @@ class Coordination(Struct):
             if lease is None:
                 return LEASE_GONE
             self.revision += 1
-            add_claim(lease.queues, name)
+            add_claim(lease.queues, name, number)
             taker = Taker(command.lease, number)
             self.queues.take(name, taker)
         return -self.revision if taker.item is None else self.revision
@@ -242,22 +262,45 @@ class Coordination(Struct):
         """See `Finish`."""
         taker = self.queues.find(command.queue, command.lease, command.claim)
         if taker is None:
-            self._refuse(command.lease, command.claim)
+            self.leases.refuse(command.lease, command.claim)
             return 0
         self.revision += 1
-        remove_claim(self.leases.by_number[command.lease].queues, command.queue)
-        self.queues.finish(command.queue, taker, done=command.done)
+        remove_claim(self.leases.by_number[command.lease].queues, command.queue, command.claim)
+        self.queues.finish(command.queue, command.lease, (command.claim,), done=command.done)
         return 0 if taker.item is None else 1
 
     def _lease_for_claim(self, number: int, claim: int) -> Lease | None:
         lease = self.leases.granted(number)
         return None if lease is None or claim in lease.refused else lease
 
-    def _refuse(self, number: int, claim: int) -> None:
-        """A claim ends that is not there. Its command may still come."""
-        lease = self.leases.by_number.get(number)
-        if lease is not None and claim not in lease.refused:
-            lease.refused.append(claim)
+    # --- the quota --------------------------------------------------------------------------------
+
+    def state_size(self) -> int:
+        """See `SizedState`. The history of changes does not count: it has its own limit."""
+        return self.store.size + self.leases.keys_size + self.queues.items_size + self._claims_size
+
+    @property
+    def _claims_size(self) -> int:
+        return self.leases.granted_size + self.locks.size + self.queues.claims_size
+
+    def grows_with(self, command: Command) -> bool:
+        """See `SizedState`. A longer number of `Add` and a `ttl` add too little to matter."""
+        match command:
+            case Put(key, value):
+                return self.store.growth(key, value) > 0
+            case Transaction(operations):
+                values = {
+                    operation.key: operation.value if isinstance(operation, Put) else None
+                    for operation in operations
+                    if isinstance(operation, Put | Delete)
+                }
+                return sum(self.store.growth(*pair) for pair in values.items()) > 0
+            case Add(key):
+                return key not in self.store.entries
+            case Grant() | Acquire() | Take():
+                return self._claims_size >= RESERVE
+            case _:
+                return isinstance(command, Push)
 
     # --- backups and survivors --------------------------------------------------------------------
 
@@ -300,6 +343,7 @@ def _require_ttl(command: Put | Grant) -> None:
 _HANDLERS: Final[dict[type, Callable[[Coordination, Any], int]]] = {
     Put: Coordination.put,
     Delete: Coordination.delete,
+    DeletePrefix: Coordination.delete_prefix,
     Transaction: Coordination.transact,
     Add: Coordination.add,
     Grant: Coordination.grant,

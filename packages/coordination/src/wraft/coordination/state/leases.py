@@ -2,48 +2,99 @@
 
 from __future__ import annotations
 
+from typing import Final, TypeAlias
+
 from msgspec import Struct
 
+from wraft.coordination.state.sizes import LEASE, OVERHEAD
 
-class Lease(Struct):
-    """One lease, and the names of all that belongs to it."""
+Timer: TypeAlias = tuple[int, int]
+"""The number of a lease, and how often it was renewed."""
+
+_MAX_CHANGED_TIMERS: Final = 100_000
+"""Above this many, nobody seems to ask for them: this member no longer leads."""
+
+
+class Lease(Struct, omit_defaults=True, gc=False):
+    """One lease, and the names of all that belongs to it.
+
+    A dict without values stands for a set, whose order would differ between processes.
+    """
 
     ttl: float
     renewals: int = 0
     keys: dict[str, None] = {}
-    """Without values. The order of a set would differ between processes."""
-    locks: dict[str, int] = {}
-    """The number of claims to each lock."""
-    queues: dict[str, int] = {}
-    """The number of claims to items of each queue."""
-    refused: list[int] = []
+    locks: dict[str, dict[int, None]] = {}
+    """The numbers of the claims to each lock."""
+    queues: dict[str, dict[int, None]] = {}
+    """The numbers of the claims to items of each queue."""
+    refused: dict[int, None] = {}
     """Claims that ended before they were made: their commands were overtaken."""
     of_key: bool = False
     """It belongs to one key, and ends when that is set again or deleted."""
 
 
-def add_claim(counts: dict[str, int], name: str) -> None:
-    """Count a claim in `Lease.locks` or `Lease.queues`."""
-    counts[name] = counts.get(name, 0) + 1
+def claim_id(lease: int, number: int) -> str:
+    """Return what identifies a claim. It is text, so that JSON can have it as a key."""
+    return f"{lease}/{number}"
 
 
-def remove_claim(counts: dict[str, int], name: str) -> None:
-    """Count one claim less."""
-    counts[name] -= 1
-    if not counts[name]:
-        del counts[name]
+def add_claim(claims: dict[str, dict[int, None]], name: str, number: int) -> None:
+    """Add a claim to `Lease.locks` or `Lease.queues`."""
+    claims.setdefault(name, {})[number] = None
 
 
-class Leases(Struct):
+def remove_claim(claims: dict[str, dict[int, None]], name: str, number: int) -> None:
+    """Remove a claim from there."""
+    del claims[name][number]
+    if not claims[name]:
+        del claims[name]
+
+
+class Leases(Struct, dict=True):
     """All leases by number."""
 
     by_number: dict[int, Lease] = {}
     of_keys: dict[str, int] = {}
     """The lease of each key that has one."""
+    granted_size: int = 0
+    """The part of `size` that is not for keys."""
+    keys_size: int = 0
 
-    def timers(self) -> dict[tuple[int, int], float]:
-        """Return the timers of all leases. A renewal starts another one."""
-        return {(number, lease.renewals): lease.ttl for number, lease in self.by_number.items()}
+    def __post_init__(self) -> None:
+        self._changed: dict[Timer, float | None] | None = None
+        """For `changed_timers`. Only a leader has it, so it is in no snapshot."""
+
+    @property
+    def size(self) -> int:
+        """What the leases count toward the quota."""
+        return self.granted_size + self.keys_size
+
+    def start(self, number: int, lease: Lease) -> None:
+        """Add a lease."""
+        self.by_number[number] = lease
+        self._count(lease, LEASE)
+        self._note((number, 0), lease.ttl)
+
+    def renew(self, number: int, lease: Lease) -> None:
+        """Start the time of a lease again."""
+        self._note((number, lease.renewals), None)
+        lease.renewals += 1
+        self._note((number, lease.renewals), lease.ttl)
+
+    def end(self, number: int) -> None:
+        """Remove a lease to which nothing belongs any more, unless it is gone."""
+        lease = self.by_number.pop(number, None)
+        if lease is not None:
+            self._count(lease, -LEASE - len(lease.refused) * OVERHEAD)
+            self._note((number, lease.renewals), None)
+
+    def refuse(self, number: int, claim: int) -> None:
+        """A claim ends that is not there. Its command may still come."""
+        lease = self.by_number.get(number)
+        if lease is not None and claim not in lease.refused:
+            lease.refused[claim] = None
+            self._count(lease, OVERHEAD)
 
     def granted(self, number: int) -> Lease | None:
         """Return a lease that a program can use, or None. That of one key ends without notice."""
@@ -62,4 +113,25 @@ class Leases(Struct):
             lease = self.by_number[number]
             del lease.keys[key]
             if lease.of_key:
-                del self.by_number[number]
+                self.end(number)
+
+    def _count(self, lease: Lease, size: int) -> None:
+        if lease.of_key:
+            self.keys_size += size
+        else:
+            self.granted_size += size
+
+    def timers(self) -> dict[Timer, float]:
+        """Return the timers of all leases. A renewal starts another one."""
+        return {(number, lease.renewals): lease.ttl for number, lease in self.by_number.items()}
+
+    def changed_timers(self) -> dict[Timer, float | None] | None:
+        """See `wraft.core.ManyTimersState`."""
+        changed, self._changed = self._changed, {}
+        return changed
+
+    def _note(self, timer: Timer, seconds: float | None) -> None:
+        if self._changed is not None:
+            self._changed[timer] = seconds
+            if len(self._changed) > _MAX_CHANGED_TIMERS:
+                self._changed = None

@@ -7,7 +7,12 @@ each. So the methods that change a lock return the revision of the state afterwa
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from msgspec import Struct
+
+from wraft.coordination.state.leases import claim_id
+from wraft.coordination.state.sizes import OVERHEAD, size_of
 
 
 class Claim(Struct, array_like=True, gc=False):
@@ -21,50 +26,64 @@ class Claim(Struct, array_like=True, gc=False):
     """0: it waits."""
 
 
-class Locks(Struct):
-    """The claims to each lock, in their order. A lock without claims is not stored."""
+class Line(Struct, gc=False):
+    """The claims to one lock by `claim_id`, in their order."""
 
-    by_name: dict[str, list[Claim]] = {}
+    holders: dict[str, Claim] = {}
+    waiting: dict[str, Claim] = {}
+
+
+class Locks(Struct):
+    """The claims to each lock. A lock without claims is not stored."""
+
+    by_name: dict[str, Line] = {}
+    size: int = 0
+    """What the claims count toward the quota."""
 
     def find(self, name: str, lease: int, number: int) -> Claim | None:
         """Return a claim, or None."""
-        for claim in self.by_name.get(name, ()):
-            if claim.number == number and claim.lease == lease:
-                return claim
-        return None
+        line, key = self.by_name.get(name), claim_id(lease, number)
+        return None if line is None else line.holders.get(key) or line.waiting.get(key)
+
+    def holders(self, name: str) -> Iterable[Claim]:
+        """Return the claims that have a lock, in their order."""
+        line = self.by_name.get(name)
+        return () if line is None else line.holders.values()
 
     def has_token(self, name: str, token: int) -> bool:
         """Whether the holder with this token has the lock."""
-        return token > 0 and any(claim.token == token for claim in self.by_name.get(name, ()))
+        return any(claim.token == token for claim in self.holders(name))
 
     def add(self, name: str, claim: Claim, revision: int) -> int:
         """Add a claim at the end of the line."""
-        self.by_name.setdefault(name, []).append(claim)
+        self.by_name.setdefault(name, Line()).waiting[claim_id(claim.lease, claim.number)] = claim
+        self.size += _size(name, claim)
         return self._grant(name, revision)
 
-    def remove(self, name: str, claim: Claim, revision: int) -> int:
-        """Remove a claim. Another one may get the lock."""
-        self.by_name[name].remove(claim)
-        return self._grant(name, revision)
-
-    def end_lease(self, name: str, lease: int, revision: int) -> int:
-        """Remove all claims of a lease."""
-        self.by_name[name] = [claim for claim in self.by_name[name] if claim.lease != lease]
+    def remove(self, name: str, lease: int, numbers: Iterable[int], revision: int) -> int:
+        """Remove claims of a lease. Others may get the lock."""
+        line = self.by_name[name]
+        for number in numbers:
+            key = claim_id(lease, number)
+            claims = line.holders if key in line.holders else line.waiting
+            self.size -= _size(name, claims.pop(key))
         return self._grant(name, revision)
 
     def _grant(self, name: str, revision: int) -> int:
         """Give the lock to the first claims that wait, up to their limits."""
-        claims = self.by_name[name]
-        if not claims:
-            del self.by_name[name]
-            return revision
-        holders = sum(1 for claim in claims if claim.token)
+        line = self.by_name[name]
         token = revision
-        for claim in claims:
-            if not claim.token:
-                if holders >= claim.limit:
-                    break
-                claim.token = revision = token
-                token += 1
-                holders += 1
+        while line.waiting:
+            key, claim = next(iter(line.waiting.items()))
+            if len(line.holders) >= claim.limit:
+                break
+            claim.token = revision = token
+            token += 1
+            line.holders[key] = line.waiting.pop(key)
+        if not line.holders:
+            del self.by_name[name]
         return revision
+
+
+def _size(name: str, claim: Claim) -> int:
+    return size_of(name) + size_of(claim.owner) + OVERHEAD

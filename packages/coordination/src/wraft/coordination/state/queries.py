@@ -100,8 +100,7 @@ class GetHolders(Struct, frozen=True, array_like=True, tag="holders"):
 
     def answer(self, state: Coordination, /) -> tuple[Holder, ...]:
         """Return all holders: more than one only of a semaphore."""
-        claims = state.locks.by_name.get(self.name, ())
-        return tuple(Holder(claim.owner, claim.token) for claim in claims if claim.token)
+        return tuple(Holder(claim.owner, claim.token) for claim in state.locks.holders(self.name))
 
 
 class GetToken(Struct, frozen=True, array_like=True, tag="token"):

@@ -2,10 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from heapq import heappop, heappush
+
 from msgspec import Struct
 
+from wraft.coordination.state.leases import claim_id
+from wraft.coordination.state.sizes import OVERHEAD, entry_size, size_of
 
-class Item(Struct, frozen=True, array_like=True, gc=False):
+
+class Item(Struct, frozen=True, array_like=True, order=True, gc=False):
     """An item of a queue. Its number is the revision at which it was added."""
 
     number: int
@@ -25,69 +31,60 @@ class Taker(Struct, array_like=True, gc=False):
     """None: it waits."""
 
 
-class Queue(Struct):
-    """The items that nobody has taken, and the claims in their order."""
+class Queue(Struct, gc=False):
+    """The items that nobody has taken, and the claims by `claim_id`, in their order."""
 
     items: list[Item] = []
-    takers: list[Taker] = []
+    """A heap, so an item that returns gets its old place."""
+    working: dict[str, Taker] = {}
+    waiting: dict[str, Taker] = {}
 
 
 class Queues(Struct):
     """All queues by name. An empty one without claims is not stored."""
 
     by_name: dict[str, Queue] = {}
+    items_size: int = 0
+    """What the items count toward the quota, until they are done."""
+    claims_size: int = 0
+    """What the claims count."""
 
     def find(self, name: str, lease: int, number: int) -> Taker | None:
         """Return a claim, or None."""
-        queue = self.by_name.get(name)
-        for taker in () if queue is None else queue.takers:
-            if taker.number == number and taker.lease == lease:
-                return taker
-        return None
+        queue, key = self.by_name.get(name), claim_id(lease, number)
+        return None if queue is None else queue.working.get(key) or queue.waiting.get(key)
 
     def push(self, name: str, item: Item) -> None:
         """Add an item."""
-        self.by_name.setdefault(name, Queue()).items.append(item)
+        heappush(self.by_name.setdefault(name, Queue()).items, item)
+        self.items_size += entry_size(name, item.value)
         self._assign(name)
 
     def take(self, name: str, taker: Taker) -> None:
         """Add a claim."""
-        self.by_name.setdefault(name, Queue()).takers.append(taker)
+        self.by_name.setdefault(name, Queue()).waiting[claim_id(taker.lease, taker.number)] = taker
+        self.claims_size += size_of(name) + OVERHEAD
         self._assign(name)
 
-    def finish(self, name: str, taker: Taker, *, done: bool) -> None:
-        """Remove a claim, and its item if that is `done`."""
+    def finish(self, name: str, lease: int, numbers: Iterable[int], *, done: bool) -> None:
+        """Remove claims of a lease. Their items return to the queue, unless they are `done`."""
         queue = self.by_name[name]
-        queue.takers.remove(taker)
-        if taker.item is not None and not done:
-            _return(queue, taker.item)
-        self._assign(name)
-
-    def end_lease(self, name: str, lease: int) -> None:
-        """Remove all claims of a lease. Their items return to the queue."""
-        queue = self.by_name[name]
-        for taker in queue.takers:
-            if taker.lease == lease and taker.item is not None:
-                _return(queue, taker.item)
-        queue.takers = [taker for taker in queue.takers if taker.lease != lease]
+        for number in numbers:
+            key = claim_id(lease, number)
+            item = (queue.working.pop(key, None) or queue.waiting.pop(key)).item
+            self.claims_size -= size_of(name) + OVERHEAD
+            if item is not None and done:
+                self.items_size -= entry_size(name, item.value)
+            elif item is not None:
+                heappush(queue.items, item)
         self._assign(name)
 
     def _assign(self, name: str) -> None:
         """Give the first items to the first claims that wait."""
         queue = self.by_name[name]
-        if queue.items:
-            for taker in queue.takers:
-                if taker.item is None:
-                    taker.item = queue.items.pop(0)
-                    if not queue.items:
-                        break
-        if not queue.items and not queue.takers:
+        while queue.items and queue.waiting:
+            key = next(iter(queue.waiting))
+            taker = queue.working[key] = queue.waiting.pop(key)
+            taker.item = heappop(queue.items)
+        if not (queue.items or queue.working or queue.waiting):
             del self.by_name[name]
-
-
-def _return(queue: Queue, item: Item) -> None:
-    """Put an item back to its old place."""
-    place = 0
-    while place < len(queue.items) and queue.items[place].number < item.number:
-        place += 1
-    queue.items.insert(place, item)

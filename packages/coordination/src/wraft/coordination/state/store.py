@@ -13,6 +13,8 @@ from typing import Final
 from msgspec import Struct
 from sortedcontainers import SortedList
 
+from wraft.coordination.state.sizes import entry_size, size_of
+
 # All members must compact alike, so an existing cluster cannot change these limits.
 
 MAX_EVENTS: Final = 10_000
@@ -51,6 +53,8 @@ class Store(Struct, dict=True):
 
     A whole key ends with a zero character here. If there are too many, all are cut shorter.
     """
+    size: int = 0
+    """What the entries count toward the quota."""
 
     def __post_init__(self) -> None:
         self._keys = SortedList(self.entries)
@@ -70,8 +74,13 @@ class Store(Struct, dict=True):
 
     def put(self, key: str, value: str, revision: int) -> None:
         """Set a key."""
-        if key not in self.entries:
+        old = self.entries.get(key)
+        if old is None:
             self._keys.add(key)
+            self.size += entry_size(key, value)
+        else:
+            key = old.key  # Or the memory would hold the key twice.
+            self.size += size_of(value) - size_of(old.value or "")
         entry = self.entries[key] = Entry(key, value, revision)
         self.history.append(entry)
         self.characters += len(key) + len(value)
@@ -80,12 +89,17 @@ class Store(Struct, dict=True):
 
     def delete(self, key: str, revision: int) -> None:
         """Delete an existing key."""
-        del self.entries[key]
+        self.size -= entry_size(key, self.entries.pop(key).value)
         self._keys.remove(key)
         self.history.append(Entry(key, None, revision))
         self.characters += len(key)
         if len(self.history) > MAX_EVENTS or self.characters > MAX_EVENT_CHARACTERS:
             self._compact()
+
+    def growth(self, key: str, value: str | None) -> int:
+        """Return by how much `size` would grow if a key had this value; None: it is deleted."""
+        old = self.entries.get(key)
+        return entry_size(key, value) - (0 if old is None else entry_size(key, old.value))
 
     def has_revision(self, key: str, revision: int) -> bool:
         """Whether the latest change of a key has this revision; 0: whether there is no such key."""

@@ -12,6 +12,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
+from wraft.core.config import DEFAULT_QUOTA
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import NodeId
 from wraft.core.wire.decoding import MsgpackDecoder
@@ -53,6 +54,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     ``chosen`` are the members that a client has made voters or learners, the newest last: the
     leader does not change that by itself (``consensus.membership.automatic``).
     ``forced_at`` is when this generation began (``interfaces.ForcedState``).
+    ``quota_bytes`` is the quota of the state for the commands after this configuration.
     """
 
     voters: tuple[NodeId, ...] = ()
@@ -70,6 +72,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     precedence: int = 0
     chosen: tuple[NodeId, ...] = ()
     forced_at: int = 0
+    quota_bytes: int = DEFAULT_QUOTA
 
     @classmethod
     def of(

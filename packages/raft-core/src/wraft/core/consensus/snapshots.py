@@ -3,8 +3,6 @@
 See section 7 of the paper and chapter 5 of the thesis.
 """
 
-from typing import Final
-
 from wraft.core.config import TRAILING_BYTES
 from wraft.core.consensus import reads
 from wraft.core.consensus.effects import SnapshotTaken
@@ -23,10 +21,6 @@ from wraft.core.consensus.state import RaftState
 from wraft.core.errors import InvariantBroken, UnsupportedVersion
 from wraft.core.types import LEADER, Index, NodeId
 from wraft.core.wire.messages import InstallSnapshot, SnapshotReply
-
-_OVERHEAD: Final = 64 * 1024
-"""Bytes that a snapshot may have in addition to the state, for example for the configuration."""
-
 
 # --- taken here ---------------------------------------------------------------------------------
 
@@ -176,8 +170,8 @@ def on_install_snapshot(raft: RaftState, sender: NodeId, message: InstallSnapsho
         return
     incoming = raft.incoming
     if incoming is None or not incoming.includes(message):
-        if not 0 < message.size <= raft.config.max_snapshot_bytes + _OVERHEAD:
-            return  # It is too large, so this member stays behind.
+        if message.size <= 0:
+            return
         incoming = raft.incoming = IncomingSnapshot(message)
     incoming.add(message)
     if incoming.is_complete:

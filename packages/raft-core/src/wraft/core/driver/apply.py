@@ -33,6 +33,7 @@ def apply_committed(
     if out.install is not None:
         try:
             machine.restore(out.install.data, out.install.configuration.state_version)
+            machine.quota_bytes = out.install.configuration.quota_bytes
         except UnsupportedVersion as error:
             machine.problem = str(error)
             return [ApplyFailed(0)]
@@ -80,10 +81,11 @@ def _apply_commands(
 
 
 def _take_configuration(entry: Entry, machine: StateMachine[Any, Any]) -> None:
-    """A configuration has the state's version for the next commands, and may begin a generation."""
+    """A configuration has the state's version and the quota, and may begin a generation."""
     if entry.kind == CONFIGURATION:
         configuration = decode_configuration(entry.data)
         machine.use_version(configuration.state_version)
+        machine.quota_bytes = configuration.quota_bytes
         if begins_generation(entry.term):
             machine.on_forced(configuration.forced_at)
 

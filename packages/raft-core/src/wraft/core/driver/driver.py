@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from wraft.core.config import Config
 from wraft.core.consensus.effects import (
     Applied,
+    Checkpoint,
     CloneDetected,
     Input,
     OperationRequested,
@@ -43,6 +44,7 @@ from wraft.core.driver.operations import OperationDone, Operations
 from wraft.core.driver.outbox import Outbox
 from wraft.core.driver.peer_headers import PeerHeaders
 from wraft.core.driver.proposals import Done, Proposals
+from wraft.core.driver.quota import QuotaAlarm
 from wraft.core.driver.reads import PendingRead, PendingReads, ReadDone
 from wraft.core.driver.remote_clients import RemoteClient, RemoteClients
 from wraft.core.driver.state_timers import StateTimers
@@ -128,6 +130,7 @@ class Driver:
         self._queue = queue
         self.clients = RemoteClients()
         self._timers = StateTimers(config, raft, machine, proposals)
+        self.quota = QuotaAlarm(raft, machine)
         self._journal = JournalWriter(config, restored, storage)
         self._compaction = self._journal.compaction
         self._reads = PendingReads(
@@ -159,6 +162,11 @@ class Driver:
     def stuck_entry(self) -> Index:
         """The entry with commands that this member cannot apply; 0 if there is none."""
         return self._machine.stuck_entry
+
+    @property
+    def compaction_problem(self) -> str | None:
+        """Why this member could not take its latest snapshot; None if it could."""
+        return self._compaction.problem
 
     # --- clients -------------------------------------------------------------------------------
 
@@ -604,6 +612,8 @@ class Driver:
         due = out.apply and self._compaction.is_due(self.raft.applied_index)
         if (due or self._snapshot_requested) and self.problem is None:
             self._take_snapshot()
+        if out.apply or type(write) is Checkpoint:
+            self.quota.check()
         if out.answers:
             self._proposals.on_answers(out.answers)
             self._queue.on_answers(out.answers)
@@ -669,6 +679,7 @@ class Driver:
             return  # The journal has this snapshot, or the storage is writing it.
         data = self._compaction.take_snapshot(self._machine)
         if isinstance(data, str):
+            self._compaction.problem = data
             _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
         else:
             self._inbox.append(SnapshotTaken(index, data))

@@ -42,6 +42,7 @@ from wraft.core.errors import (
     RaftError,
     StorageFailed,
     UnsupportedVersion,
+    command_failure,
 )
 from wraft.core.interfaces import QueueStorage
 from wraft.core.state_machine.sessions import (
@@ -302,7 +303,7 @@ class DurableQueue:
     def _judge(self, command: Any, outcome: Outcome) -> tuple[Any, Outcome | None]:
         """Return the result of a command, and why it counts as refused."""
         if outcome.status != APPLIED:
-            error = CommandFailed(outcome.data.decode(errors="backslashreplace"))
+            error = command_failure(outcome.data)
             return error, None if outcome in RESULTS_UNKNOWN else outcome
         try:
             result = self._machine.decode_result(outcome)
@@ -359,4 +360,4 @@ def _error(record: _Record, refusal: Outcome) -> RaftError:
         return ClusterVersionTooLow(record.state_version, versions.cluster, versions.members)
     if refusal.status == EXPIRED:
         return OutcomeUnknown("the session has expired: the command may have been applied")
-    return CommandFailed(refusal.data.decode(errors="backslashreplace"))
+    return command_failure(refusal.data)

@@ -8,8 +8,10 @@ The caller passes the time; there is no clock and no I/O here.
 """
 
 import logging
-from collections.abc import Hashable
+from collections.abc import Hashable, Mapping
 from functools import partial
+from heapq import heapify, heappop, heappush
+from itertools import count
 from math import inf
 from typing import Any, Final
 
@@ -17,7 +19,7 @@ from wraft.core.config import Config
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.proposals import Proposals
 from wraft.core.errors import Overloaded, RaftError
-from wraft.core.interfaces import TimedState
+from wraft.core.interfaces import ManyTimersState, TimedState
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import LEADER
@@ -27,9 +29,9 @@ _log = logging.getLogger("wraft.core")
 _INTERVAL: Final = 0.05
 """Seconds from a change of the state until its timers are looked at."""
 _INTERVAL_PER_TIMER: Final = 1e-5
-"""So that a leader with very many timers spends at most some per cent of its time on them."""
-_MAX_PROPOSED: Final = 256
-"""How many commands are proposed at the same time."""
+"""So that a leader that must read all of many timers spends only some per cent of its time so."""
+_MAX_PROPOSED: Final = 1024
+"""How many commands can wait for their outcomes. Those of clients need room, too."""
 
 
 class StateTimers:
@@ -45,18 +47,28 @@ class StateTimers:
         self._machine = machine
         self._proposals = proposals
         self._state = machine.state if isinstance(machine.state, TimedState) else None
+        self._many = machine.state if isinstance(machine.state, ManyTimersState) else None
         self._term = 0
         self._time = 0.0
         """How long this leader has measured."""
         self._last_look = 0.0
         self._ends: dict[Hashable, float] = {}
         """When each timer ends, compared to ``_time``; ``inf`` while its command is proposed."""
+        self._heap: list[tuple[float, int, Hashable, float]] = []
+        """End, number, key and duration of each timer, and of some that no longer count."""
+        self._numbers = count()
+        """For the order in the heap, since keys need have none."""
+        self._applied: dict[Hashable, float] = {}
+        """The durations of timers whose commands were applied since the last look."""
+        self._proposed = 0
+        """How many commands wait for their outcomes."""
+        self._interval = _INTERVAL
+        """Seconds from a change of the state to the next look."""
 
     def on_applied(self, now: float) -> None:
         """The state may have other timers."""
         if self._state is not None and self._raft.role is LEADER:
-            soon = now + _INTERVAL + len(self._ends) * _INTERVAL_PER_TIMER
-            self.deadline = min(self.deadline, soon)
+            self.deadline = min(self.deadline, now + self._interval)
 
     def due(self, now: float) -> None:
         """Look at the timers, and propose the commands of those that have ended."""
@@ -65,54 +77,90 @@ class StateTimers:
         self.deadline = inf
         if self._state is None or self._raft.role is not LEADER or self._machine.problem:
             return
-        if self._term != self._raft.term:
+        is_new = self._term != self._raft.term
+        if is_new:
             self._term = self._raft.term
             self._ends = {}
+            self._heap = []
             self._last_look = now
         # After a longer gap this member was paused, and there may be another leader.
         longest = self._config.election_timeout
         self._time += min(now - self._last_look, longest)
         self._last_look = now
         try:
-            self._update(self._state)
+            self._update(self._state, is_new=is_new)
             self._propose_ended(self._state, now)
         except Exception:  # noqa: BLE001 - the user's code; the member must not stop for it
             _log.exception("the timers of %s failed", type(self._state).__name__)
             self.deadline = now + longest
+            self._many = None  # Changes may be lost, so read all timers from now on.
             return
         if self._ends:
-            left = min(self._ends.values()) - self._time
+            left = self._heap[0][0] - self._time if self._heap else inf
             self.deadline = now + min(max(left, _INTERVAL), longest / 2)
 
-    def _update(self, state: TimedState[Any]) -> None:
+    def _update(self, state: TimedState[Any], *, is_new: bool) -> None:
         """Start new timers, and forget those that the state no longer has."""
-        timers, ends = state.timers(), self._ends
-        for key in ends.keys() - timers.keys():
-            del ends[key]
-        for key, seconds in timers.items():
-            if key not in ends:
-                ends[key] = self._time + seconds
+        ends = self._ends
+        changed: Mapping[Hashable, float | None] | None
+        changed = None if self._many is None else self._many.changed_timers()
+        applied, self._applied = self._applied, {}
+        if changed is None or is_new:
+            changed = state.timers()
+            for key in ends.keys() - changed.keys():
+                del ends[key]
+        else:
+            changed = {**applied, **changed}
+        for key, seconds in changed.items():
+            if seconds is None:
+                ends.pop(key, None)
+            elif key not in ends:
+                self._start(key, self._time + seconds, seconds)
+        if len(self._heap) > 2 * len(ends):
+            self._heap = [item for item in self._heap if ends.get(item[2]) == item[0]]
+            heapify(self._heap)
+
+    def _start(self, key: Hashable, end: float, seconds: float) -> None:
+        self._ends[key] = end
+        heappush(self._heap, (end, next(self._numbers), key, seconds))
 
     def _propose_ended(self, state: TimedState[Any], now: float) -> None:
-        ended = [key for key, end in self._ends.items() if end <= self._time]
-        for key in ended[:_MAX_PROPOSED]:
-            command = state.on_timer(key)
-            data = self._machine.encode_command(command)
-            needed, in_use = self._machine.version_needed_by(command), self._machine.version
-            done = partial(self._on_outcome, self._ends, key)
-            try:
-                self._proposals.add(
-                    data, now, self._config.propose_timeout, done, needed, in_use=in_use
-                )
-            except Overloaded:
-                return  # The next look tries again.
-            self._ends[key] = inf
+        heap, ends = self._heap, self._ends
+        reading = len(ends) * _INTERVAL_PER_TIMER if self._many is None else 0.0
+        self._interval = _INTERVAL + reading
+        while heap and heap[0][0] <= self._time:
+            end, _, key, seconds = heap[0]
+            if ends.get(key) == end:
+                if self._proposed >= _MAX_PROPOSED:
+                    self._interval = reading  # Go on as soon as some are applied.
+                    return
+                try:
+                    self._propose(state, key, seconds, now)
+                except Overloaded:
+                    return  # The next look tries again.
+                ends[key] = inf
+            heappop(heap)
+
+    def _propose(self, state: TimedState[Any], key: Hashable, seconds: float, now: float) -> None:
+        command = state.on_timer(key)
+        data = self._machine.encode_command(command)
+        needed, in_use = self._machine.version_needed_by(command), self._machine.version
+        done = partial(self._on_outcome, self._ends, key, seconds)
+        self._proposals.add(data, now, self._config.propose_timeout, done, needed, in_use=in_use)
+        self._proposed += 1
 
     def _on_outcome(
-        self, ends: dict[Hashable, float], key: Hashable, outcome: Outcome | RaftError
+        self,
+        ends: dict[Hashable, float],
+        key: Hashable,
+        seconds: float,
+        outcome: Outcome | RaftError,
     ) -> None:
         """Start the timer again if the command has not removed it."""
-        if key in ends:
-            del ends[key]
+        self._proposed -= 1
+        if ends is self._ends and key in ends:
             if isinstance(outcome, RaftError):  # It may not be applied.
-                ends[key] = self._time + self._config.retry_interval
+                self._start(key, self._time + self._config.retry_interval, seconds)
+            else:
+                del ends[key]
+                self._applied[key] = seconds

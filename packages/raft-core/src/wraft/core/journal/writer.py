@@ -100,6 +100,8 @@ class Compaction:
         self, config: Config, restored: Restored, storage: BoundedStorage | None = None
     ) -> None:
         self.snapshot_index = 0 if restored.snapshot is None else restored.snapshot.index
+        self.problem: str | None = None
+        """Why the latest attempt to take a snapshot has failed; None if it has not."""
         self._record_bytes = restored.record_bytes
         self._checkpoint_bytes = restored.checkpoint_bytes
         self._config = config
@@ -118,6 +120,7 @@ class Compaction:
     def on_checkpoint(self, size: int, snapshot_index: Index) -> None:
         """A checkpoint of ``size`` bytes replaced the journal."""
         self.snapshot_index = snapshot_index
+        self.problem = None
         self._record_bytes = 0
         self._checkpoint_bytes = size
         self._checked_at = self._postponed_at = 0
@@ -146,9 +149,6 @@ class Compaction:
             data = machine.snapshot()
         except Exception as error:  # noqa: BLE001 - the user's code
             return f"the state cannot be saved: {type(error).__name__}: {error}"
-        limit = self._config.max_snapshot_bytes
-        if len(data) > limit:
-            return f"a snapshot of {len(data)} bytes exceeds max_snapshot_bytes ({limit})"
         # The checkpoint also contains the latest entries.
         size = len(data) + min(self._record_bytes, TRAILING_BYTES) + _CHECK_INTERVAL
         if self._storage is not None and not self._storage.can_store_checkpoint(size):

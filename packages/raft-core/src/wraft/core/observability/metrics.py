@@ -240,6 +240,11 @@ def prometheus_text(metrics: Metrics, status: Status) -> str:
         ("state_version", "The version of the state in use.", status.state_version),
         ("outdated", "1 if this member applies no entries.", int(status.state_problem is not None)),
         ("outdated_members", "Known members of this kind.", len(status.outdated_members)),
+        ("state_bytes", "The size of the state.", status.quota.state_bytes),
+        ("quota_bytes", "The quota of the state.", status.quota.quota_bytes),
+        ("quota_alarm", "1 from 80% of the quota on.", int(status.quota.alarm)),
+        ("quota_exceeded", "1 if growth is refused.", int(status.quota.refuses_growth)),
+        ("compaction_failed", "1 if snapshots fail.", int(status.compaction_problem is not None)),
         ("halted", "1 if this member has stopped.", int(status.problem is not None)),
     ):
         text.add(name, "gauge", what, [("", value)])

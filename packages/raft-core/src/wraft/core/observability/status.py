@@ -12,6 +12,7 @@ from wraft.core.consensus.quorum import fault_tolerance
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.peer_headers import OtherCluster
+from wraft.core.driver.quota import QuotaUsage
 from wraft.core.types import Index, NodeId, Role, Term, generation_of
 
 
@@ -130,6 +131,10 @@ class Status(Struct, frozen=True, kw_only=True):
     storage_failed: bool = False
     """This member has stopped because its storage refused a write. It can be started again as soon
     as the storage takes writes."""
+    quota: QuotaUsage = QuotaUsage()
+    """How large the state is, and how large it may become."""
+    compaction_problem: str | None = None
+    """Why this member could not take its latest snapshot. Its log grows until it can."""
 
 
 def status_of_member(driver: Driver) -> Status:
@@ -142,6 +147,8 @@ def status_of_member(driver: Driver) -> Status:
         state_problem=driver.state_problem,
         stuck_entry=driver.stuck_entry,
         storage_failed=driver.storage_failed,
+        quota=driver.quota.usage(),
+        compaction_problem=driver.compaction_problem,
     )
 
 

@@ -1,13 +1,22 @@
 """The replicated state machine: a user's State behind bytes, with each command applied once."""
 
+import logging
 from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Any, Final, Generic, TypeVar
 
 import msgspec
 
-from wraft.core.errors import CommandFailed, InvalidState, StateFailed, UnsupportedVersion
-from wraft.core.interfaces import ForcedState, State
+from wraft.core.config import DEFAULT_QUOTA
+from wraft.core.errors import (
+    CommandFailed,
+    InvalidState,
+    QuotaExceeded,
+    StateFailed,
+    UnsupportedVersion,
+    command_failure,
+)
+from wraft.core.interfaces import ForcedState, SizedState, State
 from wraft.core.state_machine.introspection import (
     serializer_of,
     supported_version,
@@ -27,6 +36,8 @@ from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED
 
 Command = TypeVar("Command")
 Result = TypeVar("Result")
+
+_log = logging.getLogger("wraft.core")
 
 MAX_ERROR_CHARACTERS: Final = 1000
 """The length of an exception's message in a reply. It may quote a whole command."""
@@ -62,6 +73,10 @@ class StateMachine(Generic[Command, Result]):
         """The latest version of the state that this member can apply."""
         self.version = 0
         """The version in force at the next command (``interfaces.VersionedState``)."""
+        self.quota_bytes = DEFAULT_QUOTA
+        """The quota in force at the next command."""
+        self.sized = state if isinstance(state, SizedState) else None
+        """The state, if it stops growing at the quota."""
         self.problem: str | None = None
         """Why this member cannot apply the next entry; None while it can."""
         self.stuck_entry: Index = 0
@@ -120,7 +135,7 @@ class StateMachine(Generic[Command, Result]):
         """
         data = outcome.data
         if outcome.status == FAILED:
-            raise CommandFailed(data.decode(errors="backslashreplace"))
+            raise command_failure(data)
         try:
             result: Result = self._decode_result(data)
         except msgspec.DecodeError as error:
@@ -243,6 +258,8 @@ class StateMachine(Generic[Command, Result]):
         apply, encode, on_applied = self.state.apply, self._encode, self.on_applied
         if self._takes_version:
             apply = partial(_apply_in_version, apply, self.version)
+        if self.sized is not None and self.counted_size() >= self.quota_bytes:
+            apply = partial(self._apply_at_quota, apply, self.sized)
         outcomes = []
         applied = []
         for command in commands:
@@ -269,6 +286,24 @@ class StateMachine(Generic[Command, Result]):
             for command, result in applied:
                 on_applied(command, result)
         return outcomes
+
+    def counted_size(self) -> int:
+        """Return the size that is compared with the quota; 0 if the state does not tell it."""
+        try:
+            return 0 if self.sized is None else int(self.sized.state_size())
+        except Exception:  # noqa: BLE001 - the user's code. It fails on every member alike.
+            _log.exception("the size of %s is unknown", type(self.state).__name__)
+            return 0
+
+    def _apply_at_quota(
+        self, apply: Callable[[Command], Result], sized: SizedState, command: Command
+    ) -> Result:
+        if sized.grows_with(command) and sized.state_size() >= self.quota_bytes:
+            raise QuotaExceeded(
+                f"the state has reached its quota of {self.quota_bytes:,} bytes, and this command "
+                "would make it larger, so nothing was changed: delete data, or raise the quota"
+            )
+        return apply(command)
 
 
 def _skip_all(commands: Iterable[bytes]) -> list[Outcome]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import asyncio
 import os
+import re
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -72,6 +73,15 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="use a new version of the state only after `wraft upgrade`, not as soon as all "
         "members support it. Give this to all members",
     )
+    parser.add_argument(
+        "--quota",
+        type=_quota,
+        default=0,
+        metavar="SIZE",
+        help="the size of the state, like 200MiB, from which on writes that make it larger are "
+        "refused. Give this to all members: the leader's value counts (default: as the cluster "
+        "has it, 64MiB at first)",
+    )
     _add_tcp(parser)
     _add_webrtc(parser)
     _add_timeouts(parser)
@@ -136,6 +146,16 @@ def _timeout(text: str) -> float:
     raise argparse.ArgumentTypeError(f"{text} is invalid: give 0.001 to 60 seconds")
 
 
+def _quota(text: str) -> int:
+    match = re.fullmatch(r"(\d{1,10}(?:\.\d+)?) ?([KMG])iB", text, re.IGNORECASE | re.ASCII)
+    size = int(float(match[1]) * 1024 ** " KMG".index(match[2].upper())) if match else 0
+    if not 1024 <= size <= 1024**3:
+        raise argparse.ArgumentTypeError(
+            f"{text!r} is invalid: write a size from 1KiB to 1GiB, like 200MiB"
+        )
+    return size
+
+
 def _port(text: str) -> int:
     value = int(text)
     if not 0 <= value <= 65535:
@@ -172,6 +192,7 @@ def _config(options: argparse.Namespace) -> Config:
         election_timeout=options.election_timeout,
         election_timeout_max=1.5 * options.election_timeout,
         storage_timeout=options.storage_timeout,
+        quota_bytes=options.quota,
     )
 
 

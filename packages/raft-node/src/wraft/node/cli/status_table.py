@@ -12,7 +12,7 @@ from rich.text import Text
 from wraft.core import NodeId, Role, Status
 from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
 from wraft.node.cli.members import roles
-from wraft.node.doctor.diagnosis import advice_without_majority
+from wraft.node.doctor.diagnosis import advice_without_majority, check_size
 from wraft.node.service.requests import Report
 from wraft.node.stuck_entry import skip_advice
 from wraft.transport.webrtc import IntroducerState, IntroducerStatus
@@ -52,6 +52,9 @@ def _advice(status: Status) -> Iterator[Text]:
         yield Text(skip_advice(status.stuck_entry), style="bold red")
     if status.problem is None and (advice := advice_without_majority(status)):
         yield Text(advice)
+    for finding in check_size(status):
+        if finding.advice:
+            yield Text(f"{finding.text} {finding.advice}", style="bold red")
 
 
 def _facts(report: Report) -> list[tuple[str, str]]:
@@ -66,6 +69,7 @@ def _facts(report: Report) -> list[tuple[str, str]]:
         ("leader", status.leader or "none"),
         ("entries", _entries(status)),
         ("snapshot", f"up to {status.snapshot_index}" if status.snapshot_index else "none"),
+        ("quota", str(status.quota)),
         ("storage", _size(report.storage_bytes)),
     ]
     if report.introducer is not None:
@@ -176,4 +180,4 @@ def _duration(seconds: float) -> str:
 def _size(count: int) -> str:
     if count < 1024:
         return f"{count} bytes"
-    return f"{count / 1024:.1f} KB" if count < 1024 * 1024 else f"{count / 1024 / 1024:.1f} MB"
+    return f"{count / 1024:.1f} KiB" if count < 1024 * 1024 else f"{count / 1024 / 1024:.1f} MiB"

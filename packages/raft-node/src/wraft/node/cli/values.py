@@ -13,6 +13,7 @@ from wraft.coordination.state.queries import GetEntry, GetRevision
 from wraft.coordination.state.store import Entry
 from wraft.node.cli.options import (
     REQUEST_TIMEOUT,
+    InvalidArgument,
     add_local_option,
     add_member_options,
     add_request_options,
@@ -48,6 +49,7 @@ def add_get_arguments(parser: argparse.ArgumentParser) -> None:
 def add_delete_arguments(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `delete`."""
     parser.add_argument("key")
+    parser.add_argument("--prefix", action="store_true", help="delete all keys that begin with KEY")
     add_request_options(parser)
 
 
@@ -105,10 +107,13 @@ def get(options: argparse.Namespace) -> ExitCode:
 @subcommand("delete", add_delete_arguments)
 def delete(options: argparse.Namespace) -> ExitCode:
     """Delete a key. Succeeds if there is none."""
+    if options.prefix and not options.key:
+        raise InvalidArgument("an empty prefix would delete all keys: give at least one character")
 
-    async def work() -> bool:
+    async def work() -> int:
         async with make_client(options) as client:
-            return await Cluster(client).delete(options.key)
+            cluster = Cluster(client)
+            return await (cluster.delete_prefix if options.prefix else cluster.delete)(options.key)
 
     deleted = asyncio.run(work())
     if options.json:

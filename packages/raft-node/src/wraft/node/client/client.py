@@ -19,7 +19,6 @@ from typing import Any, Final, Self, TypeVar, get_type_hints
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.queries import Query
 from wraft.core import (
-    CommandFailed,
     MsgpackDecoder,
     NoLeader,
     OutcomeUnknown,
@@ -202,7 +201,7 @@ class Client:
                 raise
             raise type(error)(f"{error}; no member is connected: {self._problem}") from None
         if outcome.status == FAILED:
-            raise CommandFailed(outcome.data.decode(errors="backslashreplace"))
+            raise errors.command_failure(outcome.data)
         return _decode_number(outcome.data)
 
     async def query(self, query: Query[T], /) -> T:

@@ -108,6 +108,7 @@ def is_running(directory: Path) -> bool:
 def _examine_cluster(report: Report) -> Iterator[Finding]:
     yield check_cluster(report)
     yield check_versions(report)
+    yield from check_size(report.status)
     yield from check_introducers(report.introducers)
 
 
@@ -160,6 +161,18 @@ def check_cluster(report: Report) -> Finding:
     else:
         advice = "Start the other members."
     return Finding("cluster", sentence, advice)
+
+
+def check_size(status: Status) -> Iterator[Finding]:
+    """Say whether the state has room, and whether the log is compacted."""
+    advice = "Delete data, or restart each member with a larger --quota."
+    yield Finding("quota", f"The state uses {status.quota}.", advice if status.quota.alarm else "")
+    if status.compaction_problem is not None:
+        yield Finding(
+            "snapshot",
+            f"The log grows with each write, because {status.compaction_problem}.",
+            "Make space on the disk, or correct the State. The member tries again by itself.",
+        )
 
 
 def check_versions(report: Report) -> Finding:

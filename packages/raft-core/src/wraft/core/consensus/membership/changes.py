@@ -167,7 +167,7 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
     """Take the next step of a change, if the last one is committed.
 
     In this order: leave a joint configuration, advance a requested change, hand over if this member
-    should not lead, replace lost voters, grow, or raise the version of the state.
+    should not lead, replace lost voters, grow, raise the version of the state, or set the quota.
     """
     _update_rounds(raft, leadership)
     if raft.commit_index < max(leadership.term_start, raft.configuration_index):
@@ -187,6 +187,7 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
         if grown is not None:
             append(raft, leadership, grown)
         _raise_state_version(raft, leadership)
+        _set_quota(raft, leadership)
 
 
 def _raise_state_version(raft: RaftState, leadership: Leadership) -> None:
@@ -199,6 +200,16 @@ def _raise_state_version(raft: RaftState, leadership: Leadership) -> None:
         version = common_version(raft)
         if version > configuration.state_version:
             append(raft, leadership, replace(configuration, state_version=version))
+
+
+def _set_quota(raft: RaftState, leadership: Leadership) -> None:
+    """The quota is in the log, so all members refuse the same commands, whatever their settings."""
+    configuration, wanted = raft.configuration, raft.config.quota_bytes
+    if (
+        wanted not in (0, configuration.quota_bytes)
+        and raft.commit_index >= raft.configuration_index
+    ):
+        append(raft, leadership, replace(configuration, quota_bytes=wanted))
 
 
 def append(raft: RaftState, leadership: Leadership, configuration: Configuration) -> None:

@@ -1,0 +1,66 @@
+"""An operator meets the quota, with real processes and the real commands."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.headless.processes import Cluster, wait_until, wraft_process
+from wraft.coordination import Cluster as Coordination
+from wraft.coordination import Put
+from wraft.core import QuotaExceeded
+from wraft.node import Client
+
+
+@pytest.fixture
+def servers(tmp_path: Path) -> Iterator[Cluster]:
+    cluster = Cluster(tmp_path, "")
+    yield cluster
+    cluster.kill()
+
+
+@pytest.mark.slow
+def test_the_commands_warn_refuse_and_make_room(servers: Cluster) -> None:
+    member = servers.start_single("a")
+    member.stop()
+    assert "like 200MiB" in wraft_process("run", "--quota", "10").error
+    member.start("--quota", "10KiB")
+    wait_until(lambda: member.status["quota"]["quota_bytes"] == 10 * 1024)
+    member.run("put", "logs/1", "x" * 9000)
+    for text in (member.call("status").out, member.call("doctor").out, member.log):
+        assert "8.8 KiB of 10.0 KiB (88%)" in " ".join(text.split())
+    member.run("put", "logs/2", "x" * 9000)
+    member.stop()
+    member.start()
+    refused = member.call("put", "new", "1")
+    assert (refused.code, "quota of 10,240 bytes" in refused.error) == (1, True)
+    member.run("put", "logs/1", "y" * 9000)
+    assert member.call("delete", "--prefix", "").code == 2
+    member.run("delete", "--prefix", "logs/")
+    member.run("put", "new", "1")
+    assert "Delete data" not in member.call("status").out
+
+
+@pytest.mark.slow
+async def test_snapshots_at_the_quota_cause_no_election(servers: Cluster) -> None:
+    await asyncio.to_thread(servers.start_three)
+    leader = await asyncio.to_thread(servers.leader)
+    term = leader.status["term"]
+    async with Client(servers.address_of(leader), servers.key, timeout=60) as client:
+        cluster = Coordination(client)
+
+        async def write(first: int) -> None:
+            keys = range(first, first + 200)
+            await cluster.transaction(*(Put(f"key {key:07}", "x" * 500) for key in keys))
+
+        with pytest.raises(QuotaExceeded):  # noqa: PT012 - any of the writes
+            for first in range(0, 200_000, 200):
+                await write(first)
+        full = leader.status["applied_index"]
+        while any(member.status["snapshot_index"] < full for member in servers.running):
+            for _ in range(50):
+                await write(0)
+    assert [member.status["term"] for member in servers.running] == [term] * 3
