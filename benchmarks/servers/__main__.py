@@ -13,6 +13,8 @@ import platform
 import sys
 from collections.abc import Sequence
 from contextlib import AbstractAsyncContextManager, AsyncExitStack
+from itertools import count
+from operator import gt
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Final
@@ -20,6 +22,7 @@ from typing import Final
 import msgspec
 
 from benchmarks.servers import etcd, members
+from benchmarks.servers.closed_loop import PREFIX
 from benchmarks.servers.report import ELECTION, Machine, Report, Rounds, table
 from benchmarks.servers.system import System, measure, replace_leader
 from benchmarks.servers.wire import Load, LoadResult
@@ -34,6 +37,7 @@ LOADS: Final = {
     "1 read": (1, True),
     "256 reads": (256, True),
 }
+KEYS: Final = (1_000, 500_000)
 
 RAM_DISK: Final = Path("/dev/shm")  # noqa: S108  each run makes a folder of its own
 """Here a flush costs nothing: so journals are compared with one that is never flushed."""
@@ -48,6 +52,8 @@ class Plan(msgspec.Struct, frozen=True):
     loads: tuple[str, ...] = tuple(LOADS)
     elections: int = 0
     """How often each system loses its leader."""
+    keys: tuple[int, ...] = ()
+    """The sizes of the states that are compared with etcd's."""
 
 
 def systems(durability: str, data: Path) -> list[AbstractAsyncContextManager[System]]:
@@ -83,6 +89,9 @@ async def run(plan: Plan, disk: Path) -> Report:
         place = RAM_DISK if durability == JOURNAL else disk
         with TemporaryDirectory(dir=place, prefix="bench-servers-") as data:
             await _compare(plan, durability, Path(data), rounds)
+    for keys in plan.keys:
+        with TemporaryDirectory(dir=disk, prefix="bench-servers-") as data:
+            await _compare_at_size(plan, keys, Path(data), rounds)
     for _ in range(plan.elections):
         with TemporaryDirectory(dir=disk) as data:
             await _elect(Path(data), rounds)
@@ -104,6 +113,32 @@ async def _compare(plan: Plan, durability: str, data: Path, rounds: Rounds) -> N
                     result = await measure(system, Load(outstanding, plan.seconds, reads))
                     if round_:  # the first one warms up
                         rounds.add(f"{load}, {durability}", system.name, *result)
+
+
+async def _compare_at_size(plan: Plan, keys: int, data: Path, rounds: Rounds) -> None:
+    """Measure with so many keys in the state. Our longest pause is that of a snapshot."""
+    async with AsyncExitStack() as stack:
+        ours = await stack.enter_async_context(members.wraft(data, coordination=True))
+        started: list[members.Members | etcd.Etcd] = [ours]
+        if etcd.is_installed():
+            started.append(await stack.enter_async_context(etcd.etcd(data)))
+        for system in started:
+            leader = await system.leader() or 0
+            for first in range(0, keys, 1000):
+                await system.fill(range(first, min(first + 1000, keys)), leader)
+
+        async def run_round(name: str, load: Load) -> None:
+            for system in started:
+                rounds.add(f"{name}, {keys:,} keys", system.name, *await measure(system, load))
+
+        for _ in range(plan.rounds):
+            await run_round("10 by prefix", Load(1, plan.seconds, reads=True, prefix=PREFIX))
+            await run_round("1 write", Load(1, plan.seconds))
+        before = await ours.snapshots()
+        for done in count():
+            if done >= plan.rounds and all(map(gt, await ours.snapshots(), before)):
+                break
+            await run_round("256 writes", Load(256, plan.seconds))
 
 
 async def _elect(data: Path, rounds: Rounds) -> None:
@@ -128,8 +163,9 @@ async def main(arguments: Sequence[str]) -> None:
     add = parser.add_argument
     add("--rounds", type=whole_number(1), default=5, help="rounds of all measurements")
     add("--seconds", type=number(0.01), default=1.0, help="length of each measurement")
-    add("--durability", nargs="+", choices=DURABILITIES, default=DURABILITIES)
+    add("--durability", nargs="*", choices=DURABILITIES, default=DURABILITIES)
     add("--loads", nargs="+", choices=tuple(LOADS), default=tuple(LOADS))
+    add("--keys", nargs="*", type=whole_number(1), default=KEYS, help="sizes of the state")
     add("--elections", type=whole_number(0), default=5, help="how often to kill a leader")
     add("--data", type=Path, default=ROOT / "build", help="folder for journals, on a real disk")
     add("--json", type=Path, metavar="FILE", help="write the report to this file")
@@ -144,6 +180,7 @@ async def main(arguments: Sequence[str]) -> None:
         tuple(options.durability),
         tuple(options.loads),
         options.elections,
+        tuple(options.keys),
     )
     logging.basicConfig(level=logging.WARNING)
     options.data.mkdir(exist_ok=True)

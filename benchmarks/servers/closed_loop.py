@@ -5,16 +5,23 @@ It runs in the member's process and costs less than a microsecond per request.
 
 from collections.abc import Callable
 from time import perf_counter
-from typing import TypeAlias
+from typing import Final, TypeAlias
 
 from benchmarks.servers.wire import Failed, Load, LoadResult, summarize
 
 Done: TypeAlias = Callable[[Exception | None], None]
 
+PREFIX: Final = "old 000050"
+
 
 def item(number: int) -> tuple[str, str]:
     """Return one of 1000 keys, and a value of 100 bytes."""
     return f"key {number % 1000:04}", f"{number:0100}"
+
+
+def stored_items(numbers: range) -> list[tuple[str, str]]:
+    """Return keys that make a state large, with values of 100 bytes. Ten have `PREFIX`."""
+    return [(f"old {number:07}", f"{number:0100}") for number in numbers]
 
 
 class ClosedLoop:

@@ -17,7 +17,9 @@ from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any, Final
 
-from benchmarks.servers.closed_loop import item
+import msgspec
+
+from benchmarks.servers.closed_loop import item, stored_items
 from benchmarks.servers.system import TIMEOUT, MemberFailed, free_addresses, wait_until
 from benchmarks.servers.wire import Load, LoadResult, summarize
 
@@ -53,7 +55,7 @@ class Etcd:
         if self._processes[member].returncode is not None:
             raise MemberFailed(f"etcd: member {member} has ended, see {self._data}")
         try:
-            reply = await asyncio.to_thread(_ask_status, self._addresses[member])
+            reply = await asyncio.to_thread(_post, self._addresses[member], "maintenance/status")
         except OSError:  # it does not listen yet
             reply = {}
         return {"leader": None, "header": {"member_id": "", "revision": "0"}} | reply
@@ -74,7 +76,8 @@ class Etcd:
         """Run h2load. Its log has the time of each answer."""
         call = "Range" if load.reads else "Put"
         request, log = self._data / call, self._data / "h2load.log"
-        request.write_bytes(encode_request(*item(1)[: 1 if load.reads else 2]))
+        fields = (load.prefix, load.prefix + "~") if load.prefix else item(1)
+        request.write_bytes(encode_request(*fields[: 1 if load.reads and not load.prefix else 2]))
         log.unlink(missing_ok=True)
         clients = min(CONNECTIONS, load.outstanding)
         before = await self._status(leader)
@@ -93,6 +96,17 @@ class Etcd:
         if result is None or (not load.reads and written < result.answers):
             raise MemberFailed(f"etcd: requests failed: {output.decode()}")
         return result
+
+    async def fill(self, numbers: range, leader: int) -> None:
+        """Put these keys of `stored_items`, in one transaction."""
+        puts = [
+            {"request_put": {"key": key.encode(), "value": value.encode()}}
+            for key, value in stored_items(numbers)
+        ]
+        body = msgspec.json.encode({"success": puts})
+        reply = await asyncio.to_thread(_post, self._addresses[leader], "kv/txn", body)
+        if not reply.get("succeeded"):
+            raise MemberFailed(f"etcd: {reply}")
 
     def kill(self, member: int) -> None:
         """End a process at once. It is not asked any more."""
@@ -121,9 +135,9 @@ def read_log(log: str) -> LoadResult | None:
     return result if isinstance(result, LoadResult) else None
 
 
-def _ask_status(address: str) -> Any:
+def _post(address: str, call: str, body: bytes = b"{}") -> Any:
     with closing(HTTPConnection(address, timeout=TIMEOUT)) as connection:
-        connection.request("POST", "/v3/maintenance/status", "{}")
+        connection.request("POST", f"/v3/{call}", body)
         return json.load(connection.getresponse())
 
 
@@ -148,6 +162,7 @@ async def etcd(data: Path, *, patient: bool = True) -> AsyncIterator[Etcd]:
                 f"--initial-advertise-peer-urls=http://{peer}",
                 f"--initial-cluster={cluster}",
                 *("--logger=zap", "--log-level=warn", f"--log-outputs={data / f'{number}.log'}"),
+                "--max-txn-ops=1000",
                 *(PATIENT if patient else ()),
             ]
             processes.append(await stack.enter_async_context(_process(arguments)))

@@ -61,6 +61,14 @@ class Members:
             raise MemberFailed(f"{self.name}: {result} is no result")
         return result
 
+    async def fill(self, numbers: range, leader: int) -> None:
+        """Put these keys of `stored_items`."""
+        await self._request(leader, wire.Fill((numbers.start, numbers.stop)))
+
+    async def snapshots(self) -> list[int]:
+        """Return the last entry in the snapshot of each member."""
+        return [status.snapshot_index for status in (await self._statuses()).values()]
+
     def kill(self, member: int) -> None:
         """End a process at once. No more requests are sent to it."""
         self._processes.pop(member).kill()
@@ -94,12 +102,17 @@ async def _process(module: str, setup: wire.Setup) -> AsyncIterator[Process]:
 
 
 @asynccontextmanager
-async def wraft(journal: Path | None, *, patient: bool = True) -> AsyncIterator[Members]:
+async def wraft(
+    journal: Path | None, *, patient: bool = True, coordination: bool = False
+) -> AsyncIterator[Members]:
     """Run three members of this project. `journal` is the folder for their journals."""
     session = token_hex(16)
     folder = "" if journal is None else str(journal)
     addresses = free_addresses(3)
-    setups = [wire.Setup(position, addresses, session, folder, patient) for position in range(3)]
+    setups = [
+        wire.Setup(position, addresses, session, folder, patient, coordination=coordination)
+        for position in range(3)
+    ]
     async with start_members("ours", "benchmarks.servers.wraft_member", setups) as members:
         yield members
 

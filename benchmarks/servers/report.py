@@ -28,6 +28,8 @@ class Figure(Struct, frozen=True):
     """Requests without an answer, in all rounds."""
     ratio: float | None
     """The median over the rounds of our rate divided by this one. None for ours."""
+    longest: float = 0.0
+    """The longest time for one request, in all rounds."""
 
 
 class Machine(Struct, frozen=True):
@@ -80,6 +82,7 @@ class Rounds:
             median(processor / result.answers for result, processor in results),
             sum(result.unanswered for result, _ in results),
             median(ratios) if ratios else None,
+            max(result.longest for result, _ in results),
         )
 
 
@@ -102,33 +105,34 @@ def table(report: Report, before: Report | None = None) -> str:
     for figure in report.figures:
         if figure.load != load:
             load = figure.load
-            lines += ["", f"{load:24}{_ELECTION_HEADS if load == ELECTION else _HEADS}"]
+            lines += ["", f"{load:28}{_ELECTION_HEADS if load == ELECTION else _HEADS}"]
         lines.append(_line(figure, old.get((figure.load, figure.system))))
     return "\n".join([*lines, "", NOTES])
 
 
 _HEADS: Final = (
-    f"{'a second':>9}{'(lowest to highest)':>21}{'p50 ms':>8}{'p99 ms':>8}{'us CPU':>8}  ratio"
+    f"{'a second':>9}{'(lowest to highest)':>21}{'p50 ms':>8}{'p99 ms':>8}{'max ms':>8}"
+    f"{'us CPU':>8}  ratio"
 )
-_ELECTION_HEADS: Final = f"{'s':>9}{'(lowest to highest)':>21}{'':24}  ratio"
+_ELECTION_HEADS: Final = f"{'s':>9}{'(lowest to highest)':>21}{'':32}  ratio"
 
 
 def _line(figure: Figure, before: float | None) -> str:
     if figure.load == ELECTION:
         spread = f"({1 / figure.highest:.2f} to {1 / figure.lowest:.2f})"
-        columns = f"{figure.p50:9.2f}{spread:>21}{'':24}"
+        columns = f"{figure.p50:9.2f}{spread:>21}{'':32}"
     else:
         spread = f"({figure.lowest:,.0f} to {figure.highest:,.0f})"
         columns = (
             f"{figure.rate:9,.0f}{spread:>21}{figure.p50 * 1e3:8.2f}{figure.p99 * 1e3:8.2f}"
-            f"{figure.processor * 1e6:8.0f}"
+            f"{figure.longest * 1e3:8.0f}{figure.processor * 1e6:8.0f}"
         )
     ratio = f"{figure.ratio:7.2f}" if figure.ratio is not None else ""
     if before is not None:
         ratio += f"{before:9.2f} before"
     if figure.unanswered:
         ratio += f"  {figure.unanswered} without an answer"
-    return f"  {figure.system:22}{columns}{ratio}"
+    return f"  {figure.system:26}{columns}{ratio}"
 
 
 NOTES: Final = """\
@@ -136,4 +140,5 @@ NOTES: Final = """\
 members per request. "memory" stores nothing, "journal" is never flushed, and "disk" flushes each
 write on a majority. Ours encrypts all messages, etcd none. Reads are linearizable; PySyncObj sends
 them through its log. etcd has a client in another process: a read that needs no other member takes
-0.2 ms."""
+0.2 ms. "max ms": the longest pause. The rows with a number of keys use the State `coordination` on
+a disk, and "256 writes" goes on until each of our members has taken a snapshot."""

@@ -21,6 +21,8 @@ class Setup(Struct, frozen=True):
     """Whether to start an election only after seconds, so that a busy machine causes none."""
     fast_path: bool = True
     """Whether a member that connects over WebRTC uses the fast path of SCTP."""
+    coordination: bool = False
+    """Whether the State is `Coordination`, which takes `Fill`. Otherwise it is `KeyValue`."""
 
 
 class GetStatus(Struct, frozen=True, tag=True):
@@ -36,6 +38,15 @@ class Load(Struct, frozen=True, tag=True):
     reads: bool = False
     large: int = 0
     """Bytes of each value, which all go to one key; 0: the values of `closed_loop.item`."""
+    prefix: str = ""
+    """Read all keys that begin with this, instead of one."""
+
+
+class Fill(Struct, frozen=True, tag=True):
+    """A request to put the keys of `closed_loop.stored_items`. The reply is a `Status`."""
+
+    numbers: tuple[int, int]
+    """The first one, and the one after the last."""
 
 
 class Stop(Struct, frozen=True, tag=True):
@@ -49,6 +60,7 @@ class Status(Struct, frozen=True, tag=True):
     """Its cluster is complete and has a leader."""
     leads: bool
     processor: float
+    snapshot_index: int = 0
 
 
 class LoadResult(Struct, frozen=True, tag=True):
@@ -60,6 +72,7 @@ class LoadResult(Struct, frozen=True, tag=True):
     p99: float
     unanswered: int = 0
     """Requests without an answer, in addition to `answers`."""
+    longest: float = 0.0
 
 
 class Failed(Struct, frozen=True, tag=True):
@@ -68,7 +81,7 @@ class Failed(Struct, frozen=True, tag=True):
     reason: str
 
 
-Request: TypeAlias = GetStatus | Load | Stop
+Request: TypeAlias = GetStatus | Load | Fill | Stop
 Reply: TypeAlias = Status | LoadResult | Failed
 
 encode: Final = msgspec.json.Encoder().encode
@@ -105,4 +118,4 @@ def summarize(latencies: list[float], wall: float, unanswered: int = 0) -> LoadR
     if not count:
         return Failed("no request was answered")
     p99 = ordered[min(count * 99 // 100, count - 1)]
-    return LoadResult(count, wall, ordered[count // 2], p99, unanswered)
+    return LoadResult(count, wall, ordered[count // 2], p99, unanswered, ordered[-1])

@@ -3,18 +3,25 @@
 import asyncio
 import time
 from pathlib import Path
+from typing import Any
 
 import uvloop
+from msgspec.structs import replace
 
-from benchmarks.cluster import CONFIG, IDS, TIMEOUT, Member
+from benchmarks.cluster import CONFIG, IDS, TIMEOUT
 from benchmarks.servers import wire
-from benchmarks.servers.closed_loop import ClosedLoop, Done, item
+from benchmarks.servers.closed_loop import ClosedLoop, Done, item, stored_items
+from wraft import coordination
+from wraft.coordination.state.queries import GetEntries
 from wraft.core import Config, Node, RaftError, Role, Transport
 from wraft.core.interfaces import Storage
 from wraft.core.memory import MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.tcp import TcpTransport
+
+QUOTA = 1024**3
+"""The largest one: 500,000 keys are a little more than the default."""
 
 
 def make_storage(setup: wire.Setup) -> Storage:
@@ -25,33 +32,37 @@ def make_storage(setup: wire.Setup) -> Storage:
     return SqliteStorage(path, cluster_name="bench", node_id=IDS[setup.position])
 
 
-def status(node: Member) -> wire.Status:
+def status(node: Node[Any, Any]) -> wire.Status:
     """Return the member's status."""
     found = node.status()
     ready = len(found.voters) == len(IDS) and not found.outgoing and found.leader is not None
-    return wire.Status(ready, found.role is Role.LEADER, time.process_time())
+    return wire.Status(ready, found.role is Role.LEADER, time.process_time(), found.snapshot_index)
 
 
-async def run_load(node: Member, load: wire.Load) -> wire.LoadResult | wire.Failed:
+async def run_load(node: Node[Any, Any], load: wire.Load) -> wire.LoadResult | wire.Failed:
     """Run a closed loop with `Node.submit` or `Node.submit_read`."""
     ended: asyncio.Future[wire.LoadResult | wire.Failed] = asyncio.Future()
     large = Put("large", "x" * load.large) if load.large else None
+    put = Put if isinstance(node.state, KeyValue) else coordination.Put
 
     def write(number: int, done: Done) -> None:
-        def answer(result: str | RaftError | None) -> None:
+        def answer(result: object) -> None:
             done(result if isinstance(result, RaftError) else None)
 
-        node.submit(large or Put(*item(number)), answer, timeout=TIMEOUT)
+        node.submit(large or put(*item(number)), answer, timeout=TIMEOUT)
 
     def read(number: int, done: Done) -> None:
         key, _ = item(number)
 
-        def answer(state: KeyValue | RaftError) -> None:
+        def answer(state: KeyValue | coordination.Coordination | RaftError) -> None:
             if isinstance(state, RaftError):
                 done(state)
-            else:
+                return
+            if isinstance(state, KeyValue):
                 state.items.get(key)
-                done(None)
+            else:
+                GetEntries(load.prefix).answer(state)
+            done(None)
 
         node.submit_read(answer, timeout=TIMEOUT)
 
@@ -61,12 +72,17 @@ async def run_load(node: Member, load: wire.Load) -> wire.LoadResult | wire.Fail
 
 async def run_member(setup: wire.Setup, transport: Transport) -> None:
     """Run the member and handle requests until the coordinator stops it."""
+    config = CONFIG if setup.patient else Config()
+    state: Any = KeyValue()
+    if setup.coordination:
+        state, config = coordination.Coordination(), replace(config, quota_bytes=QUOTA)
+    node: Node[Any, Any]
     async with Node(
-        KeyValue(),
+        state,
         node_id=IDS[setup.position],
         storage=make_storage(setup),
         transport=transport,
-        config=CONFIG if setup.patient else Config(),
+        config=config,
         bootstrap=setup.position == 0,
     ) as node:
         while True:
@@ -75,6 +91,10 @@ async def run_member(setup: wire.Setup, transport: Transport) -> None:
                     wire.reply(status(node))
                 case wire.Load() as load:
                     wire.reply(await run_load(node, load))
+                case wire.Fill(numbers):
+                    puts = (coordination.Put(*pair) for pair in stored_items(range(*numbers)))
+                    await coordination.Cluster(node).transaction(*puts)
+                    wire.reply(status(node))
                 case wire.Stop():
                     return
 

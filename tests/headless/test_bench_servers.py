@@ -15,7 +15,7 @@ async def test_every_system_is_measured_under_every_load(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "report.json"
-    options = ["--rounds", "1", "--seconds", "0.1", "--elections", "1"]
+    options = ["--rounds", "1", "--seconds", "0.1", "--elections", "1", "--keys", "1000"]
     await main([*options, "--data", str(tmp_path), "--json", str(file)])
     report = msgspec.json.decode(file.read_bytes(), type=Report)
     python = {"PySyncObj", "PySyncObj, encrypted"}
@@ -28,6 +28,11 @@ async def test_every_system_is_measured_under_every_load(
         for load in LOADS
         for durability in DURABILITIES
         for system in {"ours"} | compared[durability]
+    }
+    expected |= {
+        (f"{load}, 1,000 keys", system)
+        for load in ("10 by prefix", "1 write", "256 writes")
+        for system in {"ours"} | compared["disk"]
     }
     measured = {(figure.load, figure.system): figure for figure in report.figures}
     assert expected <= set(measured)
