@@ -42,7 +42,7 @@ def test_a_leader_shows_the_log_of_each_member() -> None:
     assert text.splitlines()[0].strip() == describe_fault_tolerance(make_status()).sentence
     assert "a (leader), process 7, up 1 h 2 min" in text
     assert "9 in the log, 7 committed, 7 applied" in text
-    assert row(text, "storage") == ["storage", "2.0", "KB"]
+    assert row(text, "storage") == ["storage", "2.0", "KiB"]
     assert row(text, "b") == ["b", "voter", "connected", "12.3", "ms", "8", "(replicate)"]
     assert row(text, "c") == ["c", "voter", "connected"]  # known from the status alone
     assert row(text, "a") == ["a", "leader", "this", "member"]

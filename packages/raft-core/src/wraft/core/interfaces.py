@@ -400,7 +400,8 @@ class SizedState(Protocol):
     def state_size(self) -> int:
         """Return about how many bytes a snapshot would have.
 
-        Called for each entry of the log, so keep a count instead of measuring.
+        Called for each entry of the log, so keep a count instead of measuring. While it raises an
+        exception, this State is treated like any other.
         """
         ...
 

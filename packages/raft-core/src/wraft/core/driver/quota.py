@@ -59,7 +59,7 @@ class QuotaAlarm:
     def usage(self) -> QuotaUsage:
         """Return the figures for ``Status``."""
         size, quota = self._size(), self._machine.quota_bytes
-        return QuotaUsage(size, quota, size >= quota * ALARM, self._machine.counted_size() >= quota)
+        return QuotaUsage(size, quota, size >= quota * ALARM, self._machine.is_full())
 
     def check(self) -> None:
         """Warn if the state has passed a threshold. Call this after entries were applied."""
@@ -79,7 +79,8 @@ class QuotaAlarm:
 
     def _size(self) -> int:
         machine, snapshot = self._machine, self._raft.snapshot
-        if machine.sized is None:
+        counted = machine.counted_size()
+        if counted is None:
             return 0 if snapshot is None else len(snapshot.data)
         uncounted: int = getattr(machine.sized, "uncounted_size", 0)
-        return machine.counted_size() + uncounted
+        return counted + uncounted

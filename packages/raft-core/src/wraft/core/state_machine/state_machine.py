@@ -1,6 +1,5 @@
 """The replicated state machine: a user's State behind bytes, with each command applied once."""
 
-import logging
 from collections.abc import Callable, Iterable
 from functools import partial
 from typing import Any, Final, Generic, TypeVar
@@ -36,8 +35,6 @@ from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED
 
 Command = TypeVar("Command")
 Result = TypeVar("Result")
-
-_log = logging.getLogger("wraft.core")
 
 MAX_ERROR_CHARACTERS: Final = 1000
 """The length of an exception's message in a reply. It may quote a whole command."""
@@ -258,7 +255,7 @@ class StateMachine(Generic[Command, Result]):
         apply, encode, on_applied = self.state.apply, self._encode, self.on_applied
         if self._takes_version:
             apply = partial(_apply_in_version, apply, self.version)
-        if self.sized is not None and self.counted_size() >= self.quota_bytes:
+        if self.sized is not None and self.is_full():
             apply = partial(self._apply_at_quota, apply, self.sized)
         outcomes = []
         applied = []
@@ -287,18 +284,21 @@ class StateMachine(Generic[Command, Result]):
                 on_applied(command, result)
         return outcomes
 
-    def counted_size(self) -> int:
-        """Return the size that is compared with the quota; 0 if the state does not tell it."""
+    def counted_size(self) -> int | None:
+        """Return the size that is compared with the quota; None if the state does not tell it."""
         try:
-            return 0 if self.sized is None else int(self.sized.state_size())
+            return None if self.sized is None else int(self.sized.state_size())
         except Exception:  # noqa: BLE001 - the user's code. It fails on every member alike.
-            _log.exception("the size of %s is unknown", type(self.state).__name__)
-            return 0
+            return None
+
+    def is_full(self) -> bool:
+        """Whether commands that make the state larger are refused."""
+        return (self.counted_size() or 0) >= self.quota_bytes
 
     def _apply_at_quota(
         self, apply: Callable[[Command], Result], sized: SizedState, command: Command
     ) -> Result:
-        if sized.grows_with(command) and sized.state_size() >= self.quota_bytes:
+        if sized.grows_with(command) and self.is_full():
             raise QuotaExceeded(
                 f"the state has reached its quota of {self.quota_bytes:,} bytes, and this command "
                 "would make it larger, so nothing was changed: delete data, or raise the quota"
