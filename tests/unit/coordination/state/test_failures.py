@@ -56,7 +56,7 @@ def test_holders_that_get_a_semaphore_together_have_different_tokens() -> None:
     first, second, third = state.lease(), state.lease(), state.lease()
     state.do(Acquire("s", first, 1, 2), Acquire("s", first, 2, 2))
     state.do(Acquire("s", second, 1, 2), Acquire("s", third, 1, 2), Revoke(first))
-    lost, kept = (claim.token for claim in state.locks.by_name["s"])
+    lost, kept = (claim.token for claim in state.locks.holders("s"))
     assert lost < kept <= state.revision
     assert not state.do(Revoke(second), Transaction((Holds("s", lost),)))
 
