@@ -12,7 +12,7 @@ from wraft.core.blocking import NodeThread
 from wraft.core.consensus.effects import Proposed
 from wraft.core.driver.proposals import Proposals
 from wraft.core.state_machine.sessions import Outcome
-from wraft.core.types import RequestId
+from wraft.core.types import RequestId, generation_of
 from wraft.core.wire.messages import EXPIRED, FAILED, NOT_LEADER, Answer
 
 if TYPE_CHECKING:  # A client shall not load the algorithm.
@@ -55,6 +55,18 @@ class ClientPort:
     def state_version(self) -> int:
         """The version of the state that the cluster uses."""
         return self._machine.version
+
+    @property
+    def cluster(self) -> tuple[str, int]:
+        """The id of this member's cluster, and its ``Configuration.forced_at``.
+
+        The id is "" while the member is new, or has not received the entry of the latest forcing.
+        """
+        raft = self._driver.raft
+        configuration = raft.configuration
+        if configuration.generation != generation_of(raft.term):
+            return "", 0
+        return configuration.cluster, configuration.forced_at
 
     def propose(self, request: RequestId, data: bytes, state_version: int = 0) -> None:
         """Propose a batch that the client's ``Proposals`` returned. See ``Proposed``.

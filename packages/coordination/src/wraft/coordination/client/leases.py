@@ -7,6 +7,8 @@ it. So the program knows first that a lease may have ended, also without a conne
 from __future__ import annotations
 
 import asyncio
+import os
+from collections import defaultdict
 from collections.abc import Callable, Coroutine
 from itertools import count
 from types import TracebackType
@@ -99,6 +101,7 @@ class RenewedLease:
         self._ttl = ttl
         self._end = end
         self._lost = False
+        self._process = os.getpid()
         self._clock = asyncio.get_running_loop().time
         self._users: dict[object, Callable[[], None]] = {}
         self._tasks: set[asyncio.Task[Any]] = set()
@@ -113,8 +116,11 @@ class RenewedLease:
 
     @property
     def is_alive(self) -> bool:
-        """Whether the lease has certainly not ended yet, by this program's clock."""
-        return not self._lost and self._clock() < self._end
+        """Whether the lease has certainly not ended yet, by this program's clock.
+
+        A forked process neither renews the lease of its parent, nor gives anything of it back.
+        """
+        return not self._lost and self._clock() < self._end and self._process == os.getpid()
 
     def add_user(self, user: object, on_lost: Callable[[], None]) -> None:
         """Renew the lease at least until `remove_user`. `on_lost` is called if that fails."""
@@ -196,11 +202,12 @@ class SharedLease:
         self.connection = connection
         self._ttl = ttl
         self._lease: RenewedLease | None = None
-        self._granting = asyncio.Lock()
+        self._granting: defaultdict[int, asyncio.Lock] = defaultdict(asyncio.Lock)
+        """One for each process: a forked one has another event loop."""
 
     async def get(self) -> RenewedLease:
         """Return a living lease."""
-        async with self._granting:
+        async with self._granting[os.getpid()]:
             if self._lease is None or not self._lease.is_alive:
                 self._lease = await RenewedLease.grant(self.connection, self._ttl)
             return self._lease

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import ItemsView, Iterator, Mapping, ValuesView
 from types import TracebackType
 from typing import Final, Self
@@ -27,7 +27,8 @@ class Watch:
         self._prefix = prefix
         self._after = after
         self._events: deque[Entry] = deque()
-        self._asking = asyncio.Lock()
+        self._asking: defaultdict[int, asyncio.Lock] = defaultdict(asyncio.Lock)
+        """One for each process: a forked one has another event loop."""
 
     def __aiter__(self) -> Self:
         """Return the watch."""
@@ -52,7 +53,7 @@ class Watch:
 
     async def _receive(self) -> None:
         """Wait until there are events."""
-        async with self._asking:
+        async with self._asking[os.getpid()]:
             if self._after is None:
                 self._after = await self._connection.query(GetRevision())
             while not self._events:
@@ -135,7 +136,7 @@ class Mirror(Mapping[str, str]):
     ) -> None:
         """Follow the changes no longer. The last values stay."""
         following, self._following = self._following, None
-        if following is not None:
+        if following is not None and self._process == os.getpid():
             following.cancel()
             await asyncio.wait([following])
 

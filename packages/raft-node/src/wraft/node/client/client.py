@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import os
 import socket
 import threading
@@ -15,6 +16,8 @@ from itertools import count
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Final, Self, TypeVar, get_type_hints
+
+from msgspec.structs import replace
 
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.queries import Query
@@ -53,8 +56,14 @@ from wraft.transport.common.cluster_key import parse_invitation
 T = TypeVar("T")
 
 _CLOSE_TIMEOUT: Final = 1.0
-_SECONDS_WITHOUT_LEADER: Final = 3.0
-"""After this time the client tries another member: this one may be cut off from the others."""
+_SECONDS_WITHOUT_LEADER: Final = (0.5, 3.0)
+"""After this time the client tries another member: this one may be cut off from the others. It
+doubles from the first value to the second while no member has a leader."""
+_SECONDS_OF_SILENCE: Final = 1.5
+"""After this time without a frame the client tries another member. A member answers pings whatever
+its disk does, and each part of a large answer counts."""
+
+_log = logging.getLogger("wraft.node")
 
 
 class Client:
@@ -63,11 +72,16 @@ class Client:
         async with Client("db1.example:7400", cluster_key) as client:
             await Cluster(client).put("colour", "red")
 
-    Programs without `async` use `BlockingCluster(client)`. It connects with the first call, in each
-    process that a web server forks. With `with client`, it connects and disconnects there.
+    Programs without `async` use `BlockingCluster(client)`. It connects with the first call, and
+    again in each forked process. With `with client`, it connects and disconnects there.
 
-    It is connected to one member at a time. If that one stops, it continues with another one, whose
-    address it has learned. Each command is applied once, also then.
+    It is connected to one member at a time. If that one ends, is silent for about 2 seconds or has
+    no leader, it continues with another one, whose address it has learned. Each command is applied
+    once, also then.
+
+    It stays with the cluster that it reaches first, or with one that is forced from that later. It
+    logs an error for a member of any other cluster, and leaves it. If it finds no other member,
+    calls raise `NoLeader` or `OutcomeUnknown` with that reason.
 
     :param server: the address of a member, or several with commas between them
     :param cluster_key: the cluster key (not the name of its file), or any member's link
@@ -85,8 +99,15 @@ class Client:
     _thread: NodeThread
     _running: asyncio.Task[None] | None = None
     _leaving: asyncio.TimerHandle | None = None
-    _is_started = False
+    _process = 0
+    """The process in which this client has connected. Another one inherits no thread of it."""
     _is_stopped = True
+    _is_served = False
+    _patience = _SECONDS_WITHOUT_LEADER[0]
+    _cluster = ("", 0)
+    """`Welcome.cluster` and `Welcome.forced_at` of the cluster that this client uses."""
+    _refusal = ""
+    """Why it has refused a member of another cluster, until one of its own serves it."""
 
     def __init__(
         self,
@@ -103,13 +124,18 @@ class Client:
         if data_directory is not None and server is None:
             self._connector = LocalConnector(data_directory)
         elif data_directory is None and server is not None and cluster_key is not None:
-            self._connector = connector(server, parse_invitation(cluster_key), certificates)
+            key = parse_invitation(cluster_key)
+            self._connector = connector(server, key, certificates, is_patient=False)
         else:
             raise ValueError("give either server and cluster_key, or data_directory")
         self._owner = owner
         self._name = name
         self._timeout = timeout
-        self._starting = threading.Lock()
+        self._starting: dict[int, threading.Lock] = {}
+        """One for each process: a lock that is held at a fork stays so in the child."""
+        self._inherited: set[asyncio.Task[Any]] = set()
+        """The tasks of the parent process. If Python collected them, their `finally` would run
+        here, and could write to the parent's connection."""
 
     # --- start and end ----------------------------------------------------------------------------
 
@@ -120,8 +146,12 @@ class Client:
         :raises ClientRefused: the members have another cluster key, or another State
         """
         loop = asyncio.get_running_loop()
+        if self._process not in {0, os.getpid()}:
+            self._inherited |= asyncio.all_tasks(self._thread.loop)
         self._thread = NodeThread()
-        self._is_started = True
+        self._process = os.getpid()
+        self._own_thread = self._leaving = None
+        self._is_served = False
         self._welcomed: asyncio.Future[None] = loop.create_future()
         self._batches = Batches(self._send)
         self._queries = PendingQueries(self._send)
@@ -139,7 +169,7 @@ class Client:
                 await self._welcomed
         except BaseException as error:
             await self._stop()
-            self._is_started = False
+            self._process = 0
             if isinstance(error, TimeoutError):
                 raise NotConnected(f"no member was reached: {self._problem}") from None
             raise
@@ -161,8 +191,7 @@ class Client:
         self._is_stopped = True
         self._batches.fail_all(lambda: StoppedMeanwhile("this client is closed"))
         self._queries.fail_all(lambda: Stopped("this client is closed"))
-        if self._leaving is not None:
-            self._leaving.cancel()
+        self._stay()
         if self._running is not None:
             self._running.cancel()
             await asyncio.wait([self._running])
@@ -179,7 +208,7 @@ class Client:
         trace: TracebackType | None,
     ) -> None:
         """Disconnect, and end the thread."""
-        if self._own_thread is not None:
+        if self._own_thread is not None and self._process == os.getpid():
             self._own_thread.stop()
 
     # --- the calls of a `MemberConnection` --------------------------------------------------------
@@ -197,7 +226,7 @@ class Client:
         try:
             outcome = await self._batches.propose(data, version, self._timeout)
         except (NoLeader, OutcomeUnknown) as error:
-            if self._reconnection.is_connected:
+            if self._is_served:
                 raise
             raise type(error)(f"{error}; no member is connected: {self._problem}") from None
         if outcome.status == FAILED:
@@ -223,7 +252,7 @@ class Client:
                     else:
                         return answer
         except TimeoutError:
-            if not self._reconnection.is_connected:
+            if not self._is_served:
                 reason = f"no member is connected: {self._problem}"
             raise NoLeader(f"{reason}: nothing was read") from None
 
@@ -235,25 +264,28 @@ class Client:
 
     def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
         """See `MemberConnection`."""
-        with self._starting:
-            if not self._is_started:
+        process = os.getpid()
+        with self._starting.setdefault(process, threading.Lock()):
+            if self._process != process:
                 self.__enter__()
         return self._thread.run(start)
 
     def _require_running(self) -> None:
-        if self._is_stopped:
+        if self._is_stopped or self._process != os.getpid():
             raise Stopped("this client is not connected: use it in a `with` block")
 
     # --- what the member says ---------------------------------------------------------------------
 
     @property
     def _problem(self) -> str:
-        return self._reconnection.problem or "no answer"
+        return self._refusal or self._reconnection.problem or "no answer"
 
     def _send(self, message: bytes) -> None:
         self._reconnection.send(message)
 
     def _on_lost(self) -> None:
+        self._is_served = False
+        self._stay()
         self._batches.on_lost()
         self._queries.on_lost()
 
@@ -286,28 +318,68 @@ class Client:
             case SnapshotInstalled():
                 self._batches.on_snapshot_installed()
             case Welcome() as welcome:
-                self._batches.on_welcome(welcome)
-                self._queries.on_welcome()
-                if not self._welcomed.done():
-                    self._welcomed.set_result(None)
+                self._on_welcome(welcome)
+
+    def _on_welcome(self, welcome: Welcome) -> None:
+        if not self._welcomed.done():
+            self._welcomed.set_result(None)
+        if not welcome.cluster:
+            self._reconnection.leave("it is in no cluster yet (`wraft init` founds a new one)")
+        elif refusal := _why_refused(welcome, *self._cluster):
+            if refusal != self._refusal:
+                _log.error("%s", refusal)
+            self._refusal = refusal
+            self._reconnection.leave(refusal)
+        else:
+            self._cluster, self._refusal = (welcome.cluster, welcome.forced_at), ""
+            self._is_served = True
+            self._batches.on_welcome(welcome)
+            self._queries.on_welcome()
 
     def _leave_without_leader(self, change: LeaderChanged) -> None:
+        self._stay()
+        shortest, longest = _SECONDS_WITHOUT_LEADER
+
+        def leave() -> None:
+            self._patience = min(2 * self._patience, longest)
+            self._reconnection.leave("it has found no leader")
+
+        if change.leader is None:
+            self._leaving = asyncio.get_running_loop().call_later(self._patience, leave)
+        else:
+            self._patience = shortest
+
+    def _stay(self) -> None:
         if self._leaving is not None:
             self._leaving.cancel()
             self._leaving = None
-        if change.leader is None:
-            self._leaving = asyncio.get_running_loop().call_later(
-                _SECONDS_WITHOUT_LEADER, self._reconnection.leave, "it has found no leader"
-            )
+
+
+def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:
+    """Return why a client that has used this cluster must not use that of a member, or None."""
+    if cluster and welcome.cluster != cluster:
+        return (
+            f"a member is in the cluster {welcome.cluster}, but this client uses {cluster}, which "
+            "has other data. If the new cluster is intended, start this program again"
+        )
+    if welcome.forced_at < forced_at:
+        return (
+            f"a member is in a part of the cluster {cluster} that a forced cluster has replaced: "
+            "stop that member, and delete its data"
+        )
+    return None
 
 
 def connector(
     server: str | Sequence[str],
     key: str,
     certificates: Sequence[str | os.PathLike[str]] | None,
+    *,
+    is_patient: bool = True,
 ) -> Connector:
     """Return what connects to members over TCP.
 
+    :param is_patient: bear a silent member for longer, as a command does that cannot be repeated
     :raises ValueError: an address is malformed
     :raises OSError: a certificate cannot be used
     """
@@ -316,11 +388,14 @@ def connector(
     from wraft.transport.tcp import CertificateFiles, TcpClient, TcpSettings  # noqa: PLC0415
 
     # After a change of members, all commands that may be pending are sent at once.
+    link = LinkSettings(send_limit=16 * 2**20)
+    if not is_patient:
+        link = replace(link, ping_interval=_SECONDS_OF_SILENCE / 6, dead_after=_SECONDS_OF_SILENCE)
     return TcpClient(
         key,
         server,
         certificates=CertificateFiles(*map(Path, certificates)) if certificates else None,
-        settings=TcpSettings(link=LinkSettings(send_limit=16 * 2**20)),
+        settings=TcpSettings(link=link),
     )
 
 

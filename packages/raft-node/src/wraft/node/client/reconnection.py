@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 from collections.abc import Callable
 from functools import partial
 from random import SystemRandom
@@ -15,6 +16,8 @@ _FIRST_DELAY: Final = 0.05
 _MAX_DELAY: Final = 2.0
 _STABLE_AFTER: Final = 1.0
 """Seconds after which a connection counts as one that works."""
+
+_log = logging.getLogger("wraft.node")
 
 
 class Connector(Protocol):
@@ -59,18 +62,13 @@ class Reconnection:
         self._link: Link | None = None
         self._ended: asyncio.Future[str] | None = None
 
-    @property
-    def is_connected(self) -> bool:
-        """Whether messages can be sent."""
-        return self._link is not None
-
     def send(self, message: bytes) -> None:
         """Send a message, if a member is connected. If it cannot take it, leave the member."""
         if self._link is not None and not self._link.send(message):
             self.leave("it reads too slowly")
 
     def leave(self, reason: str) -> None:
-        """Connect to another member."""
+        """Connect to another member. No further message of this one is taken."""
         if self._ended is not None:
             _end(self._ended, reason)
 
@@ -88,8 +86,13 @@ class Reconnection:
 
     async def _connect_once(self, ended: asyncio.Future[str]) -> None:
         """Connect to a member, and return when the connection has ended."""
+
+        def on_message(message: bytes) -> None:
+            if not ended.done():
+                self._on_message(message)
+
         try:
-            link = await self._connector.connect(self._on_message, partial(_end, ended))
+            link = await self._connector.connect(on_message, partial(_end, ended))
         except OSError as error:
             self.problem = str(error)
             self._on_failed(error)
@@ -98,6 +101,7 @@ class Reconnection:
         try:
             self.send(self._hello)
             self.problem = await ended
+            _log.info("the client leaves its member: %s", self.problem)
         finally:
             self._link = self._ended = None
             link.close("the client has left")

@@ -171,7 +171,7 @@ class ServedClient:
                     self.send(Rejected(str(error)))
                     return
                 self._port = port = self._node.serve_client(client, self)
-                self.send(Welcome(port.proposed_at, port.state_version))
+                self.send(Welcome(port.proposed_at, port.state_version, *port.cluster))
                 self.send(LeaderChanged(self._node.status().leader))
             case Propose(request, batch, state_version) if self._port is not None:
                 self._port.propose(request, batch, state_version)

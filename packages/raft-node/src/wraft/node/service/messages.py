@@ -73,6 +73,10 @@ class Welcome(msgspec.Struct, frozen=True, array_like=True, tag=1):
     """See `Proposals.take`."""
     state_version: int
     """The version of the state that the cluster uses."""
+    cluster: str
+    """The id of the member's cluster. "": it is in none yet, and the client must leave."""
+    forced_at: int
+    """When the cluster was last forced from a survivor or a backup, in microseconds; or 0."""
 
 
 class LeaderChanged(msgspec.Struct, frozen=True, array_like=True, tag=2):

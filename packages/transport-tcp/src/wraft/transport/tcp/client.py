@@ -29,6 +29,8 @@ from wraft.transport.tcp.settings import ConnectSettings, TcpSettings
 
 _HEAD_START: Final = 1.0
 """Seconds that an address has to answer before the next one is tried, too."""
+_HEAD_START_AFTER_LOSS: Final = 0.25
+"""The same after a member was lost: several of the addresses may be its own (RFC 8305, 5)."""
 
 
 class NoMemberFound(ConnectionError):
@@ -72,7 +74,8 @@ class TcpClient:
     ) -> ClientLink:
         """Connect to the next member that answers.
 
-        An address without an answer has a head start of one second before the next one is tried.
+        An address without an answer has a head start of one second before the next one is tried,
+        or less if a member was connected before.
 
         :param on_message: takes each message, perhaps before this returns
         :param on_ended: called with the reason when the link ends, unless you close it
@@ -83,6 +86,7 @@ class TcpClient:
         attempts: dict[asyncio.Task[ClientLink], _Attempt] = {}
         problems: dict[Address, str] = {}
         is_refused = False
+        head_start = _HEAD_START if self._last is None else _HEAD_START_AFTER_LOSS
         try:
             while len(problems) < len(addresses):
                 if (address := next(waiting, None)) is not None:
@@ -90,7 +94,7 @@ class TcpClient:
                     attempts[asyncio.create_task(attempt.connect(self._certificates))] = attempt
                 done, _ = await asyncio.wait(
                     attempts,
-                    timeout=None if address is None else _HEAD_START,
+                    timeout=None if address is None else head_start,
                     return_when=asyncio.FIRST_COMPLETED,
                 )
                 for task in done:

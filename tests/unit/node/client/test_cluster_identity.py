@@ -1,0 +1,106 @@
+"""A client stays with the cluster that it has reached first, or with one forced from that."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from copy import copy
+from typing import Any
+
+import pytest
+
+from tests.unit.core.cluster import QUICK, eventually
+from tests.unit.node.client.members import KEY, cluster
+from tests.unit.transport.tcp.ports import free_ports
+from wraft.coordination import Cluster, Coordination
+from wraft.core import NoLeader
+from wraft.core.journal.forcing import force_new_cluster
+from wraft.core.memory import MemoryStorage
+from wraft.node import Client, Member
+
+ID = "a" * 16
+
+
+@pytest.fixture
+def address() -> str:
+    (port,) = free_ports(1)
+    return f"127.0.0.1:{port}"
+
+
+@asynccontextmanager
+async def member_at(address: str, storage: MemoryStorage) -> AsyncIterator[Member[Any, Any]]:
+    async with Member(
+        Coordination(), KEY, listen=address, storage=storage, node_id=ID, config=QUICK
+    ) as member:
+        yield member
+
+
+async def forced_from(storage: MemoryStorage) -> MemoryStorage:
+    backup = copy(storage)
+    backup.records = [*storage.records]
+    await force_new_cluster(backup, ID, others_are_gone_for_ever=True)
+    return backup
+
+
+async def read(client: Client) -> str | None:
+    """Read a value, however long the client needs to connect."""
+    async with asyncio.timeout(60):
+        while True:
+            try:
+                return await Cluster(client).get("colour")
+            except NoLeader:
+                continue
+
+
+async def test_a_member_without_a_cluster_is_passed_over(address: str) -> None:
+    async with cluster() as members, member_at(address, MemoryStorage()):
+        await Cluster(members.members[0].node).put("colour", "red")
+        async with Client([address, *members.addresses], KEY) as client:
+            assert await Cluster(client).get("colour") == "red"
+
+
+@pytest.mark.slow
+async def test_another_cluster_at_the_same_address_is_refused(
+    address: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    own, client = MemoryStorage(), Client(address, KEY, timeout=0.5)
+    async with member_at(address, own) as member:
+        first = await member.init(alone=True)
+        await Cluster(member.node).put("colour", "red")
+        await client.__aenter__()
+    try:
+        async with member_at(address, MemoryStorage()) as member:
+            writing = asyncio.create_task(Cluster(client).put("colour", "blue"))
+            second = await member.init(alone=True)
+            refusal = f"in the cluster {second}, but this client uses {first}"
+            await eventually(lambda: refusal in caplog.text)
+            with pytest.raises(NoLeader, match=refusal):
+                await Cluster(client).get("colour")
+            await asyncio.gather(writing, return_exceptions=True)
+            assert await Cluster(member.node).get("colour") is None
+        async with member_at(address, own):
+            assert await read(client) == "red"
+    finally:
+        await client.__aexit__(None, None, None)
+
+
+@pytest.mark.slow
+async def test_a_forced_cluster_is_followed_and_the_replaced_one_refused(
+    address: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    old, client = MemoryStorage(), Client(address, KEY, timeout=0.5)
+    async with member_at(address, old) as member:
+        await member.init(alone=True)
+        await client.__aenter__()
+    try:
+        for colour in "red", "green":  # One backup is restored twice.
+            async with member_at(address, await forced_from(old)) as member:
+                await Cluster(member.node).put("colour", colour)
+                assert await read(client) == colour
+        async with member_at(address, old):
+            await eventually(lambda: "a forced cluster has replaced" in caplog.text)
+            with pytest.raises(NoLeader, match="a forced cluster has replaced"):
+                await Cluster(client).get("colour")
+    finally:
+        await client.__aexit__(None, None, None)
