@@ -154,7 +154,7 @@ def test_a_leader_whose_disk_hangs_is_replaced(seed: int) -> None:
     disks.run_until(lambda: disks.cluster.counts["leaders"] == 2, writer=disks.leader)
     disks.require_write(disks.followers[0])
     assert leader_of(disks.cluster) != disks.leader
-    disks.run_until(lambda: disks.tolerances() == {(0, (disks.leader,))})
+    assert disks.tolerances() == {(0, (disks.leader,))}
     disks.run(20.0, writer=disks.followers[0])
     assert disks.cluster.counts["leaders"] == 2
 

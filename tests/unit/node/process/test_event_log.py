@@ -30,7 +30,7 @@ EVENTS: list[tuple[Any, str]] = [
     (events.NameShared("db1-9c81d2e0", "db1"), "db1-9c81d2e0 also has the name db1"),
     (events.OtherClusterFound("b", "c2", 3, 7), "b is in another cluster, c2, with 3 voters and 7"),
     (events.StorageSlow(1.0), "a write to the storage takes longer than 1 s"),
-    (events.LaggingChanged(("b", "c")), "members that do not keep up: b, c"),
+    (events.LaggingChanged(("b", "c")), "connected members that do not keep up: b, c"),
     (events.MemberRecovering("b"), "b may have lost its newest records"),
     (events.MemberRecovered("b"), "b has recovered and votes again"),
     (events.OtherClusterFound("b", "c2", 3, 9), "b is in another cluster, c2, with 3 voters"),

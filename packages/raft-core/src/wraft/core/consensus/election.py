@@ -157,4 +157,4 @@ def on_request_vote(raft: RaftState, sender: NodeId, message: RequestVote) -> No
         term = raft.term
         if granted and raft.voted_for != sender:
             raft.vote_for(sender)
-    raft.send((sender,), VoteReply(term, granted, message.pre), durable=True)
+    raft.send((sender,), VoteReply(term, granted, message.pre), durable=not raft.replies_early())

@@ -41,8 +41,11 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
     if heartbeat or raft.idle or leadership.reconsider:
         idle_heartbeats.check_activity(raft, leadership)
     if heartbeat:
-        if not _hears_quorum(raft, leadership) or _is_blocked(raft):
+        if not _hears_quorum(raft, leadership):
             raft.become_follower(raft.term, None)
+            return
+        if _is_blocked(raft):
+            _resign(raft, leadership)
             return
         idle_heartbeats.schedule_heartbeat(raft, leadership)
         lagging.on_heartbeat(raft, leadership)
@@ -80,6 +83,14 @@ def _is_blocked(raft: RaftState) -> bool:
     Such a leader would still send heartbeats, but apply nothing and soon refuse all proposals.
     """
     return raft.storage_hangs() and raft.configuration.all_voters != {raft.node_id}
+
+
+def _resign(raft: RaftState, leadership: Leadership) -> None:
+    """Tell all in a last heartbeat that this member lags, and ask another one to campaign."""
+    raft.lagging = tuple(sorted({*raft.lagging, raft.node_id}))
+    replication.replicate(raft, leadership, heartbeat=True)
+    transfer.step_down(raft, leadership)
+    raft.become_follower(raft.term, None)
 
 
 # --- proposals ----------------------------------------------------------------------------------

@@ -361,10 +361,10 @@ class RaftState:
         self.sends.append((to, message, durable))
 
     def replies_early(self) -> bool:
-        """Whether to reply to the leader without waiting for the writes under way.
+        """Whether a reply that acknowledges no new entries need not wait for the writes under way.
 
         A fast storage needs no such replies. One that hangs must look like a failed member. And no
-        reply may name a term or a memory epoch that a crash could take back.
+        reply may name a term, a vote or a memory epoch that a crash could take back.
         """
         pending = self.pending_writes
         return (

@@ -138,7 +138,7 @@ def message_of(event: events.Event | TransportEvent) -> str:  # noqa: C901, PLR0
         case events.StorageSlow(seconds):
             return f"a write to the storage takes longer than {seconds:g} s"
         case events.LaggingChanged(members):
-            return f"members that do not keep up: {', '.join(members) or 'none any more'}"
+            return f"connected members that do not keep up: {', '.join(members) or 'none any more'}"
         case events.MemberRecovering(member):
             return f"{member} may have lost its newest records: it recovers and does not vote"
         case events.MemberRecovered(member):
