@@ -10,7 +10,12 @@ import js
 from pyodide.ffi import JsException, create_proxy
 
 from wraft.transport.common import LinkSettings, PeerLost
-from wraft.transport.webrtc import MeshSettings, NegotiationSettings, TransportEvent
+from wraft.transport.webrtc import (
+    MeshSettings,
+    NegotiationSettings,
+    SignallingSettings,
+    TransportEvent,
+)
 from wraft.transport.webrtc.browser import event_handlers
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.transport.webrtc.mesh.backend import Peering
@@ -55,8 +60,7 @@ def digests(sizes: list[int]) -> list[tuple[int, str]]:
 class Member:
     """One member of the mesh.
 
-    :param settings: the values of `LinkSettings` and `NegotiationSettings`, as "link" and
-        "negotiation"
+    :param settings: the values of each part of `MeshSettings`, by its name
     """
 
     def __init__(
@@ -74,6 +78,7 @@ class Member:
             settings=MeshSettings(
                 link=LinkSettings(**settings.get("link", {})),
                 negotiation=NegotiationSettings(**settings.get("negotiation", {})),
+                signalling=SignallingSettings(**settings.get("signalling", {})),
             ),
         )
 

@@ -44,12 +44,13 @@ def return_to(other: Window, window: Window, introducer: IntroducerProcess, key:
 def test_a_restarted_member_replaces_its_old_link(
     windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:
-    connect(windows[:2], introducer, key, link={"dead_after": 3600})
+    # The old one is to stay away from the introducer, where the new one takes its place.
+    connect(windows[:2], introducer, key, link={"dead_after": 3600}, signalling={"lost_delay": 1e6})
     restarted, other = windows[:2]
     restarted.run("old = member")
     return_to(other, restarted, introducer, key)
     assert other.get("member.lost") == [[restarted.node_id, "restarted"]]
-    restarted.wait("old.state == 'refused'")
+    restarted.wait("old.has_event('IntroducerRefused')")
     restarted.run("await old.transport.stop()")
 
 
