@@ -152,6 +152,24 @@ def test_an_older_incarnation_that_was_disconnected_stops_when_it_returns() -> N
     assert cluster.is_connected()
 
 
+def test_of_two_whole_copies_of_a_cluster_one_stops_when_they_share_an_introducer() -> None:
+    cluster = Cluster()
+    originals = [*cluster.members.values()]
+    for member in originals:
+        member.freeze()
+        cluster.network.introducer.remove(member.socket, "lost")
+    cluster.members = {it: SimulatedMember(cluster.network, it, incarnation=6) for it in NAMES}
+    for member in cluster.members.values():
+        member.start()
+    cluster.network.clock.wait_for(cluster.is_connected, within=1)
+    for member in originals:
+        member.thaw()
+        member.socket.break_off()
+    cluster.settle(120)
+    assert [member.superseded for member in originals] == [1, 1, 1]
+    assert cluster.is_connected()
+
+
 def test_without_peers_both_run_until_one_comes() -> None:
     network = SimulatedNetwork()
     older, newer = (SimulatedMember(network, ONE, incarnation=number).start() for number in (5, 6))

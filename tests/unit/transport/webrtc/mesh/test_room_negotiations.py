@@ -9,6 +9,7 @@ from wraft.transport.webrtc.mesh.peer_negotiation import Action, Ignored, MakeOf
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
 from wraft.transport.webrtc.signalling.signals import (
     Answer,
+    Check,
     Wanted,
 )
 
@@ -45,7 +46,9 @@ def test_the_member_with_the_smaller_id_makes_the_offer() -> None:
 def test_the_introducers_word_ends_no_connection(reason: str) -> None:
     one, offer = make_connected()
     assert one.on_left(TWO, reason) == []
-    assert one.on_joined(1.0, TWO) == []
+    (question,) = one.on_joined(1.0, TWO)
+    assert isinstance(question, SendBody)
+    assert isinstance(question.body, Check)
     one.on_unreachable([TWO])
     assert one.present == set()
     assert one.stage(TWO) is Stage.CONNECTED

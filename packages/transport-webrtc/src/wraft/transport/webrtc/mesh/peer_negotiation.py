@@ -122,6 +122,9 @@ class PeerNegotiation:
         if self.stage is Stage.OFFERING:
             # The offer may have gone to the connection that the peer had before.
             actions.append(self._drop(LossReason.RESTARTED, "the peer joined again"))
+        if self.stage is Stage.CONNECTED and is_new:
+            # It may be a clone that has all its links, to clones of the others, and asks for none.
+            actions.append(SendBody(self.peer, Check(self.offer)))
         if self.stage is Stage.IDLE and self.is_needed:
             self.deadline = now if is_new else self._earliest(now)
         return actions
