@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shutil
 import signal
 import subprocess
 import sys
@@ -118,6 +119,27 @@ def test_a_command_that_ends_without_a_majority_keeps_its_exit_code(member: Memb
     options = ("--ttl", "3", "--timeout", "3")
     ended = wraft("lock", "backup", "--data", member.directory, *options, "--", "sh", "-c", script)
     assert (ended.code, ended.error) == (17, "")
+
+
+def test_tokens_rise_after_each_restore_of_a_backup(member: MemberProcess, tmp_path: Path) -> None:
+    def token() -> int:
+        run(member, "sh", "-c", f"echo $WRAFT_LOCK_TOKEN > {tmp_path}/token")
+        return int((tmp_path / "token").read_text())
+
+    member.stop()
+    backup = shutil.copytree(member.directory, tmp_path / "backup")
+    member.start()
+    tokens = [token()]
+    for _ in range(2):
+        member.kill()
+        shutil.rmtree(member.directory)
+        shutil.copytree(backup, member.directory)
+        assert member.call("force-new-cluster", "--yes").code == ExitCode.DONE
+        member.start()
+        tokens.append(token())
+    assert tokens[0] < tokens[1] < tokens[2]
+    watch = member.call("watch", "--after", str(tokens[1]))
+    assert (watch.code, "from a backup" in watch.error) == (ExitCode.FAILED, True)
 
 
 def test_a_watch_that_reaches_nobody_fails(member: MemberProcess) -> None:

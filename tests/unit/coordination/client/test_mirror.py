@@ -66,6 +66,15 @@ async def test_when_its_member_has_stopped_reads_say_so() -> None:
     await copy.__aexit__(None, None, None)
 
 
+async def test_in_a_forked_process_reads_say_that_it_does_not_run(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async with alone() as cluster, cluster.mirror() as copy:
+        with monkeypatch.context() as forked:
+            forked.setattr("os.getpid", lambda: -1)
+            assert "forked" in str(problem_of(copy))
+
+
 class Failing(NodeConnection):
     error: Exception | None = None
 

@@ -17,6 +17,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Final, Self, TypeVar, get_type_hints
 
+from msgspec import DecodeError
 from msgspec.structs import replace
 
 from wraft.coordination.state.commands import Command
@@ -221,7 +222,9 @@ class Client:
     async def propose(self, command: Command, /) -> int:
         """See `MemberConnection`."""
         self._require_running()
-        data = encode(command if self._name is None else (self._name, command))
+        data = _encode_command(command)
+        if self._name is not None:
+            data = encode((self._name, command))
         version: int = getattr(command, "state_version", 0)
         try:
             outcome = await self._batches.propose(data, version, self._timeout)
@@ -489,6 +492,17 @@ class PendingQueries:
 
 
 _decode_number: Final = MsgpackDecoder(int).decode
+_decode_command: Final = MsgpackDecoder(Command).decode
+
+
+def _encode_command(command: Command) -> bytes:
+    """:raises TypeError: the leader would refuse it, and with it all commands of its batch"""
+    try:
+        data = encode(command)
+        _decode_command(data)
+    except (OverflowError, DecodeError) as error:
+        raise TypeError(f"this {type(command).__name__} is invalid: {error}") from error
+    return data
 
 
 @cache
