@@ -12,7 +12,7 @@ from msgspec import Struct
 
 from tests.unit.coordination.client.members import member
 from wraft.coordination import Cluster, Coordination, NamedNode, NamedStates
-from wraft.core import CommandFailed
+from wraft.core import CommandFailed, OutcomeUnknown
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.testing.conformance import StateConformance
@@ -112,3 +112,20 @@ def test_a_state_can_be_added_but_not_taken_away() -> None:
     assert more["locks"].revision == 0
     with pytest.raises(LookupError, match="locks, versions"):
         one.restore(more.snapshot())
+
+
+class Sum(Struct):
+    total: int = 0
+
+    def apply(self, command: int) -> int:
+        self.total += command
+        return self.total
+
+
+async def test_a_result_that_cannot_be_sent_is_no_failure_of_its_command() -> None:
+    async with member(NamedStates({"sum": Sum()})) as node:
+        total: NamedNode[int, int] = NamedNode(node, "sum")
+        await total.propose(2**63)
+        with pytest.raises(OutcomeUnknown, match="applied, but its result cannot be encoded"):
+            await total.propose(2**63)
+        assert await total.propose(-(2**63)) == 2**63

@@ -120,7 +120,7 @@ async def test_failed_commands_raise_command_failed() -> None:
     async with summing() as node:
         with pytest.raises(CommandFailed, match="ValueError: 10 is too much"):
             await node.propose(10)
-        with pytest.raises(CommandFailed, match="applied, but the result does not have the type"):
+        with pytest.raises(OutcomeUnknown, match="applied, but the result does not have the type"):
             await node.propose(5)
         with pytest.raises(TypeError, match="not a command of this state"):
             await node.propose("three")  # type: ignore[arg-type]
@@ -133,7 +133,7 @@ async def test_submit_calls_back_with_the_result_or_the_error() -> None:
         for command in (3, 10, 5):
             node.submit(command, answers.append)
         assert answers[0] == 3
-        assert [type(answer) for answer in answers[1:]] == [CommandFailed, CommandFailed]
+        assert [type(answer) for answer in answers[1:]] == [CommandFailed, OutcomeUnknown]
     answers.clear()
     async with member() as waiting:
         waiting.submit(Put("k", "1"), answers.append)

@@ -10,6 +10,7 @@ from wraft.core.config import Config
 from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
+    OutcomeUnknown,
     Overloaded,
     StorageFailed,
     TooLarge,
@@ -148,7 +149,7 @@ def test_a_lost_removal_repeats_nothing() -> None:
     rig.apply(rig.propose("b"))
     rig.storage.update(stored)
     assert rig.restart() == []
-    assert isinstance(rig.results[-1], CommandFailed)
+    assert isinstance(rig.results[-1], OutcomeUnknown), "it has not failed"
     assert not rig.storage
 
 
@@ -172,7 +173,11 @@ def test_the_user_can_say_that_a_result_is_a_refusal(caplog: pytest.LogCaptureFi
     rig = QueueRig()
     rig.apply(rig.propose("taken", "odd", "a"))
     assert rig.texts == ["taken", "odd", "a"]
-    assert [str(result) for result in rig.results] == ["somebody was faster", "an odd text", "3"]
+    assert [str(result) for result in rig.results] == [
+        "somebody was faster",
+        "applied, but its result cannot be judged: an odd text",
+        "3",
+    ]
     rig.restart()
     assert [str(item.error) for item in rig.queue.commands.values()] == ["somebody was faster"]
     assert "cannot be judged" in caplog.text

@@ -5,7 +5,13 @@ from typing import Any, ClassVar
 import pytest
 from msgspec import Struct
 
-from wraft.core.errors import CommandFailed, InvalidState, StateFailed, UnsupportedVersion
+from wraft.core.errors import (
+    CommandFailed,
+    InvalidState,
+    OutcomeUnknown,
+    StateFailed,
+    UnsupportedVersion,
+)
 from wraft.core.state_machine.sessions import (
     MAX_RESULT_BYTES,
     Outcome,
@@ -117,15 +123,15 @@ def test_the_message_of_an_error_is_shortened() -> None:
 
 
 @pytest.mark.parametrize("result,error", [(object(), "TypeError"), ("\ud800", "UnicodeEncodeErr")])
-def test_a_result_that_cannot_be_encoded_is_a_failure(result: object, error: str) -> None:
+def test_a_result_that_cannot_be_encoded_is_lost_but_no_failure(result: object, error: str) -> None:
     class Wrong(Struct):
         def apply(self, command: int) -> Any:
             return result
 
     machine: StateMachine[int, Any] = StateMachine(Wrong())
     (outcome,) = machine.apply(entry(machine, 1))[2]
-    assert outcome.status == FAILED
-    assert outcome.data.startswith(error.encode())
+    with pytest.raises(OutcomeUnknown, match=f"applied, but its result cannot be encoded: {error}"):
+        machine.decode_result(outcome)
 
 
 def test_the_message_of_an_error_may_be_invalid_unicode() -> None:
@@ -137,14 +143,14 @@ def test_the_message_of_an_error_may_be_invalid_unicode() -> None:
     assert machine.apply(entry(machine, 1))[2] == [Outcome(FAILED, b"ValueError: half of \\ud83d")]
 
 
-def test_a_result_that_is_too_large_is_a_failure() -> None:
+def test_a_result_that_is_too_large_is_lost_but_no_failure() -> None:
     machine = counter()
     fits, over = machine.apply(
         entry(machine, Fill(MAX_RESULT_BYTES - 5), Fill(MAX_RESULT_BYTES - 4))
     )[2]
     assert (fits.status, len(fits.data)) == (APPLIED, MAX_RESULT_BYTES)
-    assert over.status == FAILED
-    assert over.data.startswith(b"applied, but its result has 262145 bytes")
+    with pytest.raises(OutcomeUnknown, match=r"^applied, but its result has 262145 bytes"):
+        machine.decode_result(over)
 
 
 @pytest.mark.parametrize("error", [MemoryError, RecursionError, SystemExit])
@@ -266,7 +272,7 @@ def test_failed_outcomes_raise_when_they_are_decoded() -> None:
     assert machine.decode_result(Outcome(APPLIED, b"\xda\x02\x00" + b"x" * 512)) == "x" * 512
     with pytest.raises(CommandFailed, match=r"^ValueError: no \\xff$"):
         machine.decode_result(Outcome(FAILED, b"ValueError: no \xff"))
-    with pytest.raises(CommandFailed, match="nested over 500 levels"):
+    with pytest.raises(OutcomeUnknown, match="nested over 500 levels"):
         machine.decode_result(Outcome(APPLIED, DEEP))
 
 

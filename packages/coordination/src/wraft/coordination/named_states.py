@@ -7,7 +7,7 @@ import operator
 from collections.abc import Callable, Mapping
 from copy import deepcopy
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar, cast
 
 import msgspec
 from msgspec import Raw, Struct
@@ -95,10 +95,16 @@ class NamedStates:
 
         def apply(command: Any, version: int = 0) -> Raw:
             part = parts[type(command)]
+            state: Any = part.state
             if part.takes_version:
-                versioned: Any = part.state
-                return Raw(_encode(versioned.apply(command.command, version)))
-            return Raw(_encode(part.state.apply(command.command)))
+                result = state.apply(command.command, version)
+            else:
+                result = state.apply(command.command)
+            try:
+                return Raw(_encode(result))
+            except (TypeError, ValueError, OverflowError):
+                # An exception would say that the command has failed. The member reports this one.
+                return cast("Raw", result)
 
         apply.__annotations__["command"] = functools.reduce(operator.or_, parts)
         self.apply: Callable[[Any], Raw] = apply

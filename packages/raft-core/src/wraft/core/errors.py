@@ -68,7 +68,7 @@ class Overloaded(RaftError):
 class CommandFailed(RaftError):
     """``State.apply`` raised an exception for this command, on every member.
 
-    The message contains it. Also raised if the result has another type than ``apply`` says.
+    The message contains it.
     """
 
 
@@ -79,9 +79,11 @@ class QuotaExceeded(CommandFailed):
     """
 
 
-def command_failure(message: bytes) -> CommandFailed:
+def command_failure(message: bytes) -> RaftError:
     """Return the error of a failed command. Members store and send only its message."""
     text = message.decode(errors="backslashreplace")
+    if text.startswith(("applied, but ", "a repeated command ")):  # No exception has such a name.
+        return OutcomeUnknown(text)
     name, _, rest = text.partition(": ")
     return QuotaExceeded(rest) if name == QuotaExceeded.__name__ else CommandFailed(text)
 
@@ -152,7 +154,9 @@ class NoLeader(RaftError):
 class OutcomeUnknown(RaftError):
     """The command may be applied already, later or never.
 
-    There was no answer in time, or the client's session has expired.
+    There was no answer in time, or the client's session has expired. Also raised if the command
+    was applied, but its result is lost: too large, or not of the type that ``apply`` says. The
+    message begins with "applied, but" then.
     """
 
 

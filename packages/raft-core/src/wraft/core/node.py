@@ -29,7 +29,6 @@ from wraft.core.driver.proposals import Proposals
 from wraft.core.driver.reads import PendingRead
 from wraft.core.driver.remote_clients import RemoteClient
 from wraft.core.errors import (
-    CommandFailed,
     InvalidConfig,
     RaftError,
     Stopped,
@@ -286,7 +285,7 @@ class Node(Generic[Command, Result]):
             else:
                 try:
                     result = self._machine.decode_result(outcome)
-                except CommandFailed as error:
+                except RaftError as error:
                     result = error
             _call_logged("submit", done, result)
 

@@ -36,7 +36,6 @@ from wraft.core.consensus.raft import Raft
 from wraft.core.driver.proposals import max_batch_bytes, require_proposable
 from wraft.core.errors import (
     ClusterVersionTooLow,
-    CommandFailed,
     OutcomeUnknown,
     Overloaded,
     RaftError,
@@ -47,7 +46,6 @@ from wraft.core.errors import (
 from wraft.core.interfaces import QueueStorage
 from wraft.core.state_machine.sessions import (
     COMMAND_OVERHEAD,
-    RESULTS_UNKNOWN,
     Outcome,
     SessionCommands,
     encode_session_commands,
@@ -304,13 +302,13 @@ class DurableQueue:
         """Return the result of a command, and why it counts as refused."""
         if outcome.status != APPLIED:
             error = command_failure(outcome.data)
-            return error, None if outcome in RESULTS_UNKNOWN else outcome
+            return error, None if isinstance(error, OutcomeUnknown) else outcome
         try:
             result = self._machine.decode_result(outcome)
             reason = self._refusal(command, result)
         except Exception as error:  # noqa: BLE001 - the user's code; the member must not stop for it
             _log.exception("the result of a queued command cannot be judged")
-            return CommandFailed(str(error)), None
+            return OutcomeUnknown(f"applied, but its result cannot be judged: {error}"), None
         return result, Outcome(FAILED, reason.encode()) if reason else None
 
     # --- storage -------------------------------------------------------------------------------

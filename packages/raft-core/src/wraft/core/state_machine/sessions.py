@@ -93,9 +93,6 @@ _RESULT_DROPPED: Final = Outcome(
     FAILED, b"applied, but its result was too large to be stored for so long"
 )
 
-RESULTS_UNKNOWN: Final = (_ALREADY_ANSWERED, _RESULT_DROPPED)
-"""The outcomes of commands that were applied, but whose results are gone."""
-
 _EXPIRED: Final = Outcome(EXPIRED, b"the client's session has expired")
 
 _encode = msgspec.msgpack.Encoder().encode

@@ -8,8 +8,8 @@ import msgspec
 
 from wraft.core.config import DEFAULT_QUOTA
 from wraft.core.errors import (
-    CommandFailed,
     InvalidState,
+    OutcomeUnknown,
     QuotaExceeded,
     StateFailed,
     UnsupportedVersion,
@@ -128,7 +128,8 @@ class StateMachine(Generic[Command, Result]):
     def decode_result(self, outcome: Outcome) -> Result:
         """Return the result of ``apply``.
 
-        :raises CommandFailed: ``apply`` raised an exception, or returned another type than it says
+        :raises CommandFailed: ``apply`` raised an exception
+        :raises OutcomeUnknown: it did not, but its result is lost or has another type than it says
         """
         data = outcome.data
         if outcome.status == FAILED:
@@ -136,7 +137,7 @@ class StateMachine(Generic[Command, Result]):
         try:
             result: Result = self._decode_result(data)
         except msgspec.DecodeError as error:
-            raise CommandFailed(
+            raise OutcomeUnknown(
                 f"applied, but the result does not have the type that apply says: {error}"
             ) from error
         return result
@@ -262,7 +263,12 @@ class StateMachine(Generic[Command, Result]):
         for command in commands:
             try:
                 result = apply(command)
-                data = encode(result)
+                try:
+                    data = encode(result)
+                except (TypeError, ValueError, OverflowError) as error:
+                    message = f"applied, but its result cannot be encoded: {type(error).__name__}"
+                    outcomes.append(Outcome(FAILED, message.encode()))
+                    continue
             except (MemoryError, RecursionError, SystemExit) as error:
                 raise StateFailed(
                     f"a command could not be applied here: {type(error).__name__}: {error}"
