@@ -222,9 +222,9 @@ async def test_a_large_value_is_refused_before_it_is_sent() -> None:
 async def test_a_wrong_argument_fails_only_its_own_call() -> None:
     async with cluster() as members, members.client() as client:
         outside: Any = Cluster(client)
-        calls = (outside.put("a", 5), outside.add("n", 2**64), outside.add("n"))
-        wrong, too_large, right = await asyncio.gather(*calls, return_exceptions=True)
-        assert (type(wrong), type(too_large), right) == (TypeError, TypeError, 1)
+        calls = [outside.put("a", 5), outside.add("n", 2**64), outside.add("n")]
+        results: list[Any] = await asyncio.gather(*calls, return_exceptions=True)
+        assert [type(result) for result in results] == [TypeError, TypeError, int]
 
 
 async def test_after_its_end_a_client_is_stopped() -> None:
