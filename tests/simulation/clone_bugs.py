@@ -130,7 +130,7 @@ CLONE_BUGS = (
     Bug(
         "a clone keeps the memory epoch of the original",
         "on_clone_detected",
-        "amnesia.memory_epoch = max(amnesia.memory_epoch, amnesia.start, known_epoch) + 1 + random",
+        "amnesia.memory_epoch = min(epoch, MAX_COUNT)",
         "pass",
         ("progress", "vote stability"),
         "clones",
@@ -138,7 +138,7 @@ CLONE_BUGS = (
     Bug(
         "a clone takes a memory epoch that the original may have had",
         "on_clone_detected",
-        "amnesia.memory_epoch = max(amnesia.memory_epoch, amnesia.start, known_epoch) + 1 + random",
+        "amnesia.memory_epoch = min(epoch, MAX_COUNT)",
         "amnesia.memory_epoch += 1",
         (),
         shown_by="test_a_clone_starts_a_new_memory_epoch_and_stores_it",

@@ -93,8 +93,8 @@ ELECTION_BUGS = (
     ),
     Bug(
         "a member votes although it hears a leader",
-        "_accept_term",
-        "if raft.hears_leader() and not message.transfer:",
+        "_may_depose",
+        "if isinstance(message, RequestVote) and not message.transfer:",
         "if False:",
         (),
     ),

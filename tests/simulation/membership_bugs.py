@@ -146,8 +146,8 @@ MEMBERSHIP_BUGS = (
     Bug(
         "every candidate claims a leadership transfer",
         "_request_votes",
-        "log.last_term, pre, transfer,",
-        "log.last_term, pre, not pre,",
+        "log.last_term, pre, transfer)",
+        "log.last_term, pre, not pre)",
         HANDED_OVER,
     ),
     Bug(

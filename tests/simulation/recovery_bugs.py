@@ -58,8 +58,8 @@ RECOVERY_BUGS = (
     Bug(
         "a removal notice from an older generation is accepted",
         "_is_news",
-        "theirs > ours or (theirs == ours and message.index > raft.commit_index)",
-        "message.index > raft.commit_index",
+        "if theirs != ours:",
+        "if False:",
         APART,
         "recovery",
     ),

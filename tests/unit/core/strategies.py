@@ -28,7 +28,7 @@ from wraft.core.wire.messages import (
 )
 from wraft.core.wire.records import Identity, Incarnation, Record, Step
 
-numbers = st.integers(0, 2**64 - 1)
+numbers = st.integers(0, 2**62 - 1)
 names = st.text(max_size=20)
 payloads = st.binary(max_size=40)
 

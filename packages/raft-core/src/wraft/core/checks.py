@@ -4,11 +4,14 @@ from collections.abc import Collection
 from typing import Any
 
 from wraft.core.errors import InvalidConfig
+from wraft.core.types import MAX_COUNT, MAX_NAME
 
 
 def check_number(name: str, value: Any, *, whole: bool = False, may_be_zero: bool = False) -> None:
     """:raises InvalidConfig: ``value`` is not a number above 0, or not a whole one."""
     is_number = isinstance(value, int if whole else int | float) and not isinstance(value, bool)
+    if is_number and whole and value > MAX_COUNT:  # No message could contain it.
+        raise InvalidConfig(f"{name} is {value!r}, but must be at most {MAX_COUNT}")
     if is_number and (value > 0 or (may_be_zero and value == 0)):
         return
     kind = "a whole number" if whole else "a number"
@@ -36,7 +39,9 @@ def check_methods(name: str, value: object, methods: tuple[str, ...]) -> None:
 
 
 def check_node_id(value: object, name: str = "node_id") -> None:
-    """:raises InvalidConfig: ``value`` is not a string that UTF-8 can encode, or is empty."""
+    """:raises InvalidConfig: ``value`` is no text that UTF-8 can encode, is empty or too long."""
+    if isinstance(value, str) and len(value) > MAX_NAME:
+        raise InvalidConfig(f"{name} has {len(value)} characters, but may have {MAX_NAME}")
     if isinstance(value, str) and value:
         try:
             value.encode()

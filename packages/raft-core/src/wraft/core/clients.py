@@ -12,7 +12,7 @@ from wraft.core.blocking import NodeThread
 from wraft.core.consensus.effects import Proposed
 from wraft.core.driver.proposals import Proposals
 from wraft.core.state_machine.sessions import Outcome
-from wraft.core.types import RequestId, generation_of
+from wraft.core.types import Count, FirstNumber, Name, RequestId, generation_of
 from wraft.core.wire.messages import EXPIRED, FAILED, NOT_LEADER, Answer
 
 if TYPE_CHECKING:  # A client shall not load the algorithm.
@@ -26,6 +26,9 @@ __all__ = [
     "NOT_LEADER",
     "Answer",
     "ClientPort",
+    "Count",
+    "FirstNumber",
+    "Name",
     "NodeThread",
     "Outcome",
     "Proposals",

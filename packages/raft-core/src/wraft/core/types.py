@@ -2,24 +2,39 @@
 
 import re
 from enum import StrEnum
-from typing import Final, TypeAlias
+from typing import Annotated, Final, TypeAlias
 
-NodeId: TypeAlias = str
+from msgspec import Meta
+
+# Decoders enforce these ranges, so that no peer or client brings in what cannot be encoded later.
+
+MAX_COUNT: Final = 2**63 - 1
+Count: TypeAlias = Annotated[int, Meta(ge=0, le=MAX_COUNT)]
+"""Any whole number in a message. MessagePack can still encode the sum of two."""
+
+FirstNumber: TypeAlias = Annotated[int, Meta(ge=0, le=MAX_COUNT // 2)]
+"""A number from which the receiver counts on. All numbers that follow are still a ``Count``."""
+
+MAX_NAME: Final = 128
+Name: TypeAlias = Annotated[str, Meta(max_length=MAX_NAME)]
+"""An id or a name in a message, which the receiver may store or repeat."""
+
+NodeId: TypeAlias = Name
 """Identifies a member. It is random, and never used for another member.
 
 It can begin with a name: see ``name_of``.
 """
 
-Term: TypeAlias = int
+Term: TypeAlias = Count
 """The upper 32 bits are the generation: see ``generation_of``."""
 
-Index: TypeAlias = int
+Index: TypeAlias = Count
 """The position of an entry in the log. The first entry has index 1; 0 is before it."""
 
 WriteId: TypeAlias = int
 """Counts the writes of one incarnation of a member. 0: no write."""
 
-RequestId: TypeAlias = int
+RequestId: TypeAlias = Count
 """Identifies a proposal or read of one incarnation of a member."""
 
 

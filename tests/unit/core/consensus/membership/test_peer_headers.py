@@ -98,5 +98,5 @@ def test_a_new_member_is_in_the_cluster_of_its_leader() -> None:
     assert own_header(member.raft).cluster_id == ""
     member.receive("b", append(1))
     assert own_header(member.raft).cluster_id == "c1"
-    member.receive("c", append(next_generation(0)))
+    member.receive("c", append(next_generation(0)), after=9 * member.raft.config.election_timeout)
     assert own_header(member.raft).cluster_id == ""

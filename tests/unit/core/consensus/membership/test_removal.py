@@ -97,8 +97,16 @@ def test_a_removed_member_never_campaigns_again() -> None:
 def test_a_notice_must_be_news(notice: Removal, removed: bool) -> None:
     member = follower()
     member.follow("b", commit=3)
-    member.receive("c", notice)
+    member.receive("b", notice)
     assert member.raft.removed is removed
+
+
+def test_while_a_member_hears_a_leader_no_other_member_has_news() -> None:
+    member = follower()
+    member.receive("c", Removal(2**62, 3))
+    assert not member.raft.removed
+    member.receive("c", Removal(2**62, 3), after=TIMEOUT)
+    assert member.raft.removed
 
 
 def test_a_notice_of_an_older_generation_is_ignored() -> None:
@@ -117,7 +125,7 @@ def test_a_member_that_knows_its_removal_believes_every_notice() -> None:
 def test_a_member_of_the_previous_configuration_is_believed() -> None:
     member = follower()
     member.receive("b", AppendEntries(3, 3, 1, 0, (configured(4, 3, of("abd")),)))
-    member.receive("c", Removal(99, 3))
+    member.receive("c", Removal(99, 3), after=TIMEOUT)
     assert member.raft.removed
 
 
@@ -198,8 +206,17 @@ def test_an_old_member_cannot_join_a_newer_generation(message: Message, has_entr
     """The new cluster may lack entries that the member has committed or read."""
     member = follower() if has_entries else Member(configuration=None, term=3)
     out = member.receive("e", message)
-    assert (member.raft.removed, member.raft.term) == (True, 3)
     assert (out.sends, out.write) == ([], None)
+    assert not member.raft.removed, "one message of a non-member stops nobody"
+    for _ in range(2):
+        member.receive("e", message, after=TIMEOUT)
+    assert (member.raft.removed, member.raft.term) == (True, 3)
+
+
+def test_a_member_that_leads_a_newer_generation_is_believed_at_once() -> None:
+    member = follower()
+    member.receive("c", append(NEW, 3, 1, [NEW]))
+    assert (member.raft.removed, member.raft.term) == (True, 3)
 
 
 def test_a_survivor_that_the_others_removed_cannot_stop_them() -> None:

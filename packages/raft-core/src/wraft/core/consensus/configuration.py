@@ -14,8 +14,11 @@ from msgspec.structs import replace
 
 from wraft.core.config import DEFAULT_QUOTA
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import NodeId
+from wraft.core.types import Count, Name, NodeId
 from wraft.core.wire.decoding import MsgpackDecoder
+
+MAX_CONFIGURATION_BYTES: Final = 32 * 1024
+"""No client can add members beyond this encoded size: an entry must fit into a message."""
 
 MAX_TOMBSTONES: Final = 64
 """A configuration keeps this many tombstones, the newest, and always all of the last change.
@@ -62,17 +65,17 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     outgoing: tuple[NodeId, ...] = ()
     demoted: tuple[NodeId, ...] = ()
     tombstones: tuple[NodeId, ...] = ()
-    target_size: int = 0
-    change: str = ""
-    cluster: str = ""
-    generation: int = 0
+    target_size: Count = 0
+    change: Name = ""
+    cluster: Name = ""
+    generation: Count = 0
     survivor: NodeId = ""
-    replaced_clusters: tuple[str, ...] = ()
-    state_version: int = 0
-    precedence: int = 0
+    replaced_clusters: tuple[Name, ...] = ()
+    state_version: Count = 0
+    precedence: Count = 0
     chosen: tuple[NodeId, ...] = ()
-    forced_at: int = 0
-    quota_bytes: int = DEFAULT_QUOTA
+    forced_at: Count = 0
+    quota_bytes: Count = DEFAULT_QUOTA
 
     @classmethod
     def of(
@@ -129,7 +132,9 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
 
     def replaced_clusters_with(self, clusters: Iterable[str]) -> tuple[str, ...]:
         """Return the replaced clusters after these were, too: the newest, in their order."""
-        new = [cluster for cluster in clusters if cluster not in self.replaced_clusters]
+        # With more than are kept, each call would give another result, and a change never end.
+        named = tuple(clusters)[-MAX_REPLACED_CLUSTERS:]
+        new = [cluster for cluster in named if cluster not in self.replaced_clusters]
         return (*self.replaced_clusters, *new)[-MAX_REPLACED_CLUSTERS:]
 
     def first_step_to(self, target: "Configuration") -> "Configuration":

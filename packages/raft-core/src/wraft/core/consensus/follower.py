@@ -9,7 +9,7 @@ from wraft.core.consensus.effects import Proposed
 from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.log import follow
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import FOLLOWER, LEADER, NodeId
+from wraft.core.types import FOLLOWER, NodeId
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import (
     APPLIED,
@@ -37,7 +37,7 @@ def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -
     """
     entries = message.entries
     prev = message.prev_log_index
-    if raft.role is LEADER or not _is_valid(message):
+    if (raft.leader != sender and raft.has_other_leader(sender)) or not _is_valid(message):
         return  # A term has one leader, and it sends valid entries: the sender is faulty.
     raft.idle = message.idle
     raft.lagging = message.lagging

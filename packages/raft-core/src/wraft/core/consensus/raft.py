@@ -171,6 +171,7 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
     - A request for a vote is ignored while this member hears a leader. Otherwise a member that
       was disconnected could depose the leader (thesis, 4.2.3 and 9.6). If the leader itself
       wants the election, the request counts (thesis, 3.10).
+    - So is any message of a non-member. If that is the new leader, the old one steps down soon.
     - No election can have led to this term, so it is ignored.
 
     A message with an older term is ignored. If its sender waits for a reply, it gets this
@@ -181,12 +182,11 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
     if generation_of(message.term) != generation_of(raft.term):
         return forcing.on_other_generation(raft, sender, message)
     if message.term > raft.term:
-        if isinstance(message, RequestVote):
-            if raft.hears_leader() and not message.transfer:
-                return False
-            if message.pre:
-                return True
-        elif isinstance(message, VoteReply) and message.pre and message.granted:
+        if raft.hears_leader() and not _may_depose(raft, sender, message):
+            return False
+        if isinstance(message, RequestVote) and message.pre:
+            return True
+        if isinstance(message, VoteReply) and message.pre and message.granted:
             return True
         raft.become_follower(message.term, None)
         return True
@@ -201,6 +201,12 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
     elif isinstance(message, ForwardReply):
         follower.take_answers(raft, message.answers)
     return False
+
+
+def _may_depose(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
+    if isinstance(message, RequestVote) and not message.transfer:
+        return False
+    return sender == raft.leader or sender in raft.configuration.members
 
 
 def _on_operation(raft: RaftState, origin: NodeId, operation: Operation) -> None:

@@ -19,7 +19,7 @@ from wraft.core.consensus.snapshot_chunks import (
 )
 from wraft.core.consensus.state import RaftState
 from wraft.core.errors import InvariantBroken, UnsupportedVersion
-from wraft.core.types import LEADER, Index, NodeId
+from wraft.core.types import Index, NodeId
 from wraft.core.wire.messages import InstallSnapshot, SnapshotReply
 
 # --- taken here ---------------------------------------------------------------------------------
@@ -156,7 +156,7 @@ def on_install_snapshot(raft: RaftState, sender: NodeId, message: InstallSnapsho
     If this member already has the entries, it replies as to AppendEntries. If only a later version
     can read the snapshot, it replies that it has all bytes. Then the leader does not send it again.
     """
-    if raft.role is LEADER or message.last_term > message.term:
+    if raft.has_other_leader(sender) or message.last_term > message.term:
         return  # A term has one leader, and it sends valid snapshots: the sender is faulty.
     follow_leader(raft, sender)
     index = message.last_index

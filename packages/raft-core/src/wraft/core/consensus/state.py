@@ -250,6 +250,10 @@ class RaftState:
         """Return how much longer an idle leader and its followers wait for each other."""
         return 2 * self.config.election_timeout if self.idle and self.leader is not None else 0.0
 
+    def has_other_leader(self, sender: NodeId) -> bool:
+        """Whether the sender cannot be the leader of this term, because another member is."""
+        return self.leader is not None and self.leader != sender
+
     def hears_leader(self) -> bool:
         """Whether there is a leader, as far as this member can know.
 

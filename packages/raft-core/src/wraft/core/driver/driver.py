@@ -13,9 +13,11 @@ from functools import partial
 from math import inf
 from typing import Any, Final
 
+from msgspec import msgpack
 from msgspec.structs import replace
 
 from wraft.core.config import Config
+from wraft.core.consensus.configuration import MAX_CONFIGURATION_BYTES
 from wraft.core.consensus.effects import (
     Applied,
     Checkpoint,
@@ -65,7 +67,7 @@ from wraft.core.errors import (
 )
 from wraft.core.journal.writer import JournalWriter, LoadedStorage
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import Index, NodeId, RequestId, Role, WriteId, name_of
+from wraft.core.types import MAX_COUNT, Index, NodeId, RequestId, Role, WriteId, name_of
 from wraft.core.wire.codec import decode_any_message
 from wraft.core.wire.messages import (
     OVERLOADED,
@@ -201,7 +203,8 @@ class Driver:
         :raises Stopped: this member has stopped
         """
         self.require_running()
-        if len(self._inbox) >= self._config.max_inbox:
+        config = self._config
+        if len(self._inbox) >= config.max_inbox or len(batch.data) > config.max_proposal_bytes:
             client.on_answers([Answer(batch.request, OVERLOADED)])
             return
         outcomes = None
@@ -288,9 +291,12 @@ class Driver:
 
         ``done`` is called once, perhaps before this returns.
 
-        :raises Stopped: the member has stopped; ``done`` is not called
+        :raises OperationRefused: the change is too large for a message; ``done`` is not called
+        :raises Stopped: the member has stopped; likewise
         """
         self.require_running()
+        if len(msgpack.encode(change)) > MAX_CONFIGURATION_BYTES:
+            raise OperationRefused("the change names too many members: make several smaller ones")
         name, asked = self.operations.change(
             change,
             known=self.raft.configuration.change,
@@ -318,7 +324,7 @@ class Driver:
                 "the other clusters"
             )
         precedence = max((header.precedence for header in others), default=-1) + 1
-        change = MembersChange(replace_clusters=(cluster,), precedence=precedence)
+        change = MembersChange(replace_clusters=(cluster,), precedence=min(precedence, MAX_COUNT))
         return self.change_members(change, 0, timeout, done)
 
     def transfer_leadership(self, to: NodeId | None, timeout: float, done: OperationDone) -> str:
@@ -367,6 +373,8 @@ class Driver:
                 self._pump()
                 return
             message = decode_any_message(payload, start)
+            if (term := getattr(message, "term", 0)) > self.raft.term:
+                self.peer_headers.check_term(peer, term)
         except (MalformedMessage, UnsupportedVersion) as error:
             self._drop(peer, error)
             return

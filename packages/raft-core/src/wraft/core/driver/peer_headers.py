@@ -18,7 +18,8 @@ from wraft.core.consensus.membership.other_clusters import (
 )
 from wraft.core.consensus.state import RaftState
 from wraft.core.driver.dropped_messages import DroppedMessages
-from wraft.core.types import Index, NodeId
+from wraft.core.errors import MalformedMessage
+from wraft.core.types import Index, NodeId, Term, generation_of
 from wraft.core.wire.codec import decode_any_message, decode_header, encode_header, header_size
 from wraft.core.wire.messages import NO_HEADER, AnyMessage, Greeting, Header, Removal
 
@@ -98,6 +99,15 @@ class PeerHeaders:
         if start is not None and payload.startswith(start):
             return len(start)
         return header_size(payload) if self._accepts(peer, payload) else 0
+
+    def check_term(self, peer: NodeId, term: Term) -> None:
+        """Check a newer term in a message that counts. A wrong generation would stop this member.
+
+        :raises MalformedMessage: the header has another generation
+        """
+        generation = self._received[peer].generation
+        if generation_of(term) != generation:
+            raise MalformedMessage(f"a member of generation {generation} cannot have term {term}")
 
     def _accepts(self, peer: NodeId, payload: bytes) -> bool:
         raft = self._raft

@@ -14,7 +14,7 @@ from wraft.core.consensus.effects import Checkpoint, Write
 from wraft.core.consensus.log import Log, Restored, decode_snapshot, encode_snapshot
 from wraft.core.errors import InvariantBroken, JournalDamaged, UnsupportedVersion, WrongJournal
 from wraft.core.interfaces import LoadedJournal, LossyJournal
-from wraft.core.types import NodeId, Term, generation_of
+from wraft.core.types import MAX_COUNT, NodeId, Term, generation_of
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.records import (
     CheckpointRecord,
@@ -213,7 +213,7 @@ def _apply_loss(restored: Restored, journal: LossyJournal) -> None:
     if journal.unclean_shutdown:
         before = restored.incarnation
         # Also above the number of starts: peers would ignore a clone that takes an old epoch.
-        epoch = max(before.memory_epoch, before.start) + 1
+        epoch = min(max(before.memory_epoch, before.start) + 1, MAX_COUNT)
         restored.incarnation = replace(before, memory_epoch=epoch, recovering=True)
 
 

@@ -23,6 +23,7 @@ import msgspec
 from msgspec import Struct, field
 
 from wraft.core.errors import UnsupportedVersion
+from wraft.core.types import Count, FirstNumber, Name
 from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.messages import EXPIRED, FAILED, AnswerStatus
 
@@ -53,11 +54,11 @@ class SessionCommands(Struct, frozen=True, array_like=True, gc=False):
     when these were first proposed; a repetition has the same.
     """
 
-    client: str
-    first: int
-    first_pending: int
+    client: Name
+    first: FirstNumber
+    first_pending: Count
     commands: tuple[bytes, ...]
-    proposed_at: int = 0
+    proposed_at: Count = 0
 
     @property
     def sequences(self) -> range:

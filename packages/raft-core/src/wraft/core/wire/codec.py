@@ -128,6 +128,10 @@ def decode_header(payload: bytes) -> Header:
     """
     size = header_size(payload)
     try:
-        return _decode_header(memoryview(payload)[2:size])
+        header = _decode_header(memoryview(payload)[2:size])
     except msgspec.DecodeError as error:
         raise MalformedMessage(f"the header of a message cannot be decoded: {error}") from error
+    # A new member repeats it in its own header, which has at most 255 bytes.
+    if len(header.cluster_id.encode()) > 160:
+        raise MalformedMessage("the header of a message has a cluster's id that is too long")
+    return header

@@ -11,7 +11,7 @@ from typing import Final, Literal, Protocol, TypeAlias, TypeVar, final
 import msgspec
 from msgspec import Struct
 
-from wraft.core.types import Index, NodeId, RequestId, Term
+from wraft.core.types import Count, FirstNumber, Index, Name, NodeId, RequestId, Term
 from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.entries import Entry
 
@@ -58,7 +58,7 @@ class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
     prev_log_term: Term
     commit_index: Index
     entries: tuple[Entry, ...]
-    read_round: int = 0
+    read_round: Count = 0
     idle: bool = False
     lagging: tuple[NodeId, ...] = ()
 
@@ -81,8 +81,8 @@ class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
     match_index: Index
     hint_index: Index = 0
     hint_term: Term = 0
-    read_round: int = 0
-    memory_epoch: int = 0
+    read_round: Count = 0
+    memory_epoch: Count = 0
     recovering: bool = False
     cloned: bool = False
 
@@ -97,13 +97,13 @@ class InstallSnapshot(Struct, frozen=True, array_like=True, tag=7, gc=False):
     """
 
     term: Term
-    last_index: Index
+    last_index: FirstNumber
     last_term: Term
-    size: int
+    size: Count
     digest: bytes
-    offset: int
+    offset: Count
     data: bytes
-    read_round: int = 0
+    read_round: Count = 0
 
 
 class SnapshotReply(Struct, frozen=True, array_like=True, tag=8, gc=False):
@@ -116,10 +116,10 @@ class SnapshotReply(Struct, frozen=True, array_like=True, tag=8, gc=False):
 
     term: Term
     digest: bytes
-    offset: int
-    probe: int
-    read_round: int = 0
-    memory_epoch: int = 0
+    offset: Count
+    probe: Count
+    read_round: Count = 0
+    memory_epoch: Count = 0
     recovering: bool = False
     cloned: bool = False
 
@@ -179,9 +179,9 @@ class ForwardedProposal(Struct, frozen=True, array_like=True, gc=False):
     the cluster uses it.
     """
 
-    request: RequestId
+    request: FirstNumber
     data: bytes
-    state_version: int = 0
+    state_version: Count = 0
 
 
 class Forward(Struct, frozen=True, array_like=True, tag=5):
@@ -213,8 +213,8 @@ class ForwardReply(Struct, frozen=True, array_like=True, tag=6):
 class StateVersions(Struct, frozen=True, array_like=True):
     """The version of the state that the cluster uses, and the latest that each member can apply."""
 
-    cluster: int
-    members: dict[NodeId, int]
+    cluster: Count
+    members: dict[NodeId, Count]
 
 
 encode_versions = msgspec.msgpack.Encoder().encode
@@ -253,8 +253,8 @@ class TransferRequest(Struct, frozen=True, array_like=True, tag=12, gc=False):
     operation was requested.
     """
 
-    name: str
-    attempt: int
+    name: Name
+    attempt: Count
     to: NodeId | None
 
 
@@ -275,9 +275,9 @@ class MembersChange(Struct, frozen=True, array_like=True):
     demote: tuple[NodeId, ...] = ()
     learn: tuple[NodeId, ...] = ()
     remove: tuple[NodeId, ...] = ()
-    target_size: int | None = None
-    replace_clusters: tuple[str, ...] = ()
-    precedence: int = 0
+    target_size: Count | None = None
+    replace_clusters: tuple[Name, ...] = ()
+    precedence: Count = 0
     upgrade_state: bool = False
 
 
@@ -288,10 +288,10 @@ class ForwardedChange(Struct, frozen=True, array_like=True, tag=13):
     change, or this one; ``expected_index``, unless 0, must be the index of the configuration.
     """
 
-    name: str
-    attempt: int
+    name: Name
+    attempt: Count
     change: MembersChange
-    expected_change: str
+    expected_change: Name
     expected_index: Index = 0
 
 
@@ -302,12 +302,12 @@ class OperationReply(Struct, frozen=True, array_like=True, tag=14, gc=False):
     latest change made, or the requested one if the leader's log contains it.
     """
 
-    name: str
-    attempt: int
+    name: Name
+    attempt: Count
     status: OperationStatus
     sentence: str = ""
     index: Index = 0
-    change: str = ""
+    change: Name = ""
 
 
 Operation: TypeAlias = TransferRequest | ForwardedChange
@@ -330,8 +330,8 @@ class Removal(Struct, frozen=True, array_like=True, tag=15, gc=False):
 
     index: Index
     term: Term = 0
-    replaced_clusters: tuple[str, ...] = ()
-    precedence: int = 0
+    replaced_clusters: tuple[Name, ...] = ()
+    precedence: Count = 0
     if_empty: bool = False
 
 
@@ -342,7 +342,7 @@ class Recovered(Struct, frozen=True, array_like=True, tag=16, gc=False):
     """
 
     term: Term
-    memory_epoch: int
+    memory_epoch: Count
 
 
 class LogSurvey(Struct, frozen=True, array_like=True, tag=17, gc=False):
@@ -372,7 +372,7 @@ class Acknowledged(Struct, frozen=True, array_like=True, tag=19, gc=False):
     term: Term
     index: Index
     entry_term: Term
-    memory_epoch: int = 0
+    memory_epoch: Count = 0
 
 
 class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
@@ -383,7 +383,7 @@ class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
     command was ever committed; None if the sender does not know.
     """
 
-    voters: int
+    voters: Count
     commit_index: Index
     has_data: bool | None = None
 
@@ -467,15 +467,15 @@ class Header(Struct, frozen=True, array_like=True):
     configuration. ``voter_priority`` is that of its ``Config``.
     """
 
-    cluster: str = ""
-    generation: int = 0
+    cluster: Name = ""
+    generation: Count = 0
     survivor: NodeId = ""
-    read_lease: int = 0
-    vote_delay: int = 0
-    state_version: int = 0
-    precedence: int = 0
+    read_lease: Count = 0
+    vote_delay: Count = 0
+    state_version: Count = 0
+    precedence: Count = 0
     can_apply: bool = True
-    voter_priority: int = 2
+    voter_priority: Count = 2
 
     @property
     def cluster_id(self) -> str:

@@ -13,7 +13,7 @@ from typing import Final, Protocol, TypeAlias
 import msgspec
 
 from wraft.core import MsgpackDecoder
-from wraft.core.clients import Answer, Outcome, RequestId
+from wraft.core.clients import Answer, Count, FirstNumber, Name, Outcome, RequestId
 
 # --- from the client ------------------------------------------------------------------------------
 
@@ -21,7 +21,7 @@ from wraft.core.clients import Answer, Outcome, RequestId
 class Hello(msgspec.Struct, frozen=True, array_like=True, tag=1):
     """The first message. The answer is `Welcome` or `Rejected`."""
 
-    client: str
+    client: Name
     """The `Proposals.client`. It stays the same at another member."""
     name: str | None = None
     """Which of the `NamedStates` the client uses."""
@@ -30,15 +30,15 @@ class Hello(msgspec.Struct, frozen=True, array_like=True, tag=1):
 class Propose(msgspec.Struct, frozen=True, array_like=True, tag=2, gc=False):
     """A batch of commands: see wraft.core's `Proposed`."""
 
-    request: RequestId
+    request: FirstNumber
     data: bytes
-    state_version: int = 0
+    state_version: Count = 0
 
 
 class Ask(msgspec.Struct, frozen=True, array_like=True, tag=3):
     """A query of coordination. The answer is an `Answered` or a `Refused` with its number."""
 
-    number: int
+    number: Count
     query: bytes
     wait: bool
     """Wait until there is an answer. Otherwise the state is up to date."""
@@ -47,13 +47,13 @@ class Ask(msgspec.Struct, frozen=True, array_like=True, tag=3):
 class Forget(msgspec.Struct, frozen=True, array_like=True, tag=4):
     """The client does not wait for this answer any more."""
 
-    number: int
+    number: Count
 
 
 class Call(msgspec.Struct, frozen=True, array_like=True, tag=5):
     """One of `requests`, from a command. It needs no `Hello`, and is answered like an `Ask`."""
 
-    number: int
+    number: Count
     request: bytes
 
 
@@ -69,13 +69,13 @@ FromClient: TypeAlias = Hello | Propose | Ask | Forget | Call | NextPage
 class Welcome(msgspec.Struct, frozen=True, array_like=True, tag=1):
     """The answer to `Hello`."""
 
-    proposed_at: int
+    proposed_at: Count
     """See `Proposals.take`."""
-    state_version: int
+    state_version: Count
     """The version of the state that the cluster uses."""
     cluster: str
     """The id of the member's cluster. "": it is in none yet, and the client must leave."""
-    forced_at: int
+    forced_at: Count
     """When the cluster was last forced from a survivor or a backup, in microseconds; or 0."""
 
 
@@ -90,7 +90,7 @@ class Applied(msgspec.Struct, frozen=True, array_like=True, tag=3):
 
     request: RequestId
     outcomes: tuple[Outcome, ...]
-    proposed_at: int
+    proposed_at: Count
     attempt: bytes = b""
     """The data of the entry, if the session had expired. Otherwise nobody needs it."""
 
@@ -108,7 +108,7 @@ class SnapshotInstalled(msgspec.Struct, frozen=True, array_like=True, tag=5):
 class Answered(msgspec.Struct, frozen=True, array_like=True, tag=6):
     """The answer to a query, or the result of a request."""
 
-    number: int
+    number: Count
     answer: bytes
 
 
@@ -118,7 +118,7 @@ class Page(msgspec.Struct, frozen=True, array_like=True, tag=20):
     All pages are of one answer, so of one revision. After a lost connection the client asks again.
     """
 
-    number: int
+    number: Count
     data: bytes
     is_last: bool
 
@@ -126,11 +126,11 @@ class Page(msgspec.Struct, frozen=True, array_like=True, tag=20):
 class Refused(msgspec.Struct, frozen=True, array_like=True, tag=7):
     """A query has no answer, or a request has failed."""
 
-    number: int
+    number: Count
     error: str
     """The name of the exception's class."""
     message: str
-    exit_code: int
+    exit_code: Count
 
 
 class Rejected(msgspec.Struct, frozen=True, array_like=True, tag=8):

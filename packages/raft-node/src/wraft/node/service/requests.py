@@ -2,21 +2,23 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Annotated, Final, TypeAlias
 
 import msgspec
 
 from wraft.core import NodeId, Status
+from wraft.core.clients import Count
 from wraft.transport.common import PeerStats
 from wraft.transport.webrtc import IntroducerStatus
 
-# Every `timeout` is in seconds.
+Seconds: TypeAlias = Annotated[float, msgspec.Meta(ge=0)]
+"""Infinity is allowed, NaN is not."""
 
 
 class Init(msgspec.Struct, frozen=True, tag="init"):
     """Calls `Member.init`. Returns the id of the new cluster."""
 
-    timeout: float
+    timeout: Seconds
     alone: bool = False
 
 
@@ -27,7 +29,7 @@ class GetStatus(msgspec.Struct, frozen=True, tag="status"):
 class ProbeAddresses(msgspec.Struct, frozen=True, tag="probe"):
     """Connects to all known addresses. Returns an `AddressReport` for each."""
 
-    timeout: float = 10.0
+    timeout: Seconds = 10.0
 
 
 class Propose(msgspec.Struct, frozen=True, tag="propose"):
@@ -35,13 +37,13 @@ class Propose(msgspec.Struct, frozen=True, tag="propose"):
 
     command: bytes
     """JSON that msgspec can convert to the command type of the state."""
-    timeout: float
+    timeout: Seconds
 
 
 class GetState(msgspec.Struct, frozen=True, tag="state"):
     """Returns the replicated state as JSON."""
 
-    timeout: float
+    timeout: Seconds
     local: bool = False
     """Read this member's replica, which may be behind. Otherwise the read is linearizable."""
 
@@ -49,27 +51,27 @@ class GetState(msgspec.Struct, frozen=True, tag="state"):
 class ChangeMembers(msgspec.Struct, frozen=True, tag="members"):
     """Calls `Admin.change_members`. Returns the log index of the new configuration."""
 
-    timeout: float
+    timeout: Seconds
     add: tuple[NodeId, ...] = ()
     remove: tuple[NodeId, ...] = ()
     replace: dict[NodeId, NodeId] = {}
     promote: tuple[NodeId, ...] = ()
     demote: tuple[NodeId, ...] = ()
     learn: tuple[NodeId, ...] = ()
-    target_size: int | None = None
+    target_size: Count | None = None
 
 
 class ReplaceCluster(msgspec.Struct, frozen=True, tag="replace-cluster"):
     """Calls `Admin.replace_cluster`. Returns the log index of the new configuration."""
 
-    timeout: float
+    timeout: Seconds
     cluster: str
 
 
 class Transfer(msgspec.Struct, frozen=True, tag="transfer"):
     """Makes a voter the leader. Returns the id of the new leader."""
 
-    timeout: float
+    timeout: Seconds
     to: NodeId | None = None
     """None: the voter with the most complete log."""
 
@@ -77,13 +79,13 @@ class Transfer(msgspec.Struct, frozen=True, tag="transfer"):
 class UpgradeState(msgspec.Struct, frozen=True, tag="upgrade"):
     """Calls `Admin.upgrade_state`. Returns the log index of the new configuration."""
 
-    timeout: float
+    timeout: Seconds
 
 
 class TakeSnapshot(msgspec.Struct, frozen=True, tag="snapshot"):
     """Stores a snapshot now. Returns the index of the last entry in it."""
 
-    timeout: float
+    timeout: Seconds
 
 
 class MakeCode(msgspec.Struct, frozen=True, tag="make-code"):
@@ -136,13 +138,13 @@ class Report(msgspec.Struct, frozen=True, kw_only=True):
     """Derived from the cluster key. It does not let anyone join."""
     state: str
     """The class of the state, "module:Class"."""
-    pid: int
+    pid: Count
     uptime: float
     """Seconds since the process started the member."""
     introducer: str | None
     """An `IntroducerState`. None: the transport uses no introducer."""
     introducer_problem: str | None
     links: dict[NodeId, PeerStats]
-    storage_bytes: int
+    storage_bytes: Count
     introducers: tuple[IntroducerStatus, ...] = ()
     """The state of each introducer."""

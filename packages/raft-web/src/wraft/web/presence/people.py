@@ -19,6 +19,7 @@ import msgspec
 from msgspec.structs import replace
 
 from wraft.core import MsgpackDecoder, Stopped
+from wraft.transport.common.decoding import Count
 from wraft.web.app import Person
 from wraft.web.presence.profile import COLOURS, Profile, clean_name, css_colour
 
@@ -39,9 +40,9 @@ _MAX_KNOWN: Final = 1000
 class Announcement(msgspec.Struct, frozen=True, array_like=True):
     """What a window says about its person. A new field goes to the end and has a default."""
 
-    number: int  # grows, because announcements can overtake each other
+    number: Count  # grows, because announcements can overtake each other
     name: str
-    colour: int
+    colour: Count
     activity: str
     asks: bool = False  # the receiver shall announce its own person to the sender
     leaves: bool = False

@@ -86,6 +86,8 @@ def on_recovered(raft: RaftState, leader: NodeId, message: Recovered) -> None:
 
     A clone may have voted for this leader before, so it counts as its vote in this term.
     """
+    if raft.has_other_leader(leader):
+        return
     if raft.recovering and message.memory_epoch == raft.amnesia.memory_epoch:
         if raft.amnesia.cloned and raft.voted_for is None:
             raft.voted_for = leader

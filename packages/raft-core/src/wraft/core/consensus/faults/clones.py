@@ -21,7 +21,7 @@ from typing import Final
 
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import FOLLOWER, NodeId
+from wraft.core.types import FOLLOWER, MAX_COUNT, NodeId
 from wraft.core.wire.entries import NOOP, Entry
 from wraft.core.wire.messages import Acknowledged, AppendReply
 
@@ -46,19 +46,22 @@ def on_clone_detected(raft: RaftState, *, known_epoch: int = -1) -> None:
     # The epoch must be higher than the original's, or its messages would be ignored. And it must
     # differ from that of another clone, or a leader would count entries that only that one has.
     random = int(amnesia.nonces[-1][:_NONCE_DIGITS], 16) if amnesia.nonces else 0
-    amnesia.memory_epoch = max(amnesia.memory_epoch, amnesia.start, known_epoch) + 1 + random
+    epoch = max(amnesia.memory_epoch, amnesia.start, known_epoch) + 1 + random
+    amnesia.memory_epoch = min(epoch, MAX_COUNT)  # Only an invalid message leads that far.
     raft.pending_writes.hard_state = True
     if raft.role is not FOLLOWER:
         raft.become_follower(raft.term, None)
 
 
-def on_acknowledged(raft: RaftState, _leader: NodeId, message: Acknowledged) -> None:
+def on_acknowledged(raft: RaftState, leader: NodeId, message: Acknowledged) -> None:
     """Check whether this member has what it acknowledged to the leader in this term.
 
     No leader removes an entry of its own term, so a missing one means that this journal is an older
     copy. The same is true if it lacks a memory epoch of this member. If only a late refusal made
     the leader ask, the entry is present.
     """
+    if raft.has_other_leader(leader):
+        return
     log = raft.log
     if message.memory_epoch > raft.amnesia.memory_epoch:
         on_clone_detected(raft, known_epoch=message.memory_epoch)

@@ -10,7 +10,12 @@ from collections import Counter
 from msgspec.structs import replace
 
 from wraft.core.consensus import transfer
-from wraft.core.consensus.configuration import MAX_CHOSEN, Configuration, encode_configuration
+from wraft.core.consensus.configuration import (
+    MAX_CHOSEN,
+    MAX_CONFIGURATION_BYTES,
+    Configuration,
+    encode_configuration,
+)
 from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.faults.state_versions import common_version, why_no_upgrade
 from wraft.core.consensus.leadership import CatchUpRound, Leadership, PendingChange
@@ -337,7 +342,11 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
         ),
     ):
         if members:
-            return f"{', '.join(sorted(members))}: {reason}"
-    if not apply_change(configuration, change, "").voters:
+            return f"{', '.join(sorted(members)):.1000}: {reason}"
+    target = apply_change(configuration, change, "")
+    if not target.voters:
         return "a cluster needs at least one voter"
+    grows = target.members - configuration.members
+    if grows and len(encode_configuration(target)) > MAX_CONFIGURATION_BYTES:
+        return f"{len(target.members)} members are too many: remove some first"
     return None

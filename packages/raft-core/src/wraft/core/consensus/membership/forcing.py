@@ -9,7 +9,7 @@ The survivor then starts a new *generation* of terms (``types.generation_of``).
 """
 
 from wraft.core.consensus.faults import amnesia
-from wraft.core.consensus.membership.removal import notify_removed
+from wraft.core.consensus.membership.removal import notify_removed, on_removal
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import (
@@ -17,6 +17,7 @@ from wraft.core.wire.messages import (
     InstallSnapshot,
     LogSummary,
     LogSurvey,
+    Removal,
     RequestVote,
     WithTerm,
 )
@@ -57,7 +58,8 @@ def on_other_generation(raft: RaftState, sender: NodeId, message: WithTerm) -> b
     - Only a leader of a newer generation counts, because it sends to its members only. A vote or a
       reply must not raise the terms of the old cluster.
     - A member that already has a term belongs to the old cluster, even if the survivor did not know
-      it. What it committed and acknowledged may be missing in the new one. So it is removed.
+      it. What it committed and acknowledged may be missing in the new one. So the message is a
+      ``Removal``, and counts if that would.
     """
     if message.term < raft.term:
         is_member = bool(raft.configuration.voters)  # A new one cannot know who was removed.
@@ -67,8 +69,7 @@ def on_other_generation(raft: RaftState, sender: NodeId, message: WithTerm) -> b
     if not isinstance(message, AppendEntries | InstallSnapshot):
         return False
     if raft.term:
-        raft.removed = True
-        raft.become_follower(raft.term, None)
+        on_removal(raft, sender, Removal(0, message.term))
         return False
     raft.become_follower(message.term, None)
     return True

@@ -42,6 +42,7 @@ def on_removal(raft: RaftState, sender: NodeId, message: Removal) -> None:
 
     - The message is news: a configuration above this member's commit index, or a newer generation.
       (An older generation may have removed the survivor from which a new cluster was forced.)
+      While this member hears a leader, only the leader has news of this generation.
     - The sender is a member, as far as this one knows. All members that it knew may have been
       replaced, so non-members are believed as well, if they repeat it for an election timeout in
       which this member hears no leader.
@@ -51,7 +52,7 @@ def on_removal(raft: RaftState, sender: NodeId, message: Removal) -> None:
     if message.replaced_clusters:
         on_replacement(raft, sender, message)
         return
-    if not _is_news(raft, message) and raft.node_id not in raft.tombstones:
+    if not _is_news(raft, sender, message) and raft.node_id not in raft.tombstones:
         return
     if not any(sender in configuration.members for _, configuration in raft.configurations):
         raft.removal_notice_since = (
@@ -63,6 +64,8 @@ def on_removal(raft: RaftState, sender: NodeId, message: Removal) -> None:
     raft.become_follower(raft.term, None)
 
 
-def _is_news(raft: RaftState, message: Removal) -> bool:
+def _is_news(raft: RaftState, sender: NodeId, message: Removal) -> bool:
     theirs, ours = generation_of(message.term), generation_of(raft.term)
-    return theirs > ours or (theirs == ours and message.index > raft.commit_index)
+    if theirs != ours:
+        return theirs > ours
+    return message.index > raft.commit_index and (sender == raft.leader or not raft.hears_leader())

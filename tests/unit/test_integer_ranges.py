@@ -1,0 +1,48 @@
+"""Each integer that a peer, a client or a stranger can send has a lowest and a highest value."""
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+from msgspec import inspect
+
+from wraft.core.consensus.log import Snapshot
+from wraft.core.state_machine.sessions import SessionCommands
+from wraft.core.wire.messages import AnyMessage, Header, StateVersions
+from wraft.introducer.frames import ClientFrame
+from wraft.node.service.messages import FromClient, FromMember
+from wraft.node.service.requests import Request
+from wraft.transport.common import framing
+from wraft.transport.tcp import control_frames
+from wraft.transport.webrtc import connection_codes
+from wraft.transport.webrtc.mesh import introductions
+from wraft.transport.webrtc.mqtt import room
+from wraft.transport.webrtc.signalling import frames, signals
+from wraft.web.presence.people import Announcement
+
+FOREIGN: dict[str, tuple[Any, ...]] = {
+    "members": (AnyMessage, Header, StateVersions, SessionCommands, Snapshot, Announcement),
+    "clients": (FromClient, FromMember, Request),
+    "links": (*framing._KINDS, control_frames.Identity, control_frames.PeerInfo),
+    "introducers": (ClientFrame, frames.ServerFrame, room.Message, introductions.Frame),
+    "signals": (signals.Body, connection_codes._Code),
+}
+
+
+def without_range(node: object, path: str) -> Iterator[str]:
+    if isinstance(node, inspect.IntType) and None in (node.ge, node.le):
+        yield path
+    if isinstance(node, inspect.StructType):
+        for field in node.fields:
+            yield from without_range(field.type, f"{node.cls.__name__}.{field.name}")
+    elif isinstance(node, inspect.Type):
+        for name in node.__struct_fields__:
+            value = getattr(node, name)
+            for part in value if isinstance(value, tuple) else (value,):
+                yield from without_range(part, path)
+
+
+@pytest.mark.parametrize("source", FOREIGN)
+def test_each_integer_has_a_range(source: str) -> None:
+    types = inspect.multi_type_info(FOREIGN[source])
+    assert not {path for kind in types for path in without_range(kind, "")}, "annotate it as Count"
