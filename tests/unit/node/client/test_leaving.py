@@ -1,0 +1,71 @@
+"""A client leaves a member that cannot serve it, and stays with one that is only slow."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Callable
+from contextlib import AsyncExitStack
+
+import pytest
+
+from tests.unit.core.cluster import eventually
+from tests.unit.node.client.members import KEY
+from wraft.coordination import Cluster, Coordination
+from wraft.core.memory import MemoryStorage
+from wraft.node import Client, Member
+from wraft.node.testing.partitions import PartitionedTransport, Partitions
+from wraft.transport.tcp import TcpTransport
+
+pytestmark = pytest.mark.slow
+
+
+async def test_a_member_that_is_cut_off_from_the_others_is_left(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    caplog.set_level(logging.INFO, "wraft.node")
+    partitions = Partitions()
+    addresses: list[str] = []
+    members = []
+    async with AsyncExitStack() as stack:
+        for _ in range(3):
+            tcp = TcpTransport(KEY, listen="127.0.0.1:0", join=addresses)
+            member = Member(Coordination(), KEY, transport=PartitionedTransport(tcp, partitions))
+            members.append(await stack.enter_async_context(member))
+            tcp.serve_clients(member.client_server.serve)
+            addresses.append(f"127.0.0.1:{tcp.port}")
+        first, cut_off, last = members
+        first.node.admin.bootstrap()
+        await eventually(lambda: all(one.node.status().fault_tolerance for one in members))
+        async with Client(addresses[1], KEY, timeout=60) as client:
+            assert await Cluster(client).add("n") == 1
+            partitions.split([[cut_off.node_id], [first.node_id, last.node_id]])
+            assert await Cluster(client).add("n") == 2
+    assert "it has found no leader" in caplog.text
+
+
+class SlowStorage(MemoryStorage):
+    delay = 0.0
+    due = 0.0
+
+    def append(
+        self, record: bytes, done: Callable[[Exception | None], None], *, sync: bool = False
+    ) -> None:
+        def later(error: Exception | None) -> None:
+            self.due = max(self.due + 1e-6, loop.time() + self.delay)  # in order
+            loop.call_at(self.due, done, error)
+
+        loop = asyncio.get_running_loop()
+        super().append(record, later, sync=sync)
+
+
+async def test_a_member_with_a_slow_disk_is_not_left(caplog: pytest.LogCaptureFixture) -> None:
+    caplog.set_level(logging.INFO, "wraft.node")
+    storage, tcp = SlowStorage(), TcpTransport(KEY, listen="127.0.0.1:0")
+    async with Member(Coordination(), KEY, transport=tcp, storage=storage) as member:
+        await member.init(alone=True)
+        async with Client(f"127.0.0.1:{tcp.port}", KEY, timeout=60) as client:
+            storage.delay = 2.5
+            assert await Cluster(client).add("n") == 1
+            storage.delay = 0.0
+            assert "leaves its member" not in caplog.text
