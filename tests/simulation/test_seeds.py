@@ -111,6 +111,7 @@ EXPECTED = {
             *("old member lost", "old member returns", "old member learned of its removal"),
         )
     ),
+    "rolling-updates": Expected(("outdated member", "snapshots installed", "update")),
     "shutdowns": Expected(("shutdown", "leader stops at once")),
     "timers": Expected(("crash", "partition", "pause", "isolated leader"), {"state timers": 1000}),
     "thrifty": Expected(("pause", "partition", "slow storage", "change: done", "full", "crash")),
