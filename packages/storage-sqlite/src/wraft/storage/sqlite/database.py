@@ -212,6 +212,8 @@ def _connect(path: Path) -> sqlite3.Connection:
         connection.execute(f"PRAGMA journal_size_limit = {_LOG_LIMIT}")
         # Otherwise SQLite would merge the log during some commit.
         connection.execute("PRAGMA wal_autocheckpoint = 0")
+        # Some builds would overwrite all that a checkpoint replaces, which doubles its time.
+        connection.execute("PRAGMA secure_delete = FAST")
         connection.execute("PRAGMA trusted_schema = OFF")
         connection.execute("BEGIN IMMEDIATE")
         connection.execute("ROLLBACK")
