@@ -5,6 +5,7 @@ The cost is the number of lines of Python that run, which does not depend on the
 
 from __future__ import annotations
 
+import asyncio
 import sys
 from collections.abc import Callable
 from types import FrameType
@@ -12,7 +13,9 @@ from typing import Any
 
 import pytest
 
+from tests.unit.coordination.client.members import member
 from tests.unit.coordination.state.rules import State
+from wraft.coordination.client.connection import NodeConnection
 from wraft.coordination.state.commands import (
     Acquire,
     Delete,
@@ -24,7 +27,7 @@ from wraft.coordination.state.commands import (
     Revoke,
     Take,
 )
-from wraft.coordination.state.queries import GetEntries, GetHolders, GetItem, GetToken
+from wraft.coordination.state.queries import GetChanges, GetEntries, GetHolders, GetItem, GetToken
 
 FIRST, MANY, LAST = 1, 2, 10_000
 """Two leases, and a claim that comes after all others."""
@@ -92,6 +95,24 @@ WORK: dict[str, Callable[[State], object]] = {
 def test_the_cost_does_not_follow_the_size_of_the_state(name: str) -> None:
     small, large = filled(10), filled(1000)
     assert lines_run(lambda: WORK[name](large)) < 2 * lines_run(lambda: WORK[name](small))
+
+
+async def test_a_write_costs_nothing_for_the_watches_of_other_keys() -> None:
+    async with member() as node:
+        revision = await node.propose(Put("a", "v"))
+        costs, watches = [], []
+        for count in (10, 1000):
+            for number in range(count):
+                query = GetChanges(f"{count}/{number}/", revision)
+                watches.append(asyncio.create_task(NodeConnection(node, None).wait(query)))
+            await asyncio.sleep(0)
+            costs.append(lines_run(lambda: node.submit(Put("a", "v"), lambda _: None)))
+        assert node.state.revision == revision + 2, "the writes were counted"  # type: ignore[attr-defined]
+        assert costs[1] < 2 * costs[0]
+        await node.propose(Put("10/3/key", "v"))
+        assert [event.key for event in (await watches[3]).events] == ["10/3/key"]
+        assert sum(watch.cancel() for watch in watches) == len(watches) - 1
+        await asyncio.wait(watches)
 
 
 def test_the_index_of_keys_follows_changes_and_snapshots() -> None:

@@ -79,6 +79,23 @@ def test_without_a_snapshot_the_member_continues_and_says_why(
     assert (len(rig.checkpoints), status_of_member(rig.driver).compaction_problem) == (1, None)
 
 
+def test_a_snapshot_that_could_cause_an_election_is_logged(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    class Slow(KeyValue):
+        def snapshot(self) -> bytes:
+            rig.now += 0.7
+            return b""
+
+        def restore(self, data: bytes) -> None:
+            raise NotImplementedError
+
+    rig = Rig(state=Slow())
+    rig.driver.tick()
+    rig.driver.request_snapshot()
+    assert "did nothing else for 0.7 s" in caplog.text
+
+
 def test_a_state_without_a_size_is_compacted_above_the_quota_and_gets_the_alarm(
     caplog: pytest.LogCaptureFixture,
 ) -> None:

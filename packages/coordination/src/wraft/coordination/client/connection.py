@@ -2,23 +2,20 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any, Final, Protocol, TypeVar, cast, runtime_checkable
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast, runtime_checkable
 
+from wraft.coordination.client.waiting import ChangesOrProgress, wait_for_answer
 from wraft.coordination.named_states import NamedNode
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.coordination import Coordination
 from wraft.coordination.state.queries import Changes, GetChanges, GetRevision, Query
-from wraft.core import NoLeader, RaftError, StateFailed, Stopped
+from wraft.core import NoLeader
 
 if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
-    from wraft.core import Node, Status
+    from wraft.core import Node
 T = TypeVar("T")
-
-PROGRESS_INTERVAL: Final = 1000
-"""After so many revisions without a change for it, a watch is told how far it has come."""
 
 
 @runtime_checkable
@@ -79,8 +76,6 @@ class NodeConnection:
         if not isinstance(state, Coordination):
             raise TypeError(f"the state of this member is {type(state).__name__}, not Coordination")
         self._state = state
-        self._waiting: dict[asyncio.Future[None], Query[Any]] = {}
-        self._stop_observing: list[Callable[[], None]] = []
 
     @property
     def owner(self) -> str:
@@ -101,7 +96,7 @@ class NodeConnection:
         asked: object = query
         if isinstance(asked, GetChanges):
             return cast("T", await self._wait_for_changes(asked))
-        return await self._wait(query)
+        return await wait_for_answer(self._node, self._state, query)
 
     async def _wait_for_changes(self, query: GetChanges) -> Changes:
         while self._state.revision < query.after:  # This member is behind, or the watch is wrong.
@@ -110,67 +105,8 @@ class NodeConnection:
                 if revision < query.after:
                     gap = f"this cluster has not reached revision {query.after}, only {revision}"
                     return Changes((), revision, gap)
-        return await self._wait(_ChangesOrProgress(query))
-
-    async def _wait(self, query: Query[T | None]) -> T:
-        while (answer := query.answer(self._state)) is None:
-            if problem := _problem_of(self._node.status()):
-                raise problem
-            changed = asyncio.get_running_loop().create_future()
-            if not self._waiting:
-                self._stop_observing = [
-                    self._node.observe_state(self._on_state),
-                    self._node.observe_status(self._on_status),
-                ]
-            self._waiting[changed] = query
-            try:
-                await changed
-            finally:
-                del self._waiting[changed]
-                if not self._waiting:
-                    for stop in self._stop_observing:
-                        stop()
-        return answer
+        return await wait_for_answer(self._node, self._state, ChangesOrProgress(query))
 
     def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
         """See `MemberConnection`."""
         return self._node.blocking().call(start)
-
-    def _on_state(self) -> None:
-        state = self._state
-        for changed, query in self._waiting.items():
-            if not changed.done() and query.answer(state) is not None:
-                changed.set_result(None)
-
-    def _on_status(self, status: Status) -> None:
-        for changed in self._waiting:
-            problem = _problem_of(status)
-            if problem is not None and not changed.done():
-                changed.set_exception(problem)
-
-
-class _ChangesOrProgress:
-    """A `GetChanges` that looks at each change once, and is also answered without events.
-
-    So an idle watch knows a recent revision when it has to ask another member.
-    """
-
-    def __init__(self, query: GetChanges) -> None:
-        self._query = query
-        self._progress_at = query.after + PROGRESS_INTERVAL
-
-    def answer(self, state: Coordination, /) -> Changes | None:
-        changes = self._query.answer(state)
-        if changes is not None:
-            return changes
-        self._query = GetChanges(self._query.prefix, max(self._query.after, state.revision))
-        return Changes((), state.revision) if state.revision >= self._progress_at else None
-
-
-def _problem_of(status: Status) -> RaftError | None:
-    """Return why the state of this member does not change any more, or None."""
-    if status.problem is not None:
-        return Stopped(f"this member has stopped: {status.problem}")
-    if status.state_problem is not None:
-        return StateFailed(status.state_problem)
-    return None

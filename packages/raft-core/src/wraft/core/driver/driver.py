@@ -685,7 +685,15 @@ class Driver:
         index = self.raft.applied_index
         if index <= self._compaction.snapshot_index:
             return  # The journal has this snapshot, or the storage is writing it.
+        started = self.clock()
         data = self._compaction.take_snapshot(self._machine)
+        if (seconds := self.clock() - started) > self._config.election_timeout / 2:
+            _log.warning(
+                "member %s did nothing else for %.1f s while it took a snapshot, which can cause "
+                "an election: make the state smaller, or raise the election timeout",
+                self.raft.node_id,
+                seconds,
+            )
         if isinstance(data, str):
             self._compaction.problem = data
             _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
