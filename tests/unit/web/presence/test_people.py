@@ -188,7 +188,7 @@ def announce(people: People, sender: str, **fields: Any) -> None:
 
 def test_what_others_send_is_limited_and_cleaned(room: Room) -> None:
     people = room.people["a"]
-    announce(people, "b", number=10**6, name="\u202ex\n" * 100, colour=-5, activity="y" * 1000)
+    announce(people, "b", number=10**6, name="\u202ex\n" * 100, colour=10**6, activity="y" * 1000)
     person = people.others[0] if people.others[0].member == "b" else people.others[1]
     assert person.name == "x x x x x x x x x x x x"
     assert person.activity == "y" * 100
@@ -198,6 +198,7 @@ def test_what_others_send_is_limited_and_cleaned(room: Room) -> None:
         MARK,
         MARK + b"\xa3abc",
         MARK + b"\x96\x01\xa1\xff\x00\xa0\xc2\xc2",
+        MARK + b"\x96\x09\xa1x\xfb\xa0\xc2\xc2",  # colour -5
     ):
         people.on_message("c", data)
     announce(people, "b", number=3, name="overtaken")
