@@ -152,8 +152,13 @@ bench-startup: python npm browser ## from a link to a usable window, beside bare
 bench-idle: python npm browser ## what open windows cost while nobody does anything; BENCH="--seconds 60"
 	@$(BIN)/python -m benchmarks.idle $(BENCH)
 
-.PHONY: chaos
-chaos: python npm browser ## faults on real members: MINUTES=5, SEED=, BROWSERS=chromium, DURABILITY=disk, KILLS=
+.PHONY: chaos chaos-servers chaos-windows
+chaos: chaos-servers chaos-windows ## faults on real members: both of the following
+
+chaos-servers: python ## faults on servers that clients use: MINUTES=5, SEED=
+	@$(BIN)/python -m tests.chaos.servers $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED))
+
+chaos-windows: python npm browser ## faults on browser windows: MINUTES=5, SEED=, BROWSERS=chromium, DURABILITY=disk, KILLS=
 	@$(BIN)/python -m tests.chaos $(if $(MINUTES),--minutes $(MINUTES)) $(if $(SEED),--seed $(SEED)) \
 	    $(if $(BROWSERS),--browsers $(BROWSERS)) $(if $(DURABILITY),--durability $(DURABILITY)) \
 	    $(if $(KILLS),--kills $(KILLS)) $(if $(KILLS_OF_ALL),--kills-of-all $(KILLS_OF_ALL)) $(CHAOS)

@@ -101,7 +101,7 @@ def command(outcome: Outcome) -> str:
     else:
         length = f"MINUTES={options.seconds / 60:g}"
     return (
-        f"make chaos DURABILITY={options.durability} BROWSERS={browsers} {length} "
+        f"make chaos-windows DURABILITY={options.durability} BROWSERS={browsers} {length} "
         f"SEED={options.seed}"
     )
 

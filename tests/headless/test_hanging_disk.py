@@ -12,26 +12,12 @@ import pytest
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, wait_until
 from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.repository import ROOT
 from wraft.node.errors import ExitCode
 
 pytestmark = [pytest.mark.slow, only_tcp]
 
-PROGRAM = '''
-"""The usual State. No commit ends while the data directory has a file `hangs`."""
-import time
-
-from wraft.coordination import Coordination
-from wraft.storage.sqlite.database import Database
-
-
-def write(self, *arguments, write=Database.write):
-    while self.path.with_name("hangs").exists():
-        time.sleep(0.01)
-    write(self, *arguments)
-
-
-Database.write = write
-'''
+STATE = "tests.headless.faulty_disk:Coordination"
 
 
 def get(port: int, path: str) -> tuple[int, str]:
@@ -45,14 +31,10 @@ def get(port: int, path: str) -> tuple[int, str]:
 
 
 def test_a_leader_whose_disk_hangs_is_replaced_and_counts_nowhere(new_cluster: Cluster) -> None:
-    (new_cluster.directory / "disk.py").write_text(PROGRAM)
-    members = [
-        new_cluster.member(name, "--storage-timeout", "2", state="disk:Coordination")
-        for name in "abc"
-    ]
+    members = [new_cluster.member(name, "--storage-timeout", "2", state=STATE) for name in "abc"]
     ports = dict(zip(members, free_ports(3, besides=new_cluster.addresses), strict=True))
     for member, port in ports.items():
-        member.program = new_cluster.directory
+        member.program = ROOT
         member.start_without_waiting("--metrics-port", str(port))
     members[0].init()
     for member in members:

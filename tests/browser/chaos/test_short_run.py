@@ -1,4 +1,4 @@
-"""A short run of `make chaos`, with the same faults each time."""
+"""A short run of `make chaos-windows`, with the same faults each time."""
 
 from __future__ import annotations
 
