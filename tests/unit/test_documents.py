@@ -198,3 +198,13 @@ def test_the_architecture_names_functions_that_exist(file: str, name: str) -> No
 
 def test_the_root_readme_shows_a_snippet() -> None:
     assert blocks(ROOT / "README.md", "python", "py")
+
+
+def test_each_guarantee_names_a_test_that_exists() -> None:
+    lines = (ROOT / "docs/reference/guarantees.md").read_text().splitlines()
+    rows = [line for line in lines if line.startswith("| ") and not line.startswith("| promise ")]
+    assert rows
+    for row in rows:
+        named = re.search(r"\| `(tests/\S+/test_\w+\.py)` `(test_\w+)` \|$", row)
+        assert named, row
+        assert named[2] in definitions(ROOT / named[1]), row

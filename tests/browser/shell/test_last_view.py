@@ -80,7 +80,7 @@ def test_no_script_runs_from_a_last_view(
 ) -> None:
     running.evaluate(REPLACE_VIEW, HOSTILE)
     context.route("**/*.wasm", lambda _: None)
-    page = open_page(fragment)
+    page = open_page(fragment, allow_errors=True)  # The policy of the page logs what it refuses.
     expect(page.get_by_test_id("hostile")).to_have_text("changed")
     assert page.locator("#app-root :is(script, iframe, meta, [onerror], [onload])").count() == 0
     assert page.evaluate("window.ran") is None

@@ -21,7 +21,7 @@ _PAUSE = 0.05
 
 @dataclass
 class Observations:
-    """What all clients have seen. A restore loses writes, so most rules hold between two of them."""
+    """What all clients have seen. Most rules hold only from one restore to the next."""
 
     restores: int = 0
     progress: dict[str, int] = field(
