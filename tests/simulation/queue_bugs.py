@@ -34,7 +34,7 @@ QUEUE_BUGS = (
         "_next_batch",
         "in self.commands.values()",
         "in reversed(self.commands.values())",
-        ("progress",),
+        ("progress", "queue order"),
         "queues",
     ),
     Bug(

@@ -130,7 +130,7 @@ def _value(value: object) -> str:
         return "yes" if value else "no"
     if isinstance(value, bytes):
         text = value.decode("ascii", errors="replace")
-        readable = text.isprintable() and 0 < len(text) <= _MAX_BYTES
+        readable = value.isascii() and text.isprintable() and 0 < len(text) <= _MAX_BYTES
         return text if readable else f"{len(value)} bytes"
     if isinstance(value, Answer):
         return f"{value.request} {answer(value)}"
