@@ -86,5 +86,6 @@ RECOVERY_BUGS = (
         "if message.term < raft.term and isinstance(message, RequestVote):",
         APART,
         "recovery",
+        shown_by="test_a_leader_of_an_older_generation_is_notified_and_removes_nobody",
     ),
 )

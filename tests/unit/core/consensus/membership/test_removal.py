@@ -244,3 +244,9 @@ def test_a_new_member_without_a_configuration_removes_nobody() -> None:
     """It may have heard the leader of another cluster first, one that was recovered."""
     member = Member(configuration=None, term=NEW)
     assert removals(member.receive("c", append(9, 3, 1))) == []
+
+
+def test_a_leader_of_an_older_generation_is_notified_and_removes_nobody() -> None:
+    member = Member([1], configuration=of("abc"), term=NEW)
+    assert removals(member.receive("b", append(3, 1, 1))) == ["b"]
+    assert (member.raft.removed, member.raft.term, member.raft.leader) == (False, NEW, None)
