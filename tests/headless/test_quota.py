@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -15,9 +16,18 @@ from wraft.core import QuotaExceeded
 from wraft.node import Client
 
 
+class Servers(Cluster):
+    """Members with the default election timeout, times the processes that wait for each core."""
+
+    @property
+    def options(self) -> tuple[str | Path, ...]:
+        crowding = os.getloadavg()[0] / (os.cpu_count() or 1)
+        return (*super().options, "--election-timeout", f"{min(max(1, crowding), 10):.1f}")
+
+
 @pytest.fixture
 def servers(tmp_path: Path) -> Iterator[Cluster]:
-    cluster = Cluster(tmp_path, "")
+    cluster = Servers(tmp_path, "")
     yield cluster
     cluster.kill()
 
