@@ -8,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import sys
 from collections.abc import Callable
+from random import Random
 from types import FrameType
 from typing import Any
 
@@ -26,6 +27,7 @@ from wraft.coordination.state.commands import (
     Release,
     Revoke,
     Take,
+    Transaction,
 )
 from wraft.coordination.state.queries import GetChanges, GetEntries, GetHolders, GetItem, GetToken
 
@@ -113,6 +115,30 @@ async def test_a_write_costs_nothing_for_the_watches_of_other_keys() -> None:
         assert [event.key for event in (await watches[3]).events] == ["10/3/key"]
         assert sum(watch.cancel() for watch in watches) == len(watches) - 1
         await asyncio.wait(watches)
+
+
+def test_a_watch_costs_its_own_changes_when_many_watches_have_some() -> None:
+    def cost(count: int) -> int:
+        state = State()
+        state.do(Transaction(tuple(Put(f"{number}/", "v") for number in range(count))))
+        watches = [GetChanges(f"{number}/", 0) for number in range(count)]
+        return lines_run(lambda: [watch.answer(state) for watch in watches]) // count
+
+    assert cost(1000) < 2 * cost(200)
+
+
+def test_the_index_of_the_history_follows_its_changes(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("wraft.coordination.state.store.MAX_EVENTS", 400)
+    state, rng = State(), Random(1)
+    for _ in range(1000):
+        state.do(Put("".join(rng.choices("a\0\U0010ffff", k=rng.randrange(5))), "v"))
+        prefix = "".join(rng.choices("a\0\U0010ffff", k=rng.randrange(4)))
+        after = state.revision - rng.randrange(400)
+        assert list(state.store.events(prefix, after)) == [
+            entry
+            for entry in state.store.history
+            if entry.revision > after and entry.key.startswith(prefix)
+        ]
 
 
 def test_the_index_of_keys_follows_changes_and_snapshots() -> None:

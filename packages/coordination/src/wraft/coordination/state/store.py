@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterator
+from itertools import islice, takewhile
+from operator import attrgetter
 from typing import Final
 
 from msgspec import Struct
@@ -24,6 +26,10 @@ MAX_EVENT_CHARACTERS: Final = 4 * 1024 * 1024
 MAX_DROPPED: Final = 1000
 """How many beginnings of keys `Store.dropped` can have."""
 _DROPPED_LENGTH: Final = 127
+
+_FEW_EVENTS: Final = 100
+"""Among more changes, a watch finds its own by an index. Thousands may look at the same time."""
+_revision_of: Final = attrgetter("revision")
 
 
 class Entry(Struct, frozen=True, array_like=True, gc=False):
@@ -59,6 +65,8 @@ class Store(Struct, dict=True):
     def __post_init__(self) -> None:
         self._keys = SortedList(self.entries)
         """The index for `scan`. It is in no snapshot."""
+        self._history_by_key: SortedList[tuple[str, int]] = SortedList()
+        """Keys with their positions in the history, as far as `events` has needed them."""
 
     def scan(self, prefix: str, after: str | None = None) -> Iterator[Entry]:
         """Yield the entries whose keys begin with `prefix`, in their order. Change none meanwhile.
@@ -108,13 +116,17 @@ class Store(Struct, dict=True):
 
     def events(self, prefix: str, after: int) -> tuple[Entry, ...]:
         """Return the changes of keys with this prefix after a revision, in their order."""
-        found = []
-        for entry in reversed(self.history):
-            if entry.revision <= after:
-                break
-            if entry.key.startswith(prefix):
-                found.append(entry)
-        return tuple(reversed(found))
+        history = self.history
+        first = bisect_right(history, after, key=_revision_of)
+        count = len(history) - first
+        if prefix and count > _FEW_EVENTS:
+            index = self._history_by_key
+            index.update((history[at].key, at) for at in range(len(index), len(history)))
+            matches = takewhile(lambda item: item[0].startswith(prefix), index.irange((prefix,)))
+            positions = [at for _, at in islice(matches, count)]
+            if len(positions) < count:
+                return tuple(history[at] for at in sorted(positions) if at >= first)
+        return tuple([entry for entry in history[first:] if entry.key.startswith(prefix)])
 
     def may_lack_events(self, prefix: str, after: int) -> bool:
         """Whether the history may have dropped a change that `events` would return."""
@@ -135,6 +147,7 @@ class Store(Struct, dict=True):
             dropped[entry.key + "\0"] = entry.revision
             self.characters -= len(entry.key) + len(entry.value or "")
         del history[:count]
+        self._history_by_key.clear()
         self.dropped = _shortened(dropped)
 
 
