@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from tests.unit.coordination.client.members import member
+from tests.unit.coordination.client.members import member, three
 from tests.unit.coordination.client.test_blocking import Interrupted
 from tests.unit.coordination.client.test_leases import revoke
 from tests.unit.core.cluster import eventually
@@ -123,3 +123,26 @@ async def test_a_block_is_cancelled_whatever_ends_the_renewals() -> None:
         with pytest.raises(LeaseLost):
             async with asyncio.timeout(10), Cluster(Broken(node, None)).lease(0.3):
                 await asyncio.Event().wait()
+
+
+@pytest.mark.parametrize("kind", ["lock", "lease", "mirror"])
+@pytest.mark.parametrize("is_entered", [False, True])
+async def test_two_tasks_cannot_share_a_block(kind: str, *, is_entered: bool) -> None:
+    """The end of one block would end what the other one relies on."""
+    async with three() as members:
+        cluster = members.program()
+        block = cluster.lease() if kind == "lease" else getattr(cluster, kind)("a")
+        entered, end = asyncio.Event(), asyncio.Event()
+
+        async def use() -> None:
+            async with block:
+                entered.set()
+                await end.wait()
+
+        first = asyncio.create_task(use())
+        await (entered.wait() if is_entered else asyncio.sleep(0))
+        with pytest.raises(RuntimeError, match="one object for each"):
+            await asyncio.wait_for(use(), 5)
+        end.set()
+        await first
+        await use()

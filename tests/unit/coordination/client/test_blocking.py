@@ -107,3 +107,33 @@ async def test_a_lock_for_which_an_interrupted_thread_waited_is_given_back() -> 
             await eventually(lambda: bool(connection.calls))
         await connection.calls[0]
         assert await Cluster(node).holders("backup") == ()
+
+
+class Alarm(NodeConnection):
+    """The handler of a signal raises in the first call: while it waits, or just at its end."""
+
+    def __init__(self, node: Node[Any, Any], *, is_late: bool) -> None:
+        super().__init__(node, None)
+        self._loop = asyncio.get_running_loop()
+        self._is_late = is_late
+
+    def call(self, start: Callable[[], Coroutine[Any, Any, T]], /) -> T:
+        self.running = asyncio.run_coroutine_threadsafe(start(), self._loop)
+        if self._is_late:
+            self.running.result()
+        raise TimeoutError("the task has used up its time")
+
+
+@pytest.mark.parametrize("is_late", [False, True])
+async def test_any_exception_of_a_signal_gives_back_what_was_waited_for(*, is_late: bool) -> None:
+    async with member() as node:
+        connection, queue = Alarm(node, is_late=is_late), Cluster(node).queue("mail")
+        if is_late:
+            await queue.put("letter")
+        with pytest.raises(TimeoutError, match="used up"):
+            await asyncio.to_thread(BlockingCluster(connection).take("mail").__enter__)
+        if not is_late:
+            await queue.put("letter")
+        await asyncio.wrap_future(connection.running)
+        async with asyncio.timeout(5), queue.take() as item:
+            assert item.value == "letter"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator
+from concurrent.futures import Future
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar
 
@@ -54,18 +55,28 @@ class BlockingBlock(Generic[B]):
 
         :raises TimeoutError: it did not come in time
         """
-        interruptions: list[KeyboardInterrupt] = []
+        # The handler of a signal can raise anything here, while the call goes on or has just ended.
+        raised: Future[BaseException] = Future()
+
+        async def give_back() -> None:
+            error = raised.result()  # As a failure: an item is not done.
+            await self._block.__aexit__(type(error), error, None)
 
         async def acquire() -> None:
             async with asyncio.timeout(self._timeout):
                 await self._block.acquire()
-            if interruptions:  # As a failure: an item is not done.
-                await self._block.__aexit__(KeyboardInterrupt, interruptions[0], None)
+            if raised.done():
+                await give_back()
+            else:
+                loop = asyncio.get_running_loop()
+                raised.add_done_callback(
+                    lambda _: asyncio.run_coroutine_threadsafe(give_back(), loop)
+                )
 
         try:
             self._connection.call(acquire)
-        except KeyboardInterrupt as error:  # The call goes on in the thread of the member.
-            interruptions.append(error)
+        except BaseException as error:
+            raised.set_result(error)
             raise
         return self._block
 

@@ -7,7 +7,7 @@ from abc import ABC, abstractmethod
 from types import TracebackType
 from typing import Generic, Self, TypeVar
 
-from wraft.coordination.client.leases import GuardedBlock, RenewedLease, SharedLease
+from wraft.coordination.client.leases import GuardedBlock, RenewedLease, SharedLease, SingleStart
 from wraft.coordination.errors import LockLost
 from wraft.coordination.state.commands import LEASE_GONE, Acquire, Finish, Push, Release, Take
 from wraft.coordination.state.queries import GetItem, GetToken, Query
@@ -28,6 +28,7 @@ class Claim(ABC, Generic[T]):
         self._lease: RenewedLease | None = None
         self._number = 0
         self._block = GuardedBlock()
+        self._start = SingleStart()
 
     @abstractmethod
     def _request(self, lease: int, number: int) -> Acquire | Take:
@@ -54,8 +55,10 @@ class Claim(ABC, Generic[T]):
 
         :raises TimeoutError: others have it, and this claim does not wait
         """
-        if self._lease is not None:
-            raise RuntimeError("it is held already: make one object for each task")
+        with self._start.alone(is_held=self._lease is not None):
+            return await self._claim()
+
+    async def _claim(self) -> T:
         connection = self._shared.connection
         while True:
             lease = await self._shared.get()

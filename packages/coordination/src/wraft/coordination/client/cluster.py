@@ -164,7 +164,11 @@ class Cluster:
     def semaphore(
         self, name: str, limit: int, *, owner: str | None = None, wait: bool = True
     ) -> Lock:
-        """Return a lock that `limit` tasks can have at the same time. All should give the same."""
+        """Return a lock that `limit` tasks can have at the same time.
+
+        All must give the same limit: each counts the holders against its own. So a semaphore does
+        not wait for the one holder of a `lock` with its name.
+        """
         owner = self._connection.owner if owner is None else owner
         return Lock(self._shared, name, limit, owner, wait=wait)
 

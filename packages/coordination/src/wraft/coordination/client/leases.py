@@ -9,7 +9,8 @@ from __future__ import annotations
 import asyncio
 import os
 from collections import defaultdict
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterator
+from contextlib import contextmanager
 from itertools import count
 from types import TracebackType
 from typing import Any, Final, Self, TypeVar
@@ -37,6 +38,7 @@ class Lease:
         self._ttl = ttl
         self._lease: RenewedLease | None = None
         self._block = GuardedBlock()
+        self._start = SingleStart()
 
     @property
     def number(self) -> int:
@@ -47,7 +49,8 @@ class Lease:
 
     async def acquire(self) -> None:
         """Start the lease. Nothing is cancelled if it is lost later."""
-        self._lease = await RenewedLease.grant(self._connection, self._ttl)
+        with self._start.alone(is_held=self._lease is not None):
+            self._lease = await RenewedLease.grant(self._connection, self._ttl)
         self._lease.add_user(self, self._block.cancel)
 
     async def release(self) -> None:
@@ -156,7 +159,7 @@ class RenewedLease:
                     return False if self._clock() < self._end else None
                 # If the lease still exists, only an earlier attempt can have ended the claim.
                 return await self._connection.propose(Renew(self.number)) != LEASE_GONE or None
-            except Stopped:
+            except (Stopped, TypeError, ValueError):  # An invalid name has made no claim either.
                 break
             except RaftError as error:
                 may_be_applied = may_be_applied or not isinstance(error, NoLeader)
@@ -211,6 +214,26 @@ class SharedLease:
             if self._lease is None or not self._lease.is_alive:
                 self._lease = await RenewedLease.grant(self.connection, self._ttl)
             return self._lease
+
+
+class SingleStart:
+    """Keeps two tasks from sharing an object: the end of one block would end it for both."""
+
+    _is_under_way = False
+
+    @contextmanager
+    def alone(self, *, is_held: bool) -> Iterator[None]:
+        """Start the object in this block.
+
+        :raises RuntimeError: it is held, or another start is under way
+        """
+        if is_held or self._is_under_way:
+            raise RuntimeError("it is held already, or waited for: make one object for each task")
+        self._is_under_way = True
+        try:
+            yield
+        finally:
+            self._is_under_way = False
 
 
 class GuardedBlock:

@@ -10,6 +10,7 @@ from types import TracebackType
 from typing import Final, Self
 
 from wraft.coordination.client.connection import MemberConnection
+from wraft.coordination.client.leases import SingleStart
 from wraft.coordination.errors import Compacted, MirrorStopped
 from wraft.coordination.state.queries import GetChanges, GetEntries, GetRevision
 from wraft.coordination.state.store import Entry
@@ -86,6 +87,7 @@ class Mirror(Mapping[str, str]):
         self._prefix = prefix
         self._values: dict[str, str] = {}
         self._following: asyncio.Task[None] | None = None
+        self._start = SingleStart()
         self._process = 0
         self._problem = "it has not started: use it in a `with` block"
 
@@ -119,8 +121,9 @@ class Mirror(Mapping[str, str]):
 
     async def acquire(self) -> None:
         """Read all keys, and follow their changes. Raises what `Cluster.entries` raises."""
-        self._process = os.getpid()
-        revision = await self._read()
+        with self._start.alone(is_held=self._following is not None):
+            self._process = os.getpid()
+            revision = await self._read()
         self._following = asyncio.create_task(self._follow(revision))
 
     async def __aenter__(self) -> Self:
