@@ -15,7 +15,7 @@ from tests.unit.node.client.memory_links import MemoryConnector
 from tests.unit.transport.tcp.authority import Authority
 from tests.unit.transport.tcp.ports import free_ports
 from wraft.coordination import BlockingCluster, Cluster, Coordination, Entry, NamedStates
-from wraft.core import CommandFailed, NoLeader, StateFailed, Stopped, TooLarge
+from wraft.core import CommandFailed, NoLeader, StateFailed, Stopped, TooLarge, WrongThread
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import MAX_CLIENTS
 from wraft.node import Client, ClientRefused, Member, NotConnected
@@ -237,3 +237,28 @@ async def test_after_its_end_a_client_is_stopped() -> None:
             await waiting
         with pytest.raises(Stopped):
             await outside.put("k", "v")
+
+
+async def test_a_query_that_is_too_large_fails_alone() -> None:
+    """It would end each connection of this client, and so all its locks."""
+    async with cluster() as members, members.client() as client:
+        outside = Cluster(client)
+        with pytest.raises(TooLarge):
+            await asyncio.wait_for(anext(outside.watch("k" * 20_000_000)), 5)
+        await outside.put("k" * 262_000, "the longest key")
+        assert await outside.get("k" * 262_000) == "the longest key"
+
+
+async def test_a_call_in_another_event_loop_is_refused_and_changes_nothing() -> None:
+    async with cluster() as members, members.client() as client:
+        with pytest.raises(WrongThread, match="BlockingCluster"):
+            await asyncio.to_thread(asyncio.run, Cluster(client).put("colour", "red"))
+        assert await Cluster(client).get("colour") is None
+
+
+async def test_a_lock_with_an_invalid_name_leaves_no_task_that_fails() -> None:
+    async with cluster() as members, members.client() as client:
+        with pytest.raises(UnicodeEncodeError):
+            await Cluster(client).lock("\ud800").acquire()
+        (ending,) = (task for task in asyncio.all_tasks() if "_repeat" in repr(task))
+        assert await ending is None

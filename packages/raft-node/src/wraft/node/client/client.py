@@ -36,6 +36,7 @@ from wraft.node.client.reconnection import Connector, Reconnection
 from wraft.node.errors import ClientRefused, NotConnected
 from wraft.node.service.control_socket import LocalConnector, NotRunning
 from wraft.node.service.messages import (
+    PAGE_BYTES,
     Answered,
     Answers,
     Applied,
@@ -276,6 +277,10 @@ class Client:
     def _require_running(self) -> None:
         if self._is_stopped or self._process != os.getpid():
             raise Stopped("this client is not connected: use it in a `with` block")
+        if asyncio.get_running_loop() is not self._thread.loop:
+            raise errors.WrongThread(
+                "this client runs in another event loop: use `async with` here, or BlockingCluster"
+            )
 
     # --- what the member says ---------------------------------------------------------------------
 
@@ -435,9 +440,12 @@ class PendingQueries:
 
         :param on_page: called when a part of a large answer has come
         :raises NoLeader: the member has found no leader for a while
+        :raises TooLarge: no command can have so long a key
         """
         number = next(self._numbers)
         message = encode(Ask(number, encode(query), wait))
+        if len(message) > PAGE_BYTES:  # A link that cannot take it would end, and so each next one.
+            raise errors.TooLarge(f"the query has {len(message)} bytes, the limit is {PAGE_BYTES}")
         answered = asyncio.get_running_loop().create_future()
         self._pending[number] = _PendingQuery(message, answered, on_page)
         if self._is_connected:
