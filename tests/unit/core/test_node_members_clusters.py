@@ -1,5 +1,7 @@
 """Two clusters that meet in one network: they never mix."""
 
+from copy import copy
+
 import pytest
 
 from tests.unit.core.cluster import A, B, C, Member, eventually, items, member, three
@@ -59,6 +61,34 @@ async def test_two_survivors_of_one_cluster() -> None:
     ):
         await stay_separate(network, one, other)
         assert items(one)["y"] == items(other)["y"] == "before"
+
+
+async def test_a_member_of_one_restore_does_not_follow_another_restore_of_that_backup() -> None:
+    """Both have the same leader and term, but other entries: log matching would not notice."""
+    first, old = MemoryStorage(), MemoryStorage()
+    async with member(A, storage=first, bootstrap=True) as founder:
+        await founder.propose(Put("x", "backup"))
+    second = copy(first)
+    second.records = [*first.records]
+    for now, storage in enumerate((first, second), 1):
+        await force_new_cluster(storage, A, others_are_gone_for_ever=True, now=now)
+    network = MemoryNetwork()
+    async with (
+        member(A, storage=first, network=network) as leader,
+        member(B, storage=old, network=network) as follower,
+    ):
+        await leader.propose(Put("x", "first"))
+        await eventually(lambda: items(follower).get("x") == "first")
+    network = separated()
+    async with (
+        member(A, storage=second, network=network) as leader,
+        member(B, storage=old, network=network) as follower,
+    ):
+        await leader.propose(Put("x", "second"))
+        assert follower.status().cluster != leader.status().cluster
+        network.connect(A, B)
+        await eventually(lambda: B in leader.status().other_clusters)
+        assert follower.status().leader is None
 
 
 async def test_a_cluster_without_data_gives_way_by_itself() -> None:

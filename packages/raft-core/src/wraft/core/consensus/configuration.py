@@ -49,7 +49,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     last change that a client requested.
 
     ``cluster`` is the id of the cluster, made with its first configuration; "" only before a member
-    has one. ``survivor`` is the member from which a new cluster was forced last, which began this
+    has one. ``survivor`` names the member and the time of the forcing that began this
     ``generation``. ``replaced_clusters`` are the ids of clusters in whose place this one goes on,
     because an operator gave them up. ``precedence`` decides between clusters that replace each
     other (``membership.other_clusters``).
@@ -69,7 +69,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     change: Name = ""
     cluster: Name = ""
     generation: Count = 0
-    survivor: NodeId = ""
+    survivor: Name = ""
     replaced_clusters: tuple[Name, ...] = ()
     state_version: Count = 0
     precedence: Count = 0

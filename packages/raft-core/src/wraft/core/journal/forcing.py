@@ -20,7 +20,7 @@ from wraft.core.interfaces import Storage, TearingStorage
 from wraft.core.journal.records import restore
 from wraft.core.journal.startup import append_and_wait, check_cluster_id, latest_configuration
 from wraft.core.state_machine.sessions import decode_session_commands
-from wraft.core.types import Index, NodeId, Term, generation_of, next_generation
+from wraft.core.types import MAX_NAME, Index, NodeId, Term, generation_of, next_generation
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, NOOP, SKIPPED, Entry
 from wraft.core.wire.records import Incarnation, Step, encode_record
 
@@ -158,7 +158,8 @@ async def force_new_cluster(
 
     :param storage: the survivor's, not loaded yet. It is closed on return
     :param others_are_gone_for_ever: pass True to confirm that you have read this
-    :param now: seconds since 1970, for a ``ForcedState``. The default is this machine's clock
+    :param now: seconds since 1970, for a ``ForcedState`` and to tell two restores of one backup
+        apart. The default is this machine's clock
     :param skip: entries that no member can apply (``Status.stuck_entry``). All their commands fail
         with ``CommandFailed``, also if they are proposed again. Later entries are applied
     :raises OperationRefused: not confirmed, there is nothing to recover, or an entry cannot be
@@ -202,13 +203,15 @@ def _plan(restored: Restored, skip: Collection[Index], now: float) -> tuple[byte
     gone = _others(before, node_id)
     term = next_generation(restored.term)
     generation = generation_of(term)
+    forced_at = int(now * 1e6)
     configuration = replace(
         before.with_members([node_id], ()),
         tombstones=before.tombstones_with(gone),
         change=f"{node_id} recovered, generation {generation}",
         generation=generation,
-        survivor=node_id,
-        forced_at=int(now * 1e6),
+        # Each restore of one backup has the same leader and terms, but other entries.
+        survivor=f"{forced_at:x}/{node_id[: MAX_NAME // 2]}",
+        forced_at=forced_at,
     )
     last = restored.base_index + len(restored.entries)
     entry = Entry(last + 1, term, CONFIGURATION, encode_configuration(configuration))

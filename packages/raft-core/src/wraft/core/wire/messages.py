@@ -459,7 +459,7 @@ class Header(Struct, frozen=True, array_like=True):
     """What a member says about itself. A new field goes to the end and has a default.
 
     ``cluster`` is the id of its cluster; "" before it has one. ``generation`` counts how often a
-    new cluster was forced, and ``survivor`` is the latest survivor; "" if the sender does not
+    new cluster was forced, and ``survivor`` names the latest forcing; "" if the sender does not
     know it. ``read_lease`` and ``vote_delay`` are milliseconds: how long it answers reads as a
     leader without asking the others, and how long it votes for nobody after it has heard a leader.
     ``state_version`` is the latest version of the replicated state that it can apply. Without
@@ -469,7 +469,7 @@ class Header(Struct, frozen=True, array_like=True):
 
     cluster: Name = ""
     generation: Count = 0
-    survivor: NodeId = ""
+    survivor: Name = ""
     read_lease: Count = 0
     vote_delay: Count = 0
     state_version: Count = 0
@@ -479,7 +479,7 @@ class Header(Struct, frozen=True, array_like=True):
 
     @property
     def cluster_id(self) -> str:
-        """The id that also tells clusters apart that were forced from different survivors."""
+        """The id that also tells clusters apart that come from different forcings."""
         return f"{self.cluster}/{self.survivor}" if self.survivor else self.cluster
 
 

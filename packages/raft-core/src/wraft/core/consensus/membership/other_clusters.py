@@ -6,7 +6,7 @@ Each message has a header (``Header``). A member ignores the message, its term i
 
 - both members have a cluster, and not the same one. With one key there can be two: two
   members may have bootstrapped one each, or a new cluster may have been forced from each of two
-  survivors.
+  survivors, or twice from one backup.
   Terms and logs of the two have nothing to do with each other;
 - one member could break the other's read lease (``ReadLease``): it votes earlier
   than the other one relies on.
