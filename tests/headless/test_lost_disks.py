@@ -43,4 +43,4 @@ def test_the_same_command_on_an_empty_disk_restores_the_member(new_cluster: Clus
     shutil.move(member.directory.with_name("old-disk"), member.directory)
     member.start_without_waiting()
     assert member.wait() == ExitCode.REMOVED
-    assert f"delete {member.directory} to join again as a new member" in member.log
+    assert f"move {member.directory} away to join again as a new member" in member.log

@@ -44,6 +44,13 @@ def test_a_wrong_key_or_address_is_named(cluster: Cluster) -> None:
     assert unreachable.error == "wraft: 127.0.0.1:9: Connection refused\n"
 
 
+def test_a_lock_whose_name_is_no_text_is_refused_in_one_line(cluster: Cluster) -> None:
+    refused = wraft("lock", "\udcff", "--data", cluster.running[0].directory, "--", "true")
+    assert refused.code == ExitCode.USAGE
+    (line,) = refused.error.splitlines()
+    assert "not valid UTF-8" in line
+
+
 def test_a_value_that_is_no_text_is_refused(cluster: Cluster) -> None:
     refused = wraft("put", "key", "\udcff", "--data", cluster.running[0].directory, "--json")
     assert refused.code == ExitCode.USAGE

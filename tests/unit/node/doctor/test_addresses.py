@@ -71,6 +71,11 @@ def test_an_address_of_another_member_is_a_problem() -> None:
     assert "--advertise" in wrong.advice
 
 
+def test_a_member_with_a_new_disk_may_have_the_address_of_its_predecessor() -> None:
+    report = AddressReport(address="127.0.0.1:1", owner="db-00000000", member="db-11111111")
+    assert not any(finding.is_problem for finding in check_addresses([report]))
+
+
 async def test_a_port_in_use_is_a_problem() -> None:
     address = f"127.0.0.1:{free_ports(1)[0]}"
     assert not (await check_listening(address)).is_problem

@@ -34,6 +34,10 @@ def report(**changes: Any) -> Report:
         ({"voters": ("a",), "connected": (), "fault_tolerance": 0}, "Start the other members"),
         ({"connected": (), "leader": None}, "Start b, c again. Only if their disks are lost"),
         ({"lagging_members": ("c",)}, "Check the disk and the load of c"),
+        (
+            {"voters": (), "leader": None, "term": 0, "peers_in_cluster": ("b",)},
+            "Run `wraft doctor` at b",
+        ),
         ({"leader": None}, "Wait a few seconds"),
         ({"other_clusters": {"d": OtherCluster("x", 3, 1)}}, "`wraft status` says"),
     ],

@@ -63,6 +63,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 @subcommand("lock", add_arguments)
 def run(options: argparse.Namespace) -> int:
     """Run the command, and return its exit code."""
+    options.name.encode()  # A name that is no UTF-8 must fail before there is a lease.
     return asyncio.run(_run(options))
 
 

@@ -91,7 +91,7 @@ class CommandConnection:
                         case Refused(_, error, text, exit_code):
                             raise RequestFailed(exit_code, error, text)
                 raise _no_response(request, str(data))
-        raise _no_response(request, "no response in time")
+        raise _no_response(request, "no response in time, the member is frozen or overloaded")
 
     def _on_ended(self, reason: str) -> None:
         self._received.put_nowait(ConnectionError(reason))

@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from typing import Final
 
+from wraft.core import name_of
 from wraft.node.doctor.finding import Finding
 from wraft.transport.common import AddressReport
 
@@ -43,7 +44,9 @@ def check_addresses(
     for report in reports:
         if report.member:
             found.setdefault(report.member, []).append(report.address)
-        if report.member and report.owner not in {"", report.member}:
+        # After a lost disk, the new member has the name and the address of the old one.
+        names = {name_of(each) or each for each in (report.member, report.owner)}
+        if len(names - {""}) == 2:
             text = f"{report.member} answers at {report.address}, the address of {report.owner}."
             yield Finding("address", text, f"Start {report.owner} with its own --advertise.")
     for member, addresses in found.items():

@@ -156,7 +156,9 @@ def check_cluster(report: Report) -> Finding:
         advice = "Start a voter with a program that can apply the log, or see below."
     elif status.leader is None and status.voters:
         advice = "Wait a few seconds for an election, and look again."
-    elif not status.term and not status.peers_in_cluster:
+    elif status.peers_in_cluster:
+        advice = f"Run `wraft doctor` at {status.peers_in_cluster[0]}: it is in the cluster."
+    elif not status.term:
         advice = "Start the other members. If there has never been a cluster, run `wraft init`."
     else:
         advice = "Start the other members."

@@ -136,7 +136,8 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
             shutdown.on_status(status)
             await shutdown.requested.wait()
             if shutdown.exit_code is ExitCode.REMOVED and not member.node.status().replaced_by:
-                _log.error("delete %s to join again as a new member", settings.data_directory)
+                # After a forcing, it may have the only copy of acknowledged writes.
+                _log.error("move %s away to join again as a new member", settings.data_directory)
     finally:
         # When the node stops, it completes every open proposal. So the responses follow it.
         await control.close(REQUEST_GRACE)
