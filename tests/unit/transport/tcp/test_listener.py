@@ -34,6 +34,24 @@ async def test_connections_are_accepted_until_it_is_closed(host: str) -> None:
         await asyncio.open_connection(places[0], listener.port)
 
 
+async def test_an_accepted_connection_sends_small_messages_at_once() -> None:
+    """With Nagle's algorithm, the second of two messages would wait 40 ms for a delayed ACK."""
+    no_delay: asyncio.Future[int] = asyncio.get_running_loop().create_future()
+
+    class Accepted(asyncio.Protocol):
+        def connection_made(self, transport: asyncio.BaseTransport) -> None:
+            accepted = transport.get_extra_info("socket")
+            no_delay.set_result(accepted.getsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY))
+            transport.close()
+
+    listener = Listener(Address("127.0.0.1", 0), Accepted)
+    await listener.start()
+    with socket.create_connection(("127.0.0.1", listener.port)):
+        await no_delay
+    await listener.stop()
+    assert no_delay.result()
+
+
 async def test_an_address_of_another_machine_is_an_error() -> None:
     with pytest.raises(OSError, match=r"cannot listen on 192\.0\.2\.1:7400: "):
         await Listener(Address("192.0.2.1", 7400), asyncio.Protocol).start()

@@ -86,9 +86,12 @@ class Listener:
 
     def _open(self, family: int, host: str) -> socket.socket:
         is_dual = family == socket.AF_INET6 and not host
-        return socket.create_server(
+        listening = socket.create_server(
             (host, self.port), family=family, backlog=_BACKLOG, dualstack_ipv6=is_dual
         )
+        # Accepted connections inherit this. asyncio sets it only for sockets that it has made.
+        listening.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        return listening
 
     async def _places(self) -> list[tuple[int, str]]:
         """Return the addresses of this machine that the host stands for."""
