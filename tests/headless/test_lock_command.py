@@ -81,6 +81,12 @@ def test_the_exit_code_is_that_of_the_command(member: MemberProcess) -> None:
     )
 
 
+def test_a_cluster_that_is_slower_than_the_wait_is_no_lock_that_is_held(
+    member: MemberProcess,
+) -> None:
+    assert member.call("lock backup --wait 0.000001 true").code == 0
+
+
 def test_one_program_at_a_time_has_the_lock(member: MemberProcess, programs: list[Program]) -> None:
     first = lock(programs, member)
     refused = member.call("lock backup --wait 0.1 true")

@@ -39,7 +39,8 @@ class Cluster:
 
     :param node: the member, or any other `MemberConnection`
     :param name: that of the `Coordination`, if the member has `NamedStates`
-    :param ttl: seconds without a renewal after which this program loses its locks
+    :param ttl: seconds without a renewal after which this program loses its locks. It gets none
+        while a write takes longer than that
     """
 
     def __init__(

@@ -90,11 +90,18 @@ async def _run(options: argparse.Namespace) -> int:
 async def _run_with_lock(options: argparse.Namespace) -> int:
     async with make_client(options) as client:
         cluster = Cluster(client, ttl=options.ttl)
-        lock = cluster.lock(options.name, wait=options.wait != 0)
-        try:
-            async with asyncio.timeout(options.wait or None) as limit, lock:
+
+        async def run_with(wait: float | None) -> int:
+            lock = cluster.lock(options.name, wait=wait != 0)
+            async with asyncio.timeout(wait or None) as limit, lock:
                 limit.reschedule(None)
                 return await _run_command(options.name, options.command_line, lock.token)
+
+        try:
+            if options.wait:  # An election that outlasts the wait must not look like a holder.
+                with suppress(TimeoutError):
+                    return await run_with(0)
+            return await run_with(options.wait)
         except TimeoutError:
             owners = ", ".join(holder.owner for holder in await cluster.holders(options.name))
             message = f"the lock {options.name} is held by {owners or 'others'}"
