@@ -1,6 +1,7 @@
 """A member can listen on one address, or on all of the machine."""
 
 import asyncio
+import gc
 import socket
 
 import pytest
@@ -89,3 +90,19 @@ async def test_a_connection_that_arrives_at_the_end_is_no_error() -> None:
             await listener.stop()
             await listener.stop()
     assert errors == []
+
+
+async def test_a_connection_that_was_just_accepted_at_the_end_is_closed() -> None:
+    class Accepted(asyncio.Protocol):
+        def connection_made(self, transport: asyncio.BaseTransport) -> None:
+            transport.close()
+
+    for turns in range(6):
+        listener = Listener(Address("127.0.0.1", 0), Accepted)
+        await listener.start()
+        await asyncio.sleep(0)
+        with socket.create_connection(("127.0.0.1", listener.port)):
+            for _ in range(turns):
+                await asyncio.sleep(0)
+            await listener.stop()
+    gc.collect()  # The warning about an open socket fails the test.

@@ -73,10 +73,16 @@ class Listener:
     async def stop(self) -> None:
         """Accept no more connections. Idempotent."""
         opened, self._sockets = self._sockets, []
-        for each in opened:
+
+        def stop_accepting() -> None:
             # Otherwise asyncio reports an error if a connection arrives now.
             with suppress(NotImplementedError):  # The event loop of Windows has no readers.
-                asyncio.get_running_loop().remove_reader(each)
+                for each in opened:
+                    asyncio.get_running_loop().remove_reader(each)
+
+        stop_accepting()
+        await asyncio.sleep(0)  # A task that is cancelled now would drop what was just accepted.
+        stop_accepting()
         for task in self._tasks:
             task.cancel()
         if self._tasks:
