@@ -44,10 +44,9 @@ async def test_the_fixture(raft_cluster):
 @pytest.mark.anyio
 async def test_a_client(tmp_path):
     key = "0" * 32
-    member = Member(
-        Coordination(), key, listen="127.0.0.1:0", data_directory=tmp_path, bootstrap=True
-    )
+    member = Member(Coordination(), key, listen="127.0.0.1:0", data_directory=tmp_path)
     async with member, Client(f"127.0.0.1:{member.transport.port}", key) as client:
+        await member.init(alone=True)
         async with Cluster(client).lock("backup") as lock:
             assert lock.is_held
 """
