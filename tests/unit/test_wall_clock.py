@@ -10,6 +10,7 @@ WALL_CLOCK = re.compile(
 )
 ALLOWED = {
     "bench/load/runner.py": "the date of a result",
+    "core/journal/forcing.py": "when a new cluster was forced, so that tokens rise after a restore",
     "introducer/websocket_server.py": "the expiry of TURN credentials",
     "node/doctor/addresses.py": "when a certificate expires",
     "node/process/log.py": "the time in log lines",

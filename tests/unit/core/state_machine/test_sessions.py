@@ -48,10 +48,10 @@ def statuses(sessions: Sessions, item: SessionCommands) -> list[AnswerStatus | N
     st.builds(
         SessionCommands,
         st.text(),
-        st.integers(0, 2**63),
-        st.integers(0, 2**63),
+        st.integers(0, 2**63 - 1),
+        st.integers(0, 2**63 - 1),
         st.lists(st.binary()).map(tuple),
-        st.integers(0, 2**63),
+        st.integers(0, 2**63 - 1),
     )
 )
 def test_commands_are_decoded_as_they_were(commands: SessionCommands) -> None:
