@@ -13,6 +13,7 @@ from wraft.core.config import Config
 from wraft.core.consensus import (
     election,
     follower,
+    forwarding,
     leader,
     output,
     reads,
@@ -127,7 +128,7 @@ class Raft(RaftState):
             leader.on_step_end(self, leadership)
         else:
             if proposals:
-                follower.forward_proposals(self, proposals)
+                forwarding.forward_proposals(self, proposals)
             if now >= self.election_deadline:
                 election.on_election_timeout(self)
         return output.take_output(self)
@@ -199,7 +200,7 @@ def _accept_term(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
         refusal = VoteReply(raft.term, False, message.pre, raft.recovering)
         raft.send((sender,), refusal, durable=True)
     elif isinstance(message, ForwardReply):
-        follower.take_answers(raft, message.answers)
+        forwarding.take_answers(raft, message.answers)
     return False
 
 
@@ -229,7 +230,7 @@ HANDLERS: Final[dict[type, Callable[[RaftState, NodeId, Any], None]]] = {
     InstallSnapshot: snapshots.on_install_snapshot,
     SnapshotReply: snapshots.on_snapshot_reply,
     Forward: leader.on_forward,
-    ForwardReply: follower.on_forward_reply,
+    ForwardReply: forwarding.on_forward_reply,
     ReadIndex: lambda raft, sender, message: reads.on_read(raft, sender, message.request),
     ReadIndexReply: reads.on_read_index_reply,
     ForwardedChange: _on_operation,
