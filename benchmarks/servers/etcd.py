@@ -91,6 +91,8 @@ class Etcd:
         output, _ = await client.communicate()
         after = await self._status(leader)
         result = read_log(log.read_text())
+        if result is None and load.seconds < 5:  # A busy machine may answer nothing in a moment.
+            return await self.run(msgspec.structs.replace(load, seconds=2 * load.seconds), leader)
         written = int(after["header"]["revision"]) - int(before["header"]["revision"])
         # An error of gRPC is a successful answer of HTTP.
         if result is None or (not load.reads and written < result.answers):
