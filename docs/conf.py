@@ -43,7 +43,7 @@ python_use_unqualified_type_names = True
 add_module_names = False
 
 # A type in a signature may be private or of another project, and then has no link.
-nitpick_ignore_regex = [("py:(class|obj|data)", ".*"), ("py:exc", r"ssl\..*")]
+nitpick_ignore_regex = [("py:(class|obj|data)", ".*"), ("py:exc", r"(ssl|msgspec)\..*")]
 
 # --------------------------------------------------------------------------------------------- HTML
 html_theme = "furo"
