@@ -6,6 +6,7 @@ The cost is the number of lines of Python that run, which does not depend on the
 from __future__ import annotations
 
 import asyncio
+import gc
 import sys
 from collections.abc import Callable
 from random import Random
@@ -44,11 +45,13 @@ def lines_run(work: Callable[[], object]) -> int:
         return trace
 
     before = sys.gettrace()
+    gc.disable()  # It would run the finalizers of what other tests have left.
     sys.settrace(trace)
     try:
         work()
     finally:
         sys.settrace(before)
+        gc.enable()
     return count
 
 

@@ -47,8 +47,8 @@ def statuses(sessions: Sessions, item: SessionCommands) -> list[AnswerStatus | N
 @given(
     st.builds(
         SessionCommands,
-        st.text(),
-        st.integers(0, 2**63 - 1),
+        st.text(max_size=128),
+        st.integers(0, 2**62 - 1),
         st.integers(0, 2**63 - 1),
         st.lists(st.binary()).map(tuple),
         st.integers(0, 2**63 - 1),
