@@ -60,14 +60,13 @@ def test_a_snapshot_replaces_the_journal(new_cluster: Cluster) -> None:
     assert len(json.loads(member.run("state"))["store"]["entries"]) == 3
 
 
-def test_without_a_leader_only_local_reads_work(new_cluster: Cluster) -> None:
+def test_without_a_cluster_only_the_local_state_can_be_read(new_cluster: Cluster) -> None:
     member = new_cluster.member("a", "--log-level", "debug")
     member.start()
-    for command in ("put k v", "get k", "state"):
+    for command in ("put k v", "get k", "get k --local", "state"):
         refused = member.call(command, "--timeout", "0.2", "--json")
         assert refused.code == ExitCode.NO_LEADER
         assert json.loads(refused.error)["error"] == "NoLeader"
-    assert member.call("get k", "--local").code == ExitCode.NO_SUCH_KEY
     assert json.loads(member.run("state", "--local"))["revision"] == 0
     assert member.call("wait", "--timeout", "0.1").code == ExitCode.NO_LEADER
 

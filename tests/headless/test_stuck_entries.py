@@ -97,7 +97,8 @@ def test_a_command_that_only_the_leader_knows_is_skipped_and_later_writes_stay(
     leader.run("propose", '"later"')
     leader.run("snapshot")
     assert "stop it first" in complete.call("skip-entry", entry, "--yes").error
-    new_cluster.kill()
+    complete.kill()
+    leader.stop()  # SIGKILL could come before its snapshot is on the disk.
     assert "applied in the snapshot" in leader.call("skip-entry", entry, "--yes").error
     assert "give --yes" in behind.call("skip-entry", entry).error
 

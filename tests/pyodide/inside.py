@@ -20,6 +20,8 @@ LEFT_OUT = (
         "node_closing",
         "node_threads",
         "test_threads",
+        "interrupted_thread",
+        "watch_of_a_thread",
     ),  # and no threads.
     "entry_point",  # of wraft.node, which needs processes
 )

@@ -11,6 +11,7 @@ import msgspec
 from wraft.coordination import Cluster
 from wraft.coordination.state.queries import GetEntry, GetRevision
 from wraft.coordination.state.store import Entry
+from wraft.core import NoLeader
 from wraft.node.cli.options import (
     REQUEST_TIMEOUT,
     InvalidArgument,
@@ -94,7 +95,14 @@ def get(options: argparse.Namespace) -> ExitCode:
     async def work() -> Entry:
         query = GetEntry(options.key)
         async with make_client(options) as client:
-            return await (client.wait(query) if options.local else client.query(query))
+            if not options.local:
+                return await client.query(query)
+            try:
+                return await asyncio.wait_for(client.wait(query), options.timeout)
+            except TimeoutError:
+                raise NoLeader(
+                    "the member does not answer, or is in no cluster yet: nothing was read"
+                ) from None
 
     entry = asyncio.run(work())
     if options.json:
