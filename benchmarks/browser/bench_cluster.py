@@ -199,9 +199,11 @@ class BenchCluster:
         return result
 
     async def message_sizes(self, load: Load, seconds: float) -> MessageSizes:
-        """Run a load once to measure its messages."""
+        """Run a load to measure its messages: for longer, until heartbeats weigh little."""
         before = [await page.evaluate(SENT) for page in self.pages]
         run = await self.run(load, seconds)
+        if run.operations < 20 * load.outstanding and seconds < 4:
+            return await self.message_sizes(load, 2 * seconds)
         after = [await page.evaluate(SENT) for page in self.pages]
         sent = [_difference(*each) for each in zip(before, after, strict=True)]
         return sizes_of(sent.pop(self._leader), sent, run.operations)
