@@ -11,6 +11,7 @@ from wraft.core.config import PROCESS, Config
 from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
+    Diverged,
     InvalidConfig,
     InvalidState,
     InvariantBroken,
@@ -56,7 +57,7 @@ from wraft.core.interfaces import (
     Transport,
     VersionedState,
 )
-from wraft.core.types import NodeId, Role, generation_of, name_of
+from wraft.core.types import NodeId, Role, generation_of, is_keeper, name_of
 
 if TYPE_CHECKING:
     from wraft.core.admin import Admin
@@ -96,6 +97,7 @@ __all__ = [
     "ClusterVersionTooLow",
     "CommandFailed",
     "Config",
+    "Diverged",
     "FencingTransport",
     "ForcedState",
     "InvalidConfig",
@@ -147,6 +149,7 @@ __all__ = [
     "WrongJournal",
     "WrongThread",
     "generation_of",
+    "is_keeper",
     "name_of",
     "prepare_bootstrap",
 ]

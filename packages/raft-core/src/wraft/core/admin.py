@@ -117,6 +117,32 @@ class Admin:
         )
         return int(index)
 
+    async def set_keepers(
+        self,
+        keepers: Collection[NodeId],
+        *,
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> Index:
+        """Let these keepers vote in place of all voters, and return the configuration's index.
+
+        Then any member can write while no other one runs (``docs/explanation/keepers.md``). With no
+        keepers the votes return to the members: first to this one, and the cluster grows from it.
+
+        :param keepers: their ids, from a transport that connects them. Use one, or three to
+            tolerate the loss of one
+        :param timeout: in seconds; the default is ``Config.change_timeout``
+        :raises OperationRefused: a keeper did not receive the log in time; no voter was changed
+        :raises NoLeader, OutcomeUnknown, Stopped, InvalidConfig: see ``change_members``
+        """
+        check_names("keepers", keepers)
+        seconds = self._config.change_timeout if timeout is None else timeout
+        driver = self._started()
+        successors = () if keepers else (driver.raft.node_id,)
+        change = MembersChange(add=successors, keepers=tuple(sorted(set(keepers))))
+        return int(
+            await self._operate(lambda done: driver.change_members(change, 0, seconds, done))
+        )
+
     async def replace_cluster(
         self,
         cluster: str,

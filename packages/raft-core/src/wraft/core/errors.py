@@ -192,6 +192,14 @@ class Superseded(Stopped):
         super().__init__(sentence)
 
 
+class Diverged(Stopped):
+    """A keeper or a leader has another history than this member, so this one has stopped.
+
+    A keeper was rolled back, by a restore or on purpose, and other members went on from there. This
+    member drops nothing, and its state stays readable.
+    """
+
+
 class MalformedMessage(RaftError):
     """A peer sent a message that cannot be decoded. It was dropped."""
 

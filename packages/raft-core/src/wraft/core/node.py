@@ -50,7 +50,7 @@ from wraft.core.observability.notifications import Notifications
 from wraft.core.observability.status import Status, status_of_member
 from wraft.core.state_machine.sessions import MAX_RESULT_BYTES, Outcome
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import NodeId, RequestId, Role
+from wraft.core.types import NodeId, RequestId, Role, is_keeper
 from wraft.core.wire.messages import MAX_DATAGRAM_BYTES
 
 Command = TypeVar("Command")
@@ -108,6 +108,8 @@ class Node(Generic[Command, Result]):
         applying: memoryview | None = None,
     ) -> None:
         check_node_id(node_id)
+        if is_keeper(node_id):
+            raise InvalidConfig(f"node_id is {node_id!r}, but only a keeper's id begins so")
         check_methods("storage", storage, ("load", "append", "checkpoint", "close"))
         check_methods("transport", transport, ("start", "send", "stop"))
         check_type("config", config, Config | None, "a Config")

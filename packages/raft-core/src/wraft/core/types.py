@@ -72,6 +72,15 @@ def name_of(node_id: NodeId) -> str:
     return "" if match is None else match[1]
 
 
+KEEPER_PREFIX: Final = "@"
+"""The id of a keeper (``wraft.core.keeper``) begins with it, and that of a member does not."""
+
+
+def is_keeper(node_id: NodeId) -> bool:
+    """Whether this is the id of a keeper. It has another random one for each copy that it starts."""
+    return node_id.startswith(KEEPER_PREFIX)
+
+
 # --- terms --------------------------------------------------------------------------------------
 
 GENERATION_BITS: Final = 32

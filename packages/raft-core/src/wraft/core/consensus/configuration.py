@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from wraft.core.config import DEFAULT_QUOTA
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import Count, Name, NodeId
+from wraft.core.types import Count, Name, NodeId, is_keeper
 from wraft.core.wire.decoding import MsgpackDecoder
 
 MAX_CONFIGURATION_BYTES: Final = 32 * 1024
@@ -108,6 +108,26 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     def members(self) -> frozenset[NodeId]:
         """All voters and learners."""
         return self.all_voters | frozenset(self.learners)
+
+    @cached_property
+    def keepers(self) -> frozenset[NodeId]:
+        """The keepers among the voters of both majorities (``consensus.keepers``)."""
+        return frozenset(filter(is_keeper, self.all_voters))
+
+    @cached_property
+    def is_kept(self) -> bool:
+        """Whether the voters are keepers. While joint, these are the new voters."""
+        return any(map(is_keeper, self.voters))
+
+    @cached_property
+    def replicas(self) -> frozenset[NodeId]:
+        """The members that have a state: all but keepers."""
+        return frozenset(member for member in self.members if not is_keeper(member))
+
+    @cached_property
+    def electable(self) -> frozenset[NodeId]:
+        """Who should lead: the voters, or any member with a state if the voters are keepers."""
+        return self.replicas if self.is_kept else frozenset(self.voters)
 
     def with_members(self, voters: Iterable[NodeId], learners: Iterable[NodeId]) -> "Configuration":
         """Return a configuration with other members that is not joint."""

@@ -23,12 +23,19 @@ def campaigns(raft: RaftState) -> bool:
     A voter may, unless it recovers: it may lack entries that it helped to commit. So may a
     voter that an uncommitted entry removes: perhaps no other member has that entry, and then nobody
     else can be elected without this member's vote (thesis, 4.2.2).
+
+    Where keepers vote, any member may. It may even recover, unless its own vote counts.
     """
+    configuration = raft.configuration
+    if configuration.keepers:
+        is_out = raft.removed or raft.node_id in configuration.tombstones
+        lacks_vote = raft.recovering and raft.node_id in configuration.all_voters
+        return raft.can_apply and not is_out and not lacks_vote
     if raft.removed or raft.recovering:
         return False
     if not raft.can_apply and not state_versions.sees_able_voter(raft):
         return False
-    if raft.node_id in raft.configuration.all_voters:
+    if raft.node_id in configuration.all_voters:
         return True
     return (
         raft.configuration_index > raft.commit_index
@@ -57,6 +64,8 @@ def on_disconnected(raft: RaftState, lost: frozenset[NodeId]) -> None:
         return
     raft.leader_heard = -inf
     voters = sorted(raft.configuration.all_voters - lost)
+    if raft.configuration.keepers:
+        voters = sorted(raft.configuration.replicas & (raft.connected - lost) | {raft.node_id})
     if raft.node_id in voters:
         wait = raft.config.heartbeat_interval * (voters.index(raft.node_id) + 1)
         raft.election_deadline = min(raft.election_deadline, raft.now + wait)
@@ -70,6 +79,8 @@ def campaign(raft: RaftState) -> None:
     """
     if raft.pending_writes.writes_hard_state:
         raft.reset_election_timer()
+        if raft.configuration.keepers:  # It has just taken their term, and a person may wait.
+            raft.election_deadline = raft.now + raft.config.heartbeat_interval
         return
     candidacy = raft.become_pre_candidate()
     if not _finish_election(raft, candidacy):

@@ -7,8 +7,9 @@ from wraft.core.consensus.configuration import is_configuration
 from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.log import follow
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import FOLLOWER, NodeId
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.errors import Diverged
+from wraft.core.types import FOLLOWER, Index, NodeId
+from wraft.core.wire.entries import CONFIGURATION, NOOP, Entry
 from wraft.core.wire.messages import (
     AppendEntries,
     AppendReply,
@@ -24,6 +25,8 @@ def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -
     prev = message.prev_log_index
     if (raft.leader != sender and raft.has_other_leader(sender)) or not _is_valid(message):
         return  # A term has one leader, and it sends valid entries: the sender is faulty.
+    if message.prev_nonce:
+        compare_nonce(raft, sender, Entry(prev, message.prev_log_term, NOOP, message.prev_nonce))
     raft.idle = message.idle
     raft.lagging = message.lagging
     follow_leader(raft, sender)
@@ -39,7 +42,9 @@ def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -
         if entries[0].index == log.last_index + 1:
             raft.append(entries)
         else:
-            _merge(raft, entries)
+            for entry in entries:
+                compare_nonce(raft, sender, entry)
+            merge(raft, entries)
     raft.commit_index = max(raft.commit_index, min(message.commit_index, last))
     raft.accepted_upto = max(raft.accepted_upto or 0, last)
     raft.accepted_round = max(raft.accepted_round, message.read_round)
@@ -47,12 +52,38 @@ def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -
 
 def _is_valid(message: AppendEntries) -> bool:
     entries = message.entries
-    if not follow(entries, message.prev_log_index, message.prev_log_term):
-        return False
+    return not entries or (
+        follow(entries, message.prev_log_index, message.prev_log_term)
+        and are_readable(entries)
+        and entries[-1].term <= message.term
+    )
+
+
+def are_readable(entries: Sequence[Entry]) -> bool:
+    """Whether the configurations among these entries can be decoded."""
     for entry in entries:
         if entry.kind == CONFIGURATION and not is_configuration(entry.data):
             return False
-    return not entries or entries[-1].term <= message.term
+    return True
+
+
+def compare_nonce(raft: RaftState, sender: NodeId, entry: Entry) -> None:
+    """Stop if this no-op is of another leader than this member has for that term.
+
+    :raises Diverged: it is, so a keeper was rolled back (``consensus.keepers``)
+    """
+    is_nonce = entry.kind == NOOP and entry.data
+    if is_nonce and raft.log.nonce_of(entry.term) not in (b"", entry.data):
+        raise diverged(sender, entry.index)
+
+
+def diverged(peer: NodeId, index: Index) -> Diverged:
+    """Return the error for a peer that has another history at this entry."""
+    return Diverged(
+        f"{peer} has another history than this member, at or before entry {index}: a keeper was "
+        "rolled back. This member keeps its data. Save what the others lack, and join them again "
+        "with an empty storage"
+    )
 
 
 def follow_leader(raft: RaftState, sender: NodeId) -> None:
@@ -64,8 +95,8 @@ def follow_leader(raft: RaftState, sender: NodeId) -> None:
     raft.reset_election_timer()
 
 
-def _merge(raft: RaftState, entries: Sequence[Entry]) -> None:
-    """Append the entries that are missing. Truncate only where terms conflict.
+def merge(raft: RaftState, entries: Sequence[Entry]) -> bool:
+    """Append the entries that are missing. Truncate only where terms conflict; True if so.
 
     A message that arrives late must not remove what a later one brought (paper, figure 2, rule 3).
     """
@@ -76,7 +107,8 @@ def _merge(raft: RaftState, entries: Sequence[Entry]) -> None:
             if term is not None:
                 raft.truncate_from(entry.index)
             raft.append(entries[position:])
-            return
+            return term is not None
+    return False
 
 
 def refuse(raft: RaftState, sender: NodeId, message: AppendEntries, *, read_round: int = 0) -> None:

@@ -6,6 +6,7 @@ from typing import Final
 
 from wraft.core.consensus import idle_heartbeats, lagging, reads, replication, transfer
 from wraft.core.consensus.effects import Applied, Proposed
+from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.faults.state_versions import refuse_too_new
 from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.membership import changes, other_clusters, removal
@@ -30,7 +31,8 @@ _LAST_HEARD: Final = attrgetter("last_heard")
 def start_term(raft: RaftState, leadership: Leadership) -> None:
     """Append a no-op. Once it is committed, so are all entries before it (paper, 5.4.2 and 8)."""
     reads.on_heartbeat(raft, leadership)
-    raft.append((Entry(leadership.term_start, raft.term, NOOP, b""),))
+    nonce = raft.rng.randbytes(8) if raft.configuration.keepers else b""  # ``consensus.keepers``
+    raft.append((Entry(leadership.term_start, raft.term, NOOP, nonce),))
     changes.update_progress(raft, leadership)
     idle_heartbeats.on_activity(raft, leadership)
 
@@ -56,6 +58,7 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
                 progress.paused = False
     if leadership.reconsider:
         leadership.reconsider = False
+        amnesia.finish_own_recovery(raft, leadership)
         changes.reconfigure(raft, leadership)
         if raft.role is not LEADER:
             return

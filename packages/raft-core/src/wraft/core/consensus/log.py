@@ -1,6 +1,6 @@
 """A member's log in memory, the snapshot that replaces its start, and both after a restart."""
 
-from bisect import bisect_right
+from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 
 import msgspec
@@ -10,7 +10,7 @@ from wraft.core.consensus.configuration import Configuration
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import Index, NodeId, Term
 from wraft.core.wire.decoding import MsgpackDecoder
-from wraft.core.wire.entries import Entry
+from wraft.core.wire.entries import NOOP, Entry
 from wraft.core.wire.records import Incarnation
 
 
@@ -73,6 +73,14 @@ class Log:
             found.append((self.first_index + position, term))
             position = bisect_right(entries, term, lo=position, key=_term)
         return found
+
+    def nonce_of(self, term: Term) -> bytes:
+        """Return the nonce of the leader of a term (``consensus.keepers``), or b"" if unknown."""
+        position = bisect_left(self._entries, term, key=_term)
+        for entry in self._entries[position : position + 1]:
+            if entry.term == term and entry.kind == NOOP:
+                return entry.data
+        return b""
 
     def entry(self, index: Index) -> Entry:
         """Return an entry.

@@ -55,7 +55,7 @@ def take_output(raft: RaftState) -> Output:
             leadership.rest_deadline,
             deadline,
         )
-    elif raft.leader is not None or election.campaigns(raft):
+    elif raft.leader is not None or raft.connected_keepers or election.campaigns(raft):
         out.deadline = min(raft.election_deadline, deadline)
     else:
         out.deadline = deadline

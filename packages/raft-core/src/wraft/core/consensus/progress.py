@@ -53,6 +53,7 @@ class PeerProgress:
         "sent_commit",
         "snapshot",
         "state",
+        "upload",
     )
 
     def __init__(self, next_index: Index, now: float) -> None:
@@ -68,6 +69,8 @@ class PeerProgress:
         """The latest round of ``consensus.reads`` that the peer has acknowledged."""
         self.snapshot: OutgoingSnapshot | None = None
         """Not None in the state SNAPSHOT only."""
+        self.upload: OutgoingSnapshot | None = None
+        """The snapshot that a keeper gets beside the entries, so that it can compact its log."""
         self.memory_epoch = 0
         """The peer's latest memory epoch (``faults.amnesia``). Earlier replies do not count."""
         self.goal: Index = 0
@@ -160,6 +163,8 @@ class PeerProgress:
 
     def probe(self, next_index: Index) -> None:
         """Messages may be lost: find out again where the logs agree, or what of a snapshot came."""
+        if self.upload is not None:
+            self.upload.on_reconnected()
         if self.snapshot is not None:
             self.snapshot.on_reconnected()
             return
@@ -177,6 +182,7 @@ class PeerProgress:
     def send_snapshot(self, encoded: EncodedSnapshot) -> OutgoingSnapshot:
         """Start to send a snapshot, because the entries at ``next_index`` are compacted."""
         self.state = SNAPSHOT
+        self.upload = None
         self.snapshot = snapshot = OutgoingSnapshot(encoded)
         self.next_index = encoded.index + 1
         self._window.clear()

@@ -14,6 +14,7 @@ from wraft.core.consensus import (
     election,
     follower,
     forwarding,
+    keepers,
     leader,
     output,
     reads,
@@ -49,6 +50,7 @@ from wraft.core.types import (
     Role,
     generation_of,
     is_credible,
+    is_keeper,
 )
 from wraft.core.wire.messages import (
     NO_LEADER,
@@ -56,6 +58,8 @@ from wraft.core.wire.messages import (
     Acknowledged,
     AppendEntries,
     AppendReply,
+    FetchLog,
+    FetchReply,
     Forward,
     ForwardedChange,
     ForwardReply,
@@ -130,7 +134,7 @@ class Raft(RaftState):
             if proposals:
                 forwarding.forward_proposals(self, proposals)
             if now >= self.election_deadline:
-                election.on_election_timeout(self)
+                keepers.on_election_timeout(self)
         return output.take_output(self)
 
     def awaits_write(self) -> bool:
@@ -241,6 +245,8 @@ HANDLERS: Final[dict[type, Callable[[RaftState, NodeId, Any], None]]] = {
     LogSummary: forcing.on_log_summary,
     Recovered: amnesia.on_recovered,
     Acknowledged: clones.on_acknowledged,
+    FetchReply: keepers.on_fetch_reply,
+    FetchLog: lambda *_: None,  # Only a keeper answers it.
     Greeting: lambda *_: None,  # Its header has said all.
 }
 """The handler of each message. It runs after the term rule, if the message has a term."""
@@ -281,7 +287,11 @@ def _on_peers_changed(raft: RaftState, item: PeersChanged) -> None:
     if raft.leadership is not None:
         replication.on_connected(raft, raft.leadership, item.connected - raft.connected)
     election.on_disconnected(raft, raft.connected - item.connected)
+    has_new_keeper = any(map(is_keeper, item.connected - raft.connected))
     raft.connected = item.connected
+    raft.connected_keepers = tuple(sorted(filter(is_keeper, item.connected)))
+    if has_new_keeper:
+        keepers.poll(raft)
     since = raft.connected_since
     raft.connected_since = {peer: since.get(peer, raft.now) for peer in item.connected}
     known = item.connected | raft.configuration.members

@@ -95,6 +95,7 @@ def _has_lease(raft: RaftState, leadership: Leadership) -> bool:
         length > 0
         and raft.commit_index >= leadership.term_start
         and raft.node_id in raft.configuration.all_voters
+        and not raft.configuration.keepers  # They promise nothing.
         and leadership.lease.holds(raft.now, length, acknowledged_round(raft, leadership))
     )
 

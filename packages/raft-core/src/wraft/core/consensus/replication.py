@@ -100,8 +100,8 @@ def on_unreachable(raft: RaftState, item: Unreachable) -> None:
         return
     if item.offset is None:
         progress.on_unsent(item.next_index)
-    elif progress.snapshot is not None:
-        progress.snapshot.on_unsent(item.offset)
+    elif outgoing := progress.snapshot or progress.upload:
+        outgoing.on_unsent(item.offset)
 
 
 def on_connected(raft: RaftState, leadership: Leadership, peers: frozenset[NodeId]) -> None:
@@ -137,6 +137,9 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
     if heartbeat:
         asked = _receivers_of_heartbeat(raft, leadership)
     base = raft.log.base_index
+    if raft.snapshot is not None:
+        for keeper in raft.connected_keepers:
+            snapshots.compact_keeper(raft, leadership, keeper, heartbeat=heartbeat)
     for peer, progress in leadership.progress.items():
         if progress.next_index <= base or progress.state is SNAPSHOT:
             snapshots.send_snapshot(raft, leadership, peer, heartbeat=heartbeat)
@@ -253,6 +256,7 @@ def _send_entries(
         leadership.read_round,
         raft.idle,
         raft.lagging,
+        raft.log.nonce_of(prev_term) if raft.configuration.keepers else b"",
     )
     raft.send(tuple(peers), message, durable=waits)
     known = min(commit, prev + len(entries))

@@ -65,13 +65,14 @@ class IncomingSnapshot:
     def is_complete(self) -> bool:
         return len(self._data) >= self.size
 
-    def decode(self) -> Snapshot | None:
+    def decode(self, *, has_digest: bool = True) -> Snapshot | None:
         """Return the snapshot, or None if its bytes do not match the digest or the messages.
 
+        :param has_digest: False if a random name stands in place of the digest
         :raises UnsupportedVersion: only a later version can read it, so do not request it again
         """
         payload = bytes(self._data)
-        if len(payload) != self.size or sha256(payload).digest() != self.digest:
+        if len(payload) != self.size or (has_digest and sha256(payload).digest() != self.digest):
             return None
         snapshot = decode_snapshot(payload)
         if snapshot is None:
@@ -111,6 +112,11 @@ class OutgoingSnapshot:
         self._probes = 0
         self._probe_before_chunk = 0
         """The number of the last probe before the last chunk."""
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether the peer has all bytes."""
+        return self.acknowledged == len(self.encoded.payload)
 
     def next_probe(self) -> int:
         """Return the number of a probe to send now, from 1 on."""

@@ -3,6 +3,8 @@
 See section 7 of the paper and chapter 5 of the thesis.
 """
 
+from msgspec.structs import replace
+
 from wraft.core.config import TRAILING_BYTES
 from wraft.core.consensus import reads
 from wraft.core.consensus.effects import SnapshotTaken
@@ -10,7 +12,7 @@ from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.follower import follow_leader
 from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.log import Snapshot
-from wraft.core.consensus.progress import SNAPSHOT
+from wraft.core.consensus.progress import REPLICATE, SNAPSHOT
 from wraft.core.consensus.snapshot_chunks import (
     EncodedSnapshot,
     IncomingSnapshot,
@@ -19,7 +21,7 @@ from wraft.core.consensus.snapshot_chunks import (
 )
 from wraft.core.consensus.state import RaftState
 from wraft.core.errors import InvariantBroken, UnsupportedVersion
-from wraft.core.types import Index, NodeId
+from wraft.core.types import Index, NodeId, is_keeper
 from wraft.core.wire.messages import InstallSnapshot, SnapshotReply
 
 # --- taken here ---------------------------------------------------------------------------------
@@ -88,7 +90,32 @@ def send_snapshot(
     progress = leadership.progress[peer]
     outgoing = progress.snapshot
     if outgoing is None or _is_outdated(raft, outgoing):
-        outgoing = progress.send_snapshot(_newest_snapshot(raft))
+        outgoing = progress.send_snapshot(_newest_snapshot(raft, peer))
+    _send_chunks(raft, leadership, peer, outgoing, heartbeat=heartbeat)
+
+
+def compact_keeper(
+    raft: RaftState, leadership: Leadership, keeper: NodeId, *, heartbeat: bool
+) -> None:
+    """Send each new snapshot to a keeper, which cannot take its own. Entries go on meanwhile."""
+    progress = leadership.progress.get(keeper)
+    if progress is None or progress.state is not REPLICATE or raft.snapshot is None:
+        return
+    upload = progress.upload
+    if upload is None or (upload.is_complete and upload.encoded.index < raft.snapshot.index):
+        upload = progress.upload = OutgoingSnapshot(_newest_snapshot(raft, keeper))
+    if not upload.is_complete:
+        _send_chunks(raft, leadership, keeper, upload, heartbeat=heartbeat)
+
+
+def _send_chunks(
+    raft: RaftState,
+    leadership: Leadership,
+    peer: NodeId,
+    outgoing: OutgoingSnapshot,
+    *,
+    heartbeat: bool,
+) -> None:
     config = raft.config
     encoded = outgoing.encoded
 
@@ -124,11 +151,13 @@ def _is_outdated(raft: RaftState, outgoing: OutgoingSnapshot) -> bool:
     )
 
 
-def _newest_snapshot(raft: RaftState) -> EncodedSnapshot:
+def _newest_snapshot(raft: RaftState, peer: NodeId) -> EncodedSnapshot:
     if raft.snapshot is None:
         raise InvariantBroken("entries are compacted, but there is no snapshot")
     if raft.encoded_snapshot is None:
         raft.encoded_snapshot = prepare_snapshot(raft.snapshot)
+    if is_keeper(peer):  # With a digest it could test a guess of the contents.
+        return replace(raft.encoded_snapshot, digest=raft.rng.randbytes(16))
     return raft.encoded_snapshot
 
 
@@ -142,9 +171,11 @@ def on_snapshot_reply(raft: RaftState, sender: NodeId, message: SnapshotReply) -
     progress.last_heard = raft.now
     if message.read_round:
         reads.on_acknowledged(leadership, progress, message.read_round)
-    outgoing = progress.snapshot
+    outgoing = progress.snapshot or progress.upload
     if outgoing is not None and outgoing.encoded.digest == message.digest:
         outgoing.on_reply(message.offset, message.probe)
+        if outgoing.is_complete and is_keeper(sender):  # A member sends AppendReply then.
+            progress.on_accepted(outgoing.encoded.index)
 
 
 # --- installed here -----------------------------------------------------------------------------
@@ -165,36 +196,36 @@ def on_install_snapshot(raft: RaftState, sender: NodeId, message: InstallSnapsho
         raft.accepted_upto = max(raft.accepted_upto or 0, index)
         raft.accepted_round = max(raft.accepted_round, message.read_round)
         return
-    if message.digest == raft.unreadable_digest:
-        _refuse(raft, sender, message)
+    if message.size <= 0:
         return
-    incoming = raft.incoming
-    if incoming is None or not incoming.includes(message):
-        if message.size <= 0:
-            return
-        incoming = raft.incoming = IncomingSnapshot(message)
-    incoming.add(message)
-    if incoming.is_complete:
+    if snapshot := collect(raft, sender, message):
+        raft.install(snapshot)
+        raft.accepted_round = max(raft.accepted_round, message.read_round)
+    elif message.digest == raft.unreadable_digest:
+        _reply(raft, sender, message, message.size)
+    else:
+        _reply(raft, sender, message, raft.incoming_offset)
+
+
+def collect(raft: RaftState, sender: NodeId, chunk: InstallSnapshot) -> Snapshot | None:
+    """Add a chunk. Return the snapshot if it is complete and valid.
+
+    If only a later version can read it, its digest becomes ``unreadable_digest``.
+    """
+    if chunk.digest != raft.unreadable_digest:
+        incoming = raft.incoming
+        if incoming is None or not incoming.includes(chunk):
+            incoming = raft.incoming = IncomingSnapshot(chunk)
+        incoming.add(chunk)
+        if not incoming.is_complete:
+            return None
         raft.incoming = None
         try:
-            snapshot = incoming.decode()
+            return incoming.decode(has_digest=not is_keeper(sender))
         except UnsupportedVersion:
-            raft.unreadable_digest = message.digest
-            _refuse(raft, sender, message)
-            return
-        if snapshot is not None:
-            raft.install(snapshot)
-            raft.accepted_round = max(raft.accepted_round, message.read_round)
-            return
-        offset = 0
-    else:
-        offset = incoming.offset
-    _reply(raft, sender, message, offset)
-
-
-def _refuse(raft: RaftState, sender: NodeId, message: InstallSnapshot) -> None:
+            raft.unreadable_digest = chunk.digest
     raft.incompatible.append((sender, "its snapshot has a newer format: update this member"))
-    _reply(raft, sender, message, message.size)
+    return None
 
 
 def _reply(raft: RaftState, sender: NodeId, message: InstallSnapshot, offset: int) -> None:

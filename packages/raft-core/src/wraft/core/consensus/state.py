@@ -25,6 +25,7 @@ from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import (
     UNKNOWN,
     Answer,
+    FetchLog,
     ForwardReply,
     Header,
     LogSummary,
@@ -73,6 +74,9 @@ class RaftState:
         self.leadership: Leadership | None = None
         """None unless this member is the leader."""
 
+        self.poll: Poll | None = None
+        """None unless this member has asked the keepers, because it hears no leader."""
+
         # Snapshots on their way.
         self.encoded_snapshot: EncodedSnapshot | None = None
         """``snapshot`` for peers, encoded when the first peer needs it."""
@@ -83,6 +87,7 @@ class RaftState:
 
         # Peers.
         self.connected: frozenset[NodeId] = frozenset()
+        self.connected_keepers: tuple[NodeId, ...] = ()
         self.connected_since: dict[NodeId, float] = {}
         """Since when each connected peer is connected to this member without a break."""
         self.headers: dict[NodeId, Header] = {}
@@ -165,6 +170,7 @@ class RaftState:
             self.amnesia.forget_peers()
             self.log_summaries.clear()
             self.has_waited = False
+            self.poll = None
         # What matched an earlier leader's log need not match this one's.
         self.accepted_upto = None
         self.accepted_round = 0
@@ -218,7 +224,7 @@ class RaftState:
         self.has_waited = False
         self.removal_notice_since = inf
         self.log_summaries.clear()
-        self.candidacy = None
+        self.candidacy = self.poll = None
         self.leadership = Leadership(
             term_start=self.log.last_index + 1,
             uncommitted_bytes=self.unapplied_bytes(),
@@ -273,6 +279,11 @@ class RaftState:
     def durable_index(self) -> Index:
         """The last entry that a crash cannot remove from this member's log."""
         return self.pending_writes.durable_index
+
+    @property
+    def incoming_offset(self) -> int:
+        """How many bytes of a snapshot have arrived."""
+        return 0 if self.incoming is None else self.incoming.offset
 
     def storage_hangs(self) -> bool:
         """Whether the storage has completed no write for ``Config.storage_timeout``."""
@@ -404,6 +415,17 @@ class Candidacy(Struct):
     """The write that makes a candidate's own vote durable."""
     undecided: "Candidacy | None" = None
     """A pre-candidate's election in the current term, for which votes may still arrive."""
+
+
+class Poll(Struct):
+    """What the keepers have replied to a member without a leader (``consensus.keepers``)."""
+
+    fetching: tuple[NodeId, FetchLog] | None = None
+    """The keeper whose log this member fetches, and the request that waits for a reply."""
+    free: set[NodeId] = set()
+    """Those that hear no leader, and whose logs are not ahead."""
+    lacking: set[NodeId] = set()
+    """Those that lack a committed entry."""
 
 
 class Amnesia(Struct):

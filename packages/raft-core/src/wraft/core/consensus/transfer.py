@@ -38,7 +38,7 @@ def on_request(
     target = request.to or best_successor(raft, leadership)
     if target is None:
         _reply(raft, origin, request, REFUSED, "no other voter is connected")
-    elif target not in raft.configuration.voters:
+    elif target not in raft.configuration.electable:
         _reply(raft, origin, request, REFUSED, f"{target} is not a voter")
     elif not state_versions.may_lead(raft, target):
         reason = f"{target} cannot apply the log: update it first"
@@ -55,7 +55,10 @@ def _reply(
 
 def should_hand_over(raft: RaftState) -> bool:
     """Whether this leader is no longer a voter, or cannot apply the log."""
-    return raft.node_id not in raft.configuration.voters or not raft.can_apply
+    configuration = raft.configuration
+    if configuration.is_kept:  # A newcomer leads before it is a member.
+        return raft.node_id in configuration.tombstones or not raft.can_apply
+    return raft.node_id not in configuration.voters or not raft.can_apply
 
 
 def hand_over(raft: RaftState, leadership: Leadership) -> None:
@@ -90,7 +93,7 @@ def advance(
 ) -> None:
     """In each step of a transfer: send ``TimeoutNow`` when the successor has the whole log."""
     progress = leadership.progress.get(transfer.target)
-    if progress is None or transfer.target not in raft.configuration.voters:
+    if progress is None or transfer.target not in raft.configuration.electable:
         _give_up(raft, leadership, transfer, "it is no longer a voter")
     elif not state_versions.may_lead(raft, transfer.target):
         _give_up(raft, leadership, transfer, "it cannot apply the log")
@@ -133,7 +136,7 @@ def best_successor(raft: RaftState, leadership: Leadership) -> NodeId | None:
     candidates = [
         (progress.match_index, progress.last_heard, peer)
         for peer, progress in leadership.progress.items()
-        if peer in raft.configuration.voters
+        if peer in raft.configuration.electable
         and peer in raft.connected
         and peer not in raft.amnesia.recovering_members
         and state_versions.may_lead(raft, peer)

@@ -117,7 +117,7 @@ class DatagramRouter:
     def _route(self, datagram: Datagram) -> tuple[AbstractSet[NodeId], Datagram]:
         """Return who is sent a datagram now, and in which form."""
         raft, sender, to = self._raft, datagram.sender, datagram.to
-        peers = raft.connected & raft.configuration.members
+        peers = raft.connected & raft.configuration.replicas
         if to in peers:
             return {to}, Datagram(datagram.data, sender)
         if not sender and raft.leader in peers:

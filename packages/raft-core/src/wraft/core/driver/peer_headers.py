@@ -19,7 +19,7 @@ from wraft.core.consensus.membership.other_clusters import (
 from wraft.core.consensus.state import RaftState
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.errors import MalformedMessage
-from wraft.core.types import Index, NodeId, Term, generation_of
+from wraft.core.types import Index, NodeId, Term, generation_of, is_keeper
 from wraft.core.wire.codec import decode_any_message, decode_header, encode_header, header_size
 from wraft.core.wire.messages import NO_HEADER, AnyMessage, Greeting, Header, Removal
 
@@ -120,7 +120,7 @@ class PeerHeaders:
         if are_separate(own, header):
             return self._is_removal(peer, header, decode_any_message(payload))
         self.other_clusters.pop(peer, None)
-        refusal = why_refused(own, header)
+        refusal = None if is_keeper(peer) else why_refused(own, header)
         if refusal is not None:
             self._dropped.count += 1
             self._dropped.add_incompatible(peer, refusal)

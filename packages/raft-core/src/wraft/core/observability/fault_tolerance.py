@@ -39,6 +39,8 @@ def describe_fault_tolerance(status: Status) -> FaultTolerance:
         return FaultTolerance(
             Level.HALTED, "This member has stopped: the others continue without it."
         )
+    if status.keepers:
+        return _of_a_kept_cluster(status)
     if status.recovering:
         return _of_a_recovering_member(status)
     if voters == 0:
@@ -50,6 +52,18 @@ def describe_fault_tolerance(status: Status) -> FaultTolerance:
     if status.node_id not in status.voters:
         return _of_a_learner(status)
     return _of_a_voter(status)
+
+
+def _of_a_kept_cluster(status: Status) -> FaultTolerance:
+    keepers = len(status.keepers)
+    present = len(set(status.keepers) & set(status.connected) - set(status.lagging_members))
+    here = f"{present} of {keepers} keepers here"
+    if status.leader is None:
+        waiting = "electing a leader" if 2 * present > keepers else "too few"
+        return FaultTolerance(Level.HALTED, f"{here}: {waiting}, writes wait.")
+    if status.fault_tolerance > 0:
+        return FaultTolerance(Level.SAFE, f"{here}: any {_count(status.fault_tolerance)} may fail.")
+    return FaultTolerance(Level.FRAGILE, f"{here}: if a keeper fails, writes wait.")
 
 
 def _of_a_growing_cluster(status: Status) -> str:

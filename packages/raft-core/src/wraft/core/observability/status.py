@@ -13,7 +13,7 @@ from wraft.core.consensus.raft import Raft
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.peer_headers import OtherCluster
 from wraft.core.driver.quota import QuotaUsage
-from wraft.core.types import Index, NodeId, Role, Term, generation_of
+from wraft.core.types import Index, NodeId, Role, Term, generation_of, is_keeper
 
 
 class PeerStatus(Struct, frozen=True):
@@ -136,6 +136,11 @@ class Status(Struct, frozen=True, kw_only=True):
     compaction_problem: str | None = None
     """Why this member could not take its latest snapshot. Its log grows until it can."""
 
+    @property
+    def keepers(self) -> tuple[NodeId, ...]:
+        """The voters if they are keepers, otherwise none (``Admin.set_keepers``)."""
+        return tuple(filter(is_keeper, self.voters))
+
 
 def status_of_member(driver: Driver) -> Status:
     """Return the status of a member."""
@@ -219,6 +224,8 @@ def _voter_priorities(raft: Raft) -> dict[NodeId, int]:
 def _fault_tolerance(raft: Raft, alive: frozenset[NodeId]) -> int:
     """One of the remaining voters must be able to apply the log, or there is no leader."""
     configuration = raft.configuration
+    if configuration.keepers:
+        return fault_tolerance(configuration, alive)
     able = alive.intersection(configuration.all_voters) - outdated_members(raft)
     return min(fault_tolerance(configuration, alive), max(len(able) - 1, 0))
 

@@ -18,7 +18,7 @@ EntryKind: TypeAlias = Literal[0, 1, 2, 3]
 
 
 class Entry(Struct, frozen=True, array_like=True, gc=False):
-    """One entry. Its kind says what ``data`` contains; a NOOP has none."""
+    """One entry. Its kind says what ``data`` contains; a NOOP has at most a nonce."""
 
     index: Index
     term: Term

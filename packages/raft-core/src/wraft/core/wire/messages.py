@@ -50,7 +50,8 @@ class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
     ``read_round`` numbers the latest round of heartbeats that the leader began for reads
     (``consensus.reads``). ``idle``: the next heartbeat comes later than usual
     (``consensus.idle_heartbeats``). ``lagging``: the voters that do not keep up
-    (``consensus.lagging``).
+    (``consensus.lagging``). ``prev_nonce``: that of the leader of ``prev_log_term``, if it is known
+    (``consensus.keepers``).
     """
 
     term: Term
@@ -61,6 +62,7 @@ class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
     read_round: Count = 0
     idle: bool = False
     lagging: tuple[NodeId, ...] = ()
+    prev_nonce: bytes = b""
 
 
 class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
@@ -148,6 +150,41 @@ class TimeoutNow(Struct, frozen=True, array_like=True, tag=11, gc=False):
     """The leader of ``term`` asks the receiver to start an election at once (thesis, 3.10)."""
 
     term: Term
+
+
+# --- the logs of keepers (``wraft.core.keeper``) --------------------------------------------------
+
+
+class FetchLog(Struct, frozen=True, array_like=True, tag=22, gc=False):
+    """Asks a keeper where its log ends, and for about ``limit`` bytes of what follows ``after``.
+
+    If that is compacted, it asks for the chunk of the snapshot at ``offset``.
+    """
+
+    after: Index
+    limit: Count = 0
+    offset: Count = 0
+
+
+class FetchReply(Struct, frozen=True, array_like=True, tag=23):
+    """A keeper's term and the end of its log, with the ``entries`` or the ``chunk`` requested.
+
+    ``after_term`` is the term of the entry ``request.after``; None if the keeper lacks it, or has
+    compacted it. ``term_starts`` are the no-ops that begin that term and ``last_term``.
+    ``leader_silence``: milliseconds since the keeper has heard a leader; None if none is connected.
+    """
+
+    term: Term
+    last_index: Index
+    last_term: Term
+    commit_index: Index
+    request: FetchLog
+    after_term: Term | None
+    term_starts: tuple[Entry, ...] = ()
+    entries: tuple[Entry, ...] = ()
+    chunk: InstallSnapshot | None = None
+    leader_silence: Count | None = None
+    leader_is_idle: bool = False
 
 
 # --- proposals to the leader, and their results ---------------------------------------------------
@@ -267,7 +304,8 @@ class MembersChange(Struct, frozen=True, array_like=True):
     the cluster grows by itself; 0: the leader's ``Config.target_size``; None: unchanged, but at
     most the new number of voters if this change lowers it. ``replace_clusters``: the ids of other
     clusters in whose place this one goes on, with at least this ``precedence``. ``upgrade_state``:
-    use the latest version of the state that all members can apply.
+    use the latest version of the state that all members can apply. ``keepers``: these become the
+    only voters; if there are none, those in ``add`` take the place of all keepers; None: unchanged.
     """
 
     add: tuple[NodeId, ...] = ()
@@ -279,6 +317,7 @@ class MembersChange(Struct, frozen=True, array_like=True):
     replace_clusters: tuple[Name, ...] = ()
     precedence: Count = 0
     upgrade_state: bool = False
+    keepers: tuple[NodeId, ...] | None = None
 
 
 class ForwardedChange(Struct, frozen=True, array_like=True, tag=13):
@@ -442,6 +481,8 @@ WithoutTerm: TypeAlias = (
     | LogSurvey
     | LogSummary
     | Greeting
+    | FetchLog
+    | FetchReply
 )
 """Messages that are valid in any term."""
 

@@ -130,6 +130,13 @@ def was_alone(raft: RaftState) -> bool:
     )
 
 
+def finish_own_recovery(raft: RaftState, leadership: Leadership) -> None:
+    """A leader that keepers have elected lacks nothing once it has committed an entry."""
+    if raft.recovering and raft.commit_index >= leadership.term_start:
+        raft.recovering = raft.amnesia.cloned = False
+        raft.pending_writes.hard_state = True
+
+
 def set_goal(raft: RaftState, leadership: Leadership, peer: NodeId, progress: PeerProgress) -> None:
     """Set what ``peer`` must have before it votes, if it turns out to recover."""
     progress.memory_epoch = raft.amnesia.memory_epochs.get(peer, 0)

@@ -48,7 +48,9 @@ def may_lead(raft: RaftState, peer: NodeId) -> bool:
 
 def sees_able_voter(raft: RaftState) -> bool:
     """Whether another voter is connected that can apply all entries."""
-    return any(may_lead(raft, peer) for peer in raft.configuration.all_voters & raft.connected)
+    configuration = raft.configuration
+    voters = configuration.replicas if configuration.keepers else configuration.all_voters
+    return any(may_lead(raft, peer) for peer in voters & raft.connected)
 
 
 def lets_others_campaign(raft: RaftState) -> bool:
@@ -68,21 +70,21 @@ def outdated_members(raft: RaftState) -> frozenset[NodeId]:
     """Return the members that cannot apply all entries, as far as this one knows."""
     return frozenset(
         member
-        for member in raft.configuration.members
+        for member in raft.configuration.replicas
         if not (raft.can_apply if member == raft.node_id else may_lead(raft, member))
     )
 
 
 def common_version(raft: RaftState) -> int:
     """Return the latest version that all members can apply. A member that has not said it has 0."""
-    return min(members_versions(raft).values())
+    return min(members_versions(raft).values(), default=0)
 
 
 def why_no_upgrade(raft: RaftState) -> str | None:
     """Return which members prevent a newer version of the state; None: the newest can be used."""
     versions = members_versions(raft)
-    newest, used = max(versions.values()), raft.configuration.state_version
-    if min(versions.values()) > used or newest <= used:
+    newest, used = max(versions.values(), default=0), raft.configuration.state_version
+    if common_version(raft) > used or newest <= used:
         return None
     names = ", ".join(f"{name} (version {of})" for name, of in versions.items() if of <= used)
     return f"the cluster uses version {used} of the state: first update {names}"
@@ -90,7 +92,7 @@ def why_no_upgrade(raft: RaftState) -> str | None:
 
 def members_versions(raft: RaftState) -> dict[NodeId, int]:
     """Return the latest version that each member can apply, as far as this leader knows."""
-    return {member: version_of(raft, member) for member in sorted(raft.configuration.members)}
+    return {member: version_of(raft, member) for member in sorted(raft.configuration.replicas)}
 
 
 def version_of(raft: RaftState, member: NodeId) -> int:

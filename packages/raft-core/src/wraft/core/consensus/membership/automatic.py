@@ -96,6 +96,21 @@ def next_configuration(
     ) or _next_exchange(raft, leadership, ready)
 
 
+def next_learners(raft: RaftState, leadership: Leadership) -> Configuration | None:
+    """Return the configuration with other learners, or None. Keepers vote, and stay as they are."""
+    configuration, own = raft.configuration, own_header(raft)
+    new = (raft.connected | {raft.node_id}) - configuration.members
+    others = set(configuration.learners) - {raft.node_id}
+    return next_growth(
+        configuration,
+        connected=[peer for peer in new if is_welcome(raft, peer, own)],
+        caught_up=(),
+        absent=[learner for learner in others if _is_absent(raft, leadership, learner, own)],
+        target_size=0,
+        max_members=raft.config.max_members,
+    )
+
+
 def _next_exchange(
     raft: RaftState, leadership: Leadership, ready: Iterable[NodeId]
 ) -> Configuration | None:

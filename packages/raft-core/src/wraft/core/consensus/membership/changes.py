@@ -6,6 +6,7 @@ the log with it. So it is made once, however often it is requested, and whoever 
 """
 
 from collections import Counter
+from collections.abc import Sequence
 
 from msgspec.structs import replace
 
@@ -19,11 +20,11 @@ from wraft.core.consensus.configuration import (
 from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.faults.state_versions import common_version, why_no_upgrade
 from wraft.core.consensus.leadership import CatchUpRound, Leadership, PendingChange
-from wraft.core.consensus.membership.automatic import next_configuration
+from wraft.core.consensus.membership.automatic import next_configuration, next_learners
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.quorum import majority_value
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import NodeId
+from wraft.core.types import NodeId, is_keeper
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import (
     DONE,
@@ -127,7 +128,7 @@ def _advance_change(raft: RaftState, leadership: Leadership, change: PendingChan
     if replace(target, change=configuration.change) == configuration:
         _finish_change(raft, leadership, change, DONE)
         return
-    ready = {*configuration.voters, *caught_up(raft, leadership)}
+    ready = {*configuration.voters, raft.node_id, *caught_up(raft, leadership)}
     behind = sorted(set(target.voters) - ready)
     if not behind:
         silent = _missing_voters(raft, leadership, target)
@@ -188,7 +189,11 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
     if transfer.should_hand_over(raft):
         transfer.hand_over(raft, leadership)
     elif leadership.transfer is None:
-        grown = next_configuration(raft, leadership, caught_up(raft, leadership))
+        if configuration.is_kept:
+            grown = next_learners(raft, leadership)
+        else:
+            ready = configuration.replicas.intersection(caught_up(raft, leadership))
+            grown = next_configuration(raft, leadership, sorted(ready))
         if grown is not None:
             append(raft, leadership, grown)
         _raise_state_version(raft, leadership)
@@ -288,6 +293,8 @@ def apply_change(configuration: Configuration, change: MembersChange, name: str)
 
     The result is the same if a part of the change is already made. So another leader can finish it.
     """
+    if change.keepers is not None:
+        return replace(_with_keepers(configuration, change.keepers, change.add), change=name)
     voters = {*configuration.voters, *change.add, *change.promote}
     voters.difference_update(change.demote, change.remove)
     learners = {*configuration.learners, *change.learn, *change.demote} - set(change.remove)
@@ -309,6 +316,16 @@ def apply_change(configuration: Configuration, change: MembersChange, name: str)
     )
 
 
+def _with_keepers(
+    configuration: Configuration, keepers: Sequence[NodeId], successors: Sequence[NodeId]
+) -> Configuration:
+    """Return the configuration in which these keepers vote, or without any their successors."""
+    if not keepers and not configuration.is_kept:
+        return configuration
+    target = configuration.with_members(keepers or successors, configuration.replicas)
+    return replace(target, chosen=())
+
+
 def _chosen(configuration: Configuration, change: MembersChange) -> tuple[NodeId, ...]:
     """Return the members whose roles clients have chosen, since one last set a target size."""
     named = {*change.add, *change.promote, *change.demote, *change.learn}
@@ -325,8 +342,12 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
     """
     named = Counter([*change.add, *change.promote, *change.demote, *change.learn, *change.remove])
     others = change.target_size is not None or change.replace_clusters or change.upgrade_state
-    if not named and not others:
+    if not named and not others and change.keepers is None:
         return "the change is empty"
+    if any(map(is_keeper, named)) or not all(map(is_keeper, change.keepers or ())):
+        return "keepers are changed all at once, and apart from members: use set_keepers"
+    if configuration.is_kept and change.keepers is None and (change.add or change.promote):
+        return "keepers vote in this cluster: a member can vote only without them"
     if change.target_size is not None and change.target_size < 0:
         return f"the target size must not be negative: {change.target_size}"
     known = configuration.members | set(configuration.tombstones)

@@ -1,6 +1,6 @@
 """To which peers a member must be connected, in a cluster that is too large to connect all.
 
-- A voter needs all members: it may have to lead them at any time.
+- A voter needs all members: it may have to lead them at any time. So does a leader.
 - A learner needs the voters. While it hears no leader, it also accepts others: the voters may be
   new ones that it does not know.
 - A new member waits for the voters, which connect to it. It does not know who they are.
@@ -31,7 +31,8 @@ def needed_peers(raft: RaftState) -> NeededPeers:
     configuration = raft.configuration
     if not configuration.members:
         return NeededPeers(frozenset(), accept_others=True)
-    if raft.node_id in configuration.all_voters or len(configuration.members) <= SMALL_CLUSTER:
+    needs_all = raft.node_id in configuration.all_voters or raft.leadership is not None
+    if needs_all or len(configuration.members) <= SMALL_CLUSTER:
         return NeededPeers(None, accept_others=True)
     if raft.leader is None:
         return NeededPeers(configuration.all_voters, accept_others=True)

@@ -42,7 +42,7 @@ majority. The other cluster still sees it: choose again, with a higher precedenc
 
 from wraft.core.config import MAX_LEASE, Config
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import Index, NodeId, generation_of
+from wraft.core.types import Index, NodeId, generation_of, is_keeper
 from wraft.core.wire.entries import COMMAND
 from wraft.core.wire.messages import NO_HEADER, Header, Removal
 
@@ -104,6 +104,8 @@ def is_welcome(raft: RaftState, peer: NodeId, own: Header) -> bool:
 
     :param own: this leader's ``own_header``
     """
+    if is_keeper(peer):
+        return False  # Only a person adds it.
     header = raft.headers.get(peer)
     if header is None or header == own:  # The usual case is fast.
         return True

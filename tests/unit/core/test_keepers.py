@@ -1,0 +1,252 @@
+"""Members of a kept cluster need not run at the same time."""
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+from copy import deepcopy
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from wraft.core import Config, InvalidConfig, Node, NoLeader, OperationRefused, Role
+from wraft.core.keeper import Keeper, KeeperRequest, MemoryKeeperStorage
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.wire.codec import (
+    decode_any_message,
+    decode_header,
+    encode_header,
+    encode_message,
+)
+
+CONFIG = Config(
+    heartbeat_interval=0.02,
+    election_timeout=0.2,
+    election_timeout_max=0.3,
+    retry_interval=0.1,
+    propose_timeout=60,
+    change_timeout=60,
+    max_append_bytes=200,
+    snapshot_chunk_bytes=100,
+)
+
+
+class Items:
+    """A list."""
+
+    def __init__(self) -> None:
+        self.items: list[str] = []
+
+    def apply(self, item: str) -> list[str]:
+        self.items.append(item)
+        return list(self.items)
+
+    def snapshot(self) -> bytes:
+        return "\n".join(self.items).encode()
+
+    def restore(self, data: bytes) -> None:
+        self.items = data.decode().splitlines()
+
+
+class RunningKeeper:
+    """A keeper on a network in memory."""
+
+    def __init__(self, network: MemoryNetwork, name: str) -> None:
+        self.name = name
+        self.storage = MemoryKeeperStorage()
+        self._network = network
+
+    async def start(self) -> None:
+        keeper, transport = Keeper(), self._network.transport()
+        self.stop = transport.stop
+        connected: set[str] = set()
+
+        def deliver(sender: str, payload: bytes) -> None:
+            request = decode_any_message(payload)
+            if isinstance(request, KeeperRequest):
+                now = asyncio.get_running_loop().time()
+                reply = keeper.answer(self.storage, sender, decode_header(payload), request, now)
+                if reply is not None:
+                    header = encode_header(self.storage.state.header)
+                    transport.send(sender, encode_message(reply, header))
+
+        def peers_changed(peers: frozenset[str]) -> None:
+            for gone in connected - peers:
+                keeper.on_disconnected(gone)
+            connected.update(peers)
+
+        await transport.start(self.name, deliver, peers_changed)
+
+
+class People:
+    """Members that come and go, and their keepers."""
+
+    def __init__(self, config: Config = CONFIG) -> None:
+        self.config = config
+        self.network = MemoryNetwork()
+        self.keepers: list[RunningKeeper] = []
+        self.storages: dict[str, MemoryStorage] = {}
+
+    @asynccontextmanager
+    async def visit(self, name: str) -> AsyncIterator[Node[str, list[str]]]:
+        is_first = not self.storages
+        storage = self.storages.setdefault(name, MemoryStorage())
+        async with Node(
+            Items(),
+            node_id=name,
+            storage=storage,
+            transport=self.network.transport(),
+            config=self.config,
+            bootstrap=is_first,
+        ) as node:
+            yield node
+
+    async def keep(self, node: Node[Any, Any], count: int = 1) -> None:
+        for _ in range(count):
+            self.keepers.append(RunningKeeper(self.network, f"@{len(self.keepers)}"))
+            await self.keepers[-1].start()
+        await node.admin.set_keepers([keeper.name for keeper in self.keepers[-count:]])
+
+    async def begin(self, count: int = 1) -> None:
+        async with self.visit("ann") as ann:
+            await ann.propose("first")
+            await self.keep(ann, count)
+
+    async def add(self, name: str, item: str) -> list[str]:
+        async with self.visit(name) as node:
+            return await node.propose(item)
+
+
+async def until(condition: Callable[[], object]) -> None:
+    async with asyncio.timeout(60):
+        while not condition():  # noqa: ASYNC110 - nothing reports it
+            await asyncio.sleep(0.005)
+
+
+@pytest.mark.parametrize("keepers", [1, 3])
+async def test_people_who_are_never_there_together_share_a_list(keepers: int) -> None:
+    people = People()
+    await people.begin(keepers)
+    expected = ["first"]
+    for name in "bob", "ann", "eve", "bob", "bob", "ann":
+        expected.append(f"{len(expected)} from {name}")
+        assert await people.add(name, expected[-1]) == expected
+
+
+async def test_one_of_three_keepers_may_be_away_at_a_time() -> None:
+    people = People()
+    await people.begin(3)
+    for number, keeper in enumerate(people.keepers, start=2):
+        await keeper.stop()
+        assert len(await people.add(f"guest{number}", "x")) == number
+        await keeper.start()
+
+
+async def test_without_a_majority_of_keepers_writes_wait() -> None:
+    people = People()
+    await people.begin(3)
+    for keeper in people.keepers[1:]:
+        await keeper.stop()
+    async with people.visit("ann") as ann:
+        with pytest.raises(NoLeader):
+            await ann.propose("refused", timeout=0.5)
+        await people.keepers[2].start()
+        assert await ann.propose("second") == ["first", "second"]
+
+
+async def test_a_keeper_compacts_its_log_and_a_newcomer_gets_its_snapshot() -> None:
+    people = People(replace(CONFIG, snapshot_entries=8, trailing_entries=0))
+    await people.begin()
+    stored = people.keepers[0].storage
+    async with people.visit("ann") as ann:
+        for number in range(40):
+            await ann.propose(f"item number {number}")
+        await until(lambda: stored.state.base_index == ann.status().snapshot_index)
+    assert len(stored.entries) < 10
+    assert len(stored.chunks) == 1
+    assert len(await people.add("bob", "last")) == 42
+
+
+async def test_members_that_run_together_have_one_leader_and_the_next_takes_over() -> None:
+    people = People()
+    await people.begin()
+    async with people.visit("bob") as bob:
+        async with people.visit("eve") as eve:
+            await asyncio.gather(bob.propose("x"), eve.propose("x"))
+            await bob.admin.transfer_leadership("eve")
+            assert eve.status().role is Role.LEADER
+        assert await bob.propose("y") == ["first", "x", "x", "y"]
+
+
+async def test_a_member_that_was_away_when_keeping_began_goes_on_alone() -> None:
+    people = People()
+    async with people.visit("ann") as ann:
+        async with people.visit("bob") as bob:
+            await bob.propose("first")
+        await people.keep(ann)
+    assert await people.add("bob", "second") == ["first", "second"]
+
+
+async def test_the_votes_return_to_the_members() -> None:
+    people = People()
+    await people.begin()
+    async with people.visit("bob") as bob:
+        await bob.admin.set_keepers([])
+        await people.keepers[0].stop()
+        assert bob.status().voters == ("bob",)
+        assert await people.add("ann", "second") == ["first", "second"]
+
+
+async def test_other_keepers_take_the_place_of_the_first() -> None:
+    people = People()
+    await people.begin()
+    async with people.visit("bob") as bob:
+        await people.keep(bob, 3)
+    await people.keepers[0].stop()
+    assert await people.add("ann", "second") == ["first", "second"]
+
+
+async def test_keepers_and_members_do_not_vote_together() -> None:
+    people = People()
+    await people.begin()
+    async with people.visit("ann") as ann:
+        await ann.propose("second")
+        for change in {"promote": ["ann"]}, {"remove": ["@0"]}:
+            with pytest.raises(OperationRefused, match="keepers"):
+                await ann.admin.change_members(**change)  # type: ignore[arg-type]
+    with pytest.raises(InvalidConfig, match="keeper"):
+        await people.add("@ann", "third")
+
+
+async def test_a_member_that_has_seen_more_repairs_a_keeper_that_was_rolled_back() -> None:
+    people = People()
+    await people.begin()
+    backup = deepcopy(people.keepers[0].storage)
+    await people.add("ann", "second")
+    people.keepers[0].storage = backup
+    async with people.visit("ann") as ann:
+        await ann.propose("third")
+        assert "lost committed entries" in ann.status().incompatible["@0"]
+    assert await people.add("bob", "last") == ["first", "second", "third", "last"]
+
+
+@pytest.mark.parametrize("writes", [(1, 1), (1, 5), (5, 1)], ids=str)
+@pytest.mark.parametrize("meets", ["keeper", "leader"])
+async def test_a_member_stops_at_a_second_history_and_keeps_its_own(
+    writes: tuple[int, int], meets: str
+) -> None:
+    people = People()
+    await people.begin()
+    backup = deepcopy(people.keepers[0].storage)
+    async with people.visit("ann") as ann:
+        for _ in range(writes[0]):
+            own = await ann.propose("from ann")
+    people.keepers[0].storage = backup
+    people.network.disconnect("ann", "@0" if meets == "leader" else "bob")
+    async with people.visit("bob") as bob:
+        for _ in range(writes[1]):
+            await bob.propose("from bob")
+        async with people.visit("ann") as ann:
+            await until(lambda: ann.status().problem)
+            assert "another history" in str(ann.status().problem)
+            assert ann.read_local(lambda state: state.items) == own
