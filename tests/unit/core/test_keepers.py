@@ -249,4 +249,4 @@ async def test_a_member_stops_at_a_second_history_and_keeps_its_own(
         async with people.visit("ann") as ann:
             await until(lambda: ann.status().problem)
             assert "another history" in str(ann.status().problem)
-            assert ann.read_local(lambda state: state.items) == own
+            assert vars(ann.state)["items"] == own

@@ -77,7 +77,7 @@ KEEPER_PREFIX: Final = "@"
 
 
 def is_keeper(node_id: NodeId) -> bool:
-    """Whether this is the id of a keeper. It has another random one for each copy that it starts."""
+    """Whether this is the id of a keeper. It takes a random one for each new copy."""
     return node_id.startswith(KEEPER_PREFIX)
 
 

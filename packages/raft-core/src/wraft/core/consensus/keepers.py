@@ -25,9 +25,7 @@ from wraft.core.consensus.state import Poll, RaftState
 from wraft.core.types import NodeId, generation_of, is_credible, is_keeper
 from wraft.core.wire.messages import FetchLog, FetchReply, InstallSnapshot
 
-_ROLLED_BACK: Final = (
-    "it has lost committed entries, perhaps by a restore: a leader sends them again"
-)
+_ROLLED_BACK: Final = "it has lost committed entries, by a restore perhaps: it gets them again"
 _OTHER_GENERATION: Final = "it keeps this cluster from before or after a forcing"
 
 
@@ -82,9 +80,7 @@ def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
         return
     if is_awaited:
         current.fetching = None
-        others = [
-            one for one in raft.connected_keepers if one != keeper and one not in current.free
-        ]
+        others = sorted({*raft.connected_keepers} - current.free - {keeper})
         if others:  # Their replies were of no use while this one was ahead.
             raft.send(tuple(others), FetchLog(raft.commit_index))
     _count(raft, current, keeper, reply)

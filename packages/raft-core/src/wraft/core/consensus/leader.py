@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from operator import attrgetter
 from typing import Final
 
-from wraft.core.consensus import idle_heartbeats, lagging, reads, replication, transfer
+from wraft.core.consensus import idle_heartbeats, lagging, reads, replication, snapshots, transfer
 from wraft.core.consensus.effects import Applied, Proposed
 from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.faults.state_versions import refuse_too_new
@@ -49,13 +49,7 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
         if _is_blocked(raft):
             _resign(raft, leadership)
             return
-        idle_heartbeats.schedule_heartbeat(raft, leadership)
-        lagging.on_heartbeat(raft, leadership)
-        reads.on_heartbeat(raft, leadership)
-        leadership.reconsider = True
-        for progress in leadership.progress.values():
-            if progress.state is REPLICATE:
-                progress.paused = False
+        _on_heartbeat(raft, leadership)
     if leadership.reconsider:
         leadership.reconsider = False
         amnesia.finish_own_recovery(raft, leadership)
@@ -70,7 +64,19 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
         removal.notify_removed(raft, raft.tombstones & raft.connected)
         other_clusters.notify_replaced(raft)
     replication.replicate(raft, leadership, heartbeat=heartbeat)
+    if raft.connected_keepers:
+        snapshots.compact_keepers(raft, leadership, heartbeat=heartbeat)
     reads.confirm(raft, leadership)
+
+
+def _on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
+    idle_heartbeats.schedule_heartbeat(raft, leadership)
+    lagging.on_heartbeat(raft, leadership)
+    reads.on_heartbeat(raft, leadership)
+    leadership.reconsider = True
+    for progress in leadership.progress.values():
+        if progress.state is REPLICATE:
+            progress.paused = False
 
 
 def _hears_quorum(raft: RaftState, leadership: Leadership) -> bool:

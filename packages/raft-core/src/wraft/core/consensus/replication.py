@@ -137,9 +137,6 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
     if heartbeat:
         asked = _receivers_of_heartbeat(raft, leadership)
     base = raft.log.base_index
-    if raft.snapshot is not None:
-        for keeper in raft.connected_keepers:
-            snapshots.compact_keeper(raft, leadership, keeper, heartbeat=heartbeat)
     for peer, progress in leadership.progress.items():
         if progress.next_index <= base or progress.state is SNAPSHOT:
             snapshots.send_snapshot(raft, leadership, peer, heartbeat=heartbeat)

@@ -94,18 +94,19 @@ def send_snapshot(
     _send_chunks(raft, leadership, peer, outgoing, heartbeat=heartbeat)
 
 
-def compact_keeper(
-    raft: RaftState, leadership: Leadership, keeper: NodeId, *, heartbeat: bool
-) -> None:
-    """Send each new snapshot to a keeper, which cannot take its own. Entries go on meanwhile."""
-    progress = leadership.progress.get(keeper)
-    if progress is None or progress.state is not REPLICATE or raft.snapshot is None:
+def compact_keepers(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> None:
+    """Send each new snapshot to the keepers, which cannot take one. Entries go on meanwhile."""
+    if raft.snapshot is None:
         return
-    upload = progress.upload
-    if upload is None or (upload.is_complete and upload.encoded.index < raft.snapshot.index):
-        upload = progress.upload = OutgoingSnapshot(_newest_snapshot(raft, keeper))
-    if not upload.is_complete:
-        _send_chunks(raft, leadership, keeper, upload, heartbeat=heartbeat)
+    for keeper in raft.connected_keepers:
+        progress = leadership.progress.get(keeper)
+        if progress is None or progress.state is not REPLICATE:
+            continue
+        upload = progress.upload
+        if upload is None or (upload.is_complete and upload.encoded.index < raft.snapshot.index):
+            upload = progress.upload = OutgoingSnapshot(_newest_snapshot(raft, keeper))
+        if not upload.is_complete:
+            _send_chunks(raft, leadership, keeper, upload, heartbeat=heartbeat)
 
 
 def _send_chunks(
