@@ -1,0 +1,157 @@
+"""The frames between a member and a keeper. The server, `wraft.keeper`, imports them too.
+
+Each binary WebSocket message is one frame in MessagePack. A frame encodes as an array, so the
+order of its fields is part of the format. A new field goes to the end and has a default.
+
+The keeper sends `Challenge`, and the member answers `Hello`. Then the keeper sends `Copy` and
+`Peers`, and again after each change.
+"""
+
+import hashlib
+from typing import Annotated, Final, TypeAlias
+
+import msgspec
+from msgspec import Meta, Struct
+
+from wraft.core import MsgpackDecoder
+from wraft.core.types import MAX_NAME, Count
+
+PATH: Final = "/keeper/v1"
+"""The path of a keeper's address."""
+
+SEAL_BYTES: Final = 28
+"""By how much encryption makes data larger: a nonce of 12 bytes, and a tag of 16."""
+
+NONCE_BYTES: Final = 32
+"""The size of a challenge."""
+
+MAX_FRAME_BYTES: Final = 4 * 1024 * 1024
+"""The size of a frame, in both directions."""
+
+MAX_RELAY_BYTES: Final = 128 * 1024
+"""The size of the data in one `Relay`."""
+
+KeeperId: TypeAlias = Annotated[str, Meta(pattern=r"^@[0-9a-f]{16}\Z")]
+"""Names one copy of one cluster. It is random."""
+
+MemberId: TypeAlias = Annotated[str, Meta(pattern="^[^@]", max_length=MAX_NAME)]
+
+
+class Challenge(Struct, frozen=True, array_like=True, tag=1):
+    """The keeper's first frame. `nonce` is random, and new for each connection."""
+
+    nonce: Annotated[bytes, Meta(min_length=NONCE_BYTES, max_length=NONCE_BYTES)]
+
+
+class Hello(Struct, frozen=True, array_like=True, tag=2):
+    """The member's first frame: it enters the room of `public_key` (Ed25519).
+
+    `signature` is over `signed_bytes`. `host` is the name that the member dialled: in lower case,
+    without a port or brackets. A newer connection of a member replaces the older one.
+    """
+
+    public_key: Annotated[bytes, Meta(min_length=32, max_length=32)]
+    signature: Annotated[bytes, Meta(min_length=64, max_length=64)]
+    member: MemberId
+    token: Annotated[str, Meta(max_length=4096)] = ""
+    host: Annotated[str, Meta(max_length=255)] = ""
+
+
+class Copy(Struct, frozen=True, array_like=True, tag=3):
+    """What the keeper stores of this room. `keeper_id` is None if it stores nothing.
+
+    It deletes a copy that nobody uses for `days`; 0: never.
+    """
+
+    keeper_id: KeeperId | None
+    used_bytes: Count
+    max_bytes: Count
+    days: Count
+
+
+class Create(Struct, frozen=True, array_like=True, tag=4):
+    """Starts an empty copy, unless there is one. The answer is `Copy` or `Refused`."""
+
+
+class Delete(Struct, frozen=True, array_like=True, tag=5):
+    """Deletes the copy, if it has this id. The answer is `Copy`."""
+
+    keeper_id: KeeperId
+
+
+class Raft(Struct, frozen=True, array_like=True, tag=6):
+    """A request to the copy `keeper_id`, or its reply. Frames for another copy are dropped.
+
+    `payload` is a message of the core, with encrypted entries and chunks. A reply goes only to the
+    connection that asked.
+    """
+
+    keeper_id: KeeperId
+    payload: bytes
+
+
+class Peers(Struct, frozen=True, array_like=True, tag=7):
+    """The other members in the room, each with a number that is new for each of its connections."""
+
+    members: dict[MemberId, Count]
+
+
+class Relay(Struct, frozen=True, array_like=True, tag=8):
+    """Encrypted bytes to the member `peer`, or from it. Only a room with a copy has a relay.
+
+    The keeper may drop a frame: the members notice that, and connect anew.
+    """
+
+    peer: MemberId
+    data: Annotated[bytes, Meta(max_length=MAX_RELAY_BYTES)]
+
+
+class Refused(Struct, frozen=True, array_like=True, tag=9):
+    """The keeper has refused a frame. `sentence` is for people.
+
+    `reason` is "quota" (this copy is full), "full" (the keeper is), "limit", "token", "replaced"
+    (by a newer connection of this member) or "invalid". A newer keeper may have other reasons.
+    """
+
+    reason: Annotated[str, Meta(max_length=32)]
+    sentence: Annotated[str, Meta(max_length=1000)]
+
+
+class Ping(Struct, frozen=True, array_like=True, tag=10):
+    """Asks for `Copy`. A page cannot send the pings of WebSocket to test its connection."""
+
+
+MemberFrame: TypeAlias = Hello | Create | Delete | Raft | Relay | Ping
+"""What a member sends."""
+
+KeeperFrame: TypeAlias = Challenge | Copy | Raft | Peers | Relay | Refused
+"""What a keeper sends."""
+
+_encode: Final = msgspec.msgpack.Encoder().encode
+_member_frames: Final[MsgpackDecoder[MemberFrame]] = MsgpackDecoder(MemberFrame)
+_keeper_frames: Final[MsgpackDecoder[KeeperFrame]] = MsgpackDecoder(KeeperFrame)
+
+
+def encode_frame(frame: MemberFrame | KeeperFrame) -> bytes:
+    """Return the WebSocket message of a frame."""
+    return _encode(frame)
+
+
+def decode_member_frame(data: bytes) -> MemberFrame:
+    """:raises msgspec.DecodeError: it is no frame of a member"""
+    return _member_frames.decode(data)
+
+
+def decode_keeper_frame(data: bytes) -> KeeperFrame:
+    """:raises msgspec.DecodeError: it is no frame of a keeper"""
+    return _keeper_frames.decode(data)
+
+
+def signed_bytes(nonce: bytes, member: str, host: str) -> bytes:
+    """Return what `Hello` signs. With `host`, a keeper cannot use the signature at another one."""
+    return _encode(("wraft keeper hello 1", nonce, member, host))
+
+
+def room_of(public_key: bytes) -> str:
+    """Return the id of a room: 64 hexadecimal digits."""
+    return hashlib.sha256(public_key).hexdigest()
