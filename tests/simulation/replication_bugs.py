@@ -80,7 +80,7 @@ REPLICATION_BUGS = (
     ),
     Bug(
         "a follower keeps a conflicting entry",
-        "_merge",
+        "merge",
         "if term != entry.term:",
         "if term is None:",
         ("log matching", *COMMITTED),
@@ -88,7 +88,7 @@ REPLICATION_BUGS = (
     ),
     Bug(
         "a delayed message truncates newer entries",
-        "_merge",
+        "merge",
         "if term != entry.term:",
         "if True:",
         ("durable before send", *COMMITTED),
@@ -127,7 +127,7 @@ REPLICATION_BUGS = (
     Bug(
         "a new leader appends no entry of its own term",
         "start_term",
-        'raft.append((Entry(leadership.term_start, raft.term, NOOP, b""),))',
+        "raft.append((Entry(leadership.term_start, raft.term, NOOP, nonce),))",
         "pass",
         ("progress",),
         "crashes",

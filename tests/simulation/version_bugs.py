@@ -9,8 +9,8 @@ VERSION_BUGS = (
     Bug(
         "the leader raises the version although a member cannot apply it",
         "common_version",
-        "min(members_versions(raft).values())",
-        "max(members_versions(raft).values())",
+        "min(members_versions(raft).values(),",
+        "max(members_versions(raft).values(),",
         (),
         shown_by="test_the_leader_raises_the_version_once_every_member_can_apply_it",
     ),
@@ -74,8 +74,8 @@ VERSION_BUGS = (
     Bug(
         "a leader that cannot apply the log stays leader",
         "should_hand_over",
-        " or not raft.can_apply",
-        "",
+        "voters or not raft.can_apply",
+        "voters",
         (),
         shown_by="test_a_blocked_leader_hands_over_to_a_member_that_can_apply_the_log",
     ),

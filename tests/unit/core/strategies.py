@@ -8,6 +8,8 @@ from wraft.core.wire.messages import (
     Answer,
     AppendEntries,
     AppendReply,
+    FetchLog,
+    FetchReply,
     Forward,
     ForwardedChange,
     ForwardedProposal,
@@ -40,6 +42,8 @@ answers = st.builds(Answer, request=numbers, status=st.sampled_from([0, 1, 2, 3,
 some = st.lists(names, max_size=3).map(tuple)
 changes = st.builds(MembersChange, some, some, some, some, some, st.none() | numbers)
 
+fetches = st.builds(FetchLog, numbers, numbers, numbers)
+
 messages: st.SearchStrategy[Message] = st.one_of(
     st.builds(RequestVote, numbers, numbers, numbers, st.booleans(), st.booleans()),
     st.builds(VoteReply, numbers, st.booleans(), st.booleans(), st.booleans()),
@@ -71,6 +75,8 @@ messages: st.SearchStrategy[Message] = st.one_of(
     ),
     st.builds(Removal, numbers, numbers),
     st.builds(LogSurvey),
+    fetches,
+    st.builds(FetchReply, numbers, numbers, numbers, numbers, fetches, st.none() | numbers),
     st.builds(LogSummary, numbers, numbers, numbers, st.booleans()),
 )
 

@@ -18,6 +18,8 @@ from wraft.core.wire.messages import (
     AppendReply,
     Datagram,
     Datagrams,
+    FetchLog,
+    FetchReply,
     Forward,
     ForwardedChange,
     ForwardedProposal,
@@ -45,7 +47,7 @@ FORMS: list[tuple[AnyMessage, object]] = [
     (VoteReply(3, False, True, True), [2, 3, False, True, True]),
     (
         AppendEntries(3, 6, 2, 5, (Entry(7, 3, NOOP, b""), Entry(8, 3, 1, b"x"))),
-        [3, 3, 6, 2, 5, [[7, 3, 0, b""], [8, 3, 1, b"x"]], 0, False, []],
+        [3, 3, 6, 2, 5, [[7, 3, 0, b""], [8, 3, 1, b"x"]], 0, False, [], b""],
     ),
     (AppendReply(3, accepted=True, match_index=8), [4, 3, True, 8, 0, 0, 0, 0, False, False]),
     (AppendReply(3, False, 8, 5, 2, 9, 4, True), [4, 3, False, 8, 5, 2, 9, 4, True, False]),
@@ -64,7 +66,7 @@ FORMS: list[tuple[AnyMessage, object]] = [
     (TransferRequest("me.1", 2, "b"), [12, "me.1", 2, "b"]),
     (
         ForwardedChange("me.1", 2, MembersChange(("d",), remove=("c",)), "you.7"),
-        [13, "me.1", 2, [["d"], [], [], [], ["c"], None, [], 0, False], "you.7", 0],
+        [13, "me.1", 2, [["d"], [], [], [], ["c"], None, [], 0, False, None], "you.7", 0],
     ),
     (
         OperationReply("me.1", 2, STALE, "too late", 9, "you.8"),
@@ -75,6 +77,11 @@ FORMS: list[tuple[AnyMessage, object]] = [
     (Acknowledged(3, 8, 2), [19, 3, 8, 2, 0]),
     (Acknowledged(3, 8, 2, 7), [19, 3, 8, 2, 7]),
     (Greeting(3, 9, has_data=True), [20, 3, 9, True]),
+    (FetchLog(7, 100), [22, 7, 100, 0]),
+    (
+        FetchReply(3, 8, 3, 7, FetchLog(7, 100), 2, (), (Entry(8, 3, 1, b"x"),), None, 40),
+        [23, 3, 8, 3, 7, [22, 7, 100, 0], 2, [], [[8, 3, 1, b"x"]], None, 40, False],
+    ),
     (LogSurvey(), [17]),
     (LogSummary(9, 3, 8, True), [18, 9, 3, 8, True]),
     (ReadIndex(11), [9, 11]),

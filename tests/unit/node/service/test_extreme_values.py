@@ -254,6 +254,8 @@ def messages_of(cluster: Cluster, raft: Raft) -> list[Any]:
         m.LogSummary(last, last_term, commit),
         m.Acknowledged(term, last, last_term),
         m.Greeting(3, commit),
+        m.FetchLog(commit),
+        m.FetchReply(term, last, last_term, commit, m.FetchLog(last), last_term),
         m.Datagrams((m.Datagram(b"data", raft.node_id, MEMBERS[0]),)),
     ]
 

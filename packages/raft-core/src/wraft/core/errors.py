@@ -16,6 +16,7 @@ RaftError
 |   `-- StoppedMeanwhile       as above, because the member stopped. Also a Stopped
 |-- Stopped                    the member does not run
 |   |-- Removed                it was removed, or another cluster goes on in place of its cluster
+|   |-- Diverged               a keeper was rolled back, and others wrote a second history
 |   `-- Superseded             a newer incarnation runs from a clone of its journal
 |-- MalformedMessage           a peer's message cannot be decoded, and was dropped
 |-- StorageError               the journal cannot be used or written; the member stops
