@@ -6,9 +6,9 @@ from collections.abc import AsyncIterator, Callable
 import pytest
 from websockets.asyncio.server import Server, ServerConnection, serve
 
+from wraft.transport.common.loopback import loopback_address
 from wraft.transport.webrtc.native import websocket
 from wraft.transport.webrtc.native.websocket import NativeSocket
-from wraft.transport.webrtc.signalling import loopback_address
 
 
 class Client:

@@ -1,1 +1,18 @@
-"""Connects a member to the keepers of its cluster, and to other members through them."""
+"""Connects a member to the keepers of its cluster, and to other members through them.
+
+A process uses `native.NativeKeeperTransport`, and a page `browser.BrowserKeeperTransport`.
+"""
+
+from wraft.transport.keeper.connection import Token, is_keeper_address
+from wraft.transport.keeper.events import KeeperChanged, KeeperEvent, KeeperInfo, OtherCopy
+from wraft.transport.keeper.transport import KeeperTransport
+
+__all__ = [
+    "KeeperChanged",
+    "KeeperEvent",
+    "KeeperInfo",
+    "KeeperTransport",
+    "OtherCopy",
+    "Token",
+    "is_keeper_address",
+]

@@ -13,9 +13,10 @@ from aiomqtt.exceptions import MqttConnectError
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
+from wraft.transport.common.loopback import loopback_address
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerRefusal, Received
 from wraft.transport.webrtc.mqtt.room import Publish
-from wraft.transport.webrtc.signalling.addresses import BrokerAddress, loopback_address
+from wraft.transport.webrtc.signalling.addresses import BrokerAddress
 
 _KEEP_ALIVE = 20
 """Seconds between two pings. After one and a half of them the broker publishes the last will."""

@@ -9,7 +9,6 @@ from wraft.transport.webrtc.signalling.addresses import (
     address_with_token,
     is_broker_address,
     is_introducer_address,
-    loopback_address,
     parse_broker_address,
     public_address,
 )
@@ -36,7 +35,6 @@ __all__ = [
     "decode",
     "is_broker_address",
     "is_introducer_address",
-    "loopback_address",
     "parse_broker_address",
     "public_address",
 ]

@@ -58,18 +58,6 @@ def _with_parameter(address: str, name: str, value: str) -> str:
     return f"{address}{'&' if '?' in address else '?'}{name}={value}"
 
 
-def loopback_address(url: str) -> str | None:
-    """Return the address for a URL of this machine; None for other URLs.
-
-    Browsers resolve every `*.localhost` to this machine (RFC 6761, section 6.3), but many resolvers
-    do not. Such a URL also needs no proxy.
-    """
-    host = urlsplit(url).hostname or ""
-    if host in {"127.0.0.1", "::1"}:
-        return host
-    return "127.0.0.1" if f".{host}".endswith(".localhost") else None
-
-
 # ------------------------------------------------------------------------------------- MQTT brokers
 # The address of an MQTT broker: that of its WebSocket, with mqtts:// in place of wss://.
 #

@@ -1,0 +1,170 @@
+"""The transport to keepers in a page, with the browser's WebSocket and WebCrypto.
+
+The JavaScript below holds what would otherwise need a proxy of a Python function for each event, or
+a turn of the event loop for each entry.
+"""
+
+import asyncio
+from collections import deque
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
+from functools import cache
+from typing import Any, Final
+
+from pyodide.code import run_js
+from pyodide.ffi import JsException, to_js
+
+from wraft.transport.keeper.frames import MAX_FRAME_BYTES
+from wraft.transport.keeper.platform import Item, Unsupported
+from wraft.transport.keeper.transport import KeeperTransport
+
+__all__ = ["BrowserKeeperTransport"]
+
+_MAX_UNREAD: Final = 4 * MAX_FRAME_BYTES
+"""A page cannot slow down the sender. It disconnects if it has so many bytes left to read."""
+_MAX_UNSENT: Final = 256 * 1024
+_DRAIN_INTERVAL: Final = 0.01
+"""Seconds. A WebSocket has no event for a buffer that drains."""
+
+_SCRIPT: Final = """(() => {
+  const derive = async (secret, info) => {
+    const key = await crypto.subtle.importKey("raw", secret, "HKDF", false, ["deriveBits"]);
+    const hkdf = { name: "HKDF", hash: "SHA-256", salt: new Uint8Array(), info };
+    return new Uint8Array(await crypto.subtle.deriveBits(hkdf, key, 256));
+  };
+  // WebCrypto takes the seed of an Ed25519 key only in this wrapping (RFC 8410, section 7).
+  const PKCS8 = [48, 46, 2, 1, 0, 48, 5, 6, 3, 43, 101, 112, 4, 34, 4, 32];
+  return {
+    cipher(secret, info) {
+      let key;
+      return async (operation, items) => {
+        key ??= await crypto.subtle.importKey(
+          "raw", await derive(secret, info), "AES-GCM", false, ["encrypt", "decrypt"]);
+        return Promise.all(items.map(([iv, data, additionalData]) =>
+          crypto.subtle[operation]({ name: "AES-GCM", iv, additionalData }, key, data)));
+      };
+    },
+    async signer(secret, info) {
+      const wrapped = new Uint8Array([...PKCS8, ...await derive(secret, info)]);
+      const key = await crypto.subtle.importKey("pkcs8", wrapped, "Ed25519", true, ["sign"]);
+      const { x } = await crypto.subtle.exportKey("jwk", key);
+      const text = atob(x.replaceAll("-", "+").replaceAll("_", "/"));
+      return {
+        publicKey: Uint8Array.from(text, (character) => character.charCodeAt(0)),
+        sign: (data) => crypto.subtle.sign("Ed25519", key, data),
+      };
+    },
+    connect(url, limit) {
+      const socket = new WebSocket(url);
+      socket.binaryType = "arraybuffer";
+      let [unread, size, wake] = [[], 0, () => {}];
+      socket.onopen = socket.onclose = () => wake();
+      socket.onmessage = ({ data }) => {
+        size += data.byteLength + 100;
+        if (size <= limit) unread.push(data);
+        else socket.close();  // also for a text, which has no byteLength
+        wake();
+      };
+      const change = () => new Promise((resolve) => { wake = resolve; });
+      return {
+        socket,
+        opened: change(),
+        async take() {
+          while (!unread.length && socket.readyState === WebSocket.OPEN) await change();
+          size = 0;
+          return unread.splice(0);
+        },
+      };
+    },
+  };
+})()"""
+
+
+@cache
+def _script() -> Any:
+    return run_js(_SCRIPT)
+
+
+class _Cipher:
+    def __init__(self, secret: bytes, info: bytes) -> None:
+        self._apply = _script().cipher(to_js(secret), to_js(info))
+
+    async def encrypt(self, items: Sequence[Item]) -> list[bytes]:
+        return [data.to_bytes() for data in await self._apply("encrypt", to_js(items))]
+
+    async def decrypt(self, items: Sequence[Item]) -> list[bytes] | None:
+        try:
+            return [data.to_bytes() for data in await self._apply("decrypt", to_js(items))]
+        except JsException:
+            return None
+
+
+class _Signer:
+    def __init__(self, signer: Any) -> None:
+        self._signer = signer
+        self.public_key: bytes = signer.publicKey.to_bytes()
+
+    async def sign(self, data: bytes) -> bytes:
+        signature: bytes = (await self._signer.sign(to_js(data))).to_bytes()
+        return signature
+
+
+class _Socket:
+    def __init__(self, connection: Any) -> None:
+        self._take = connection.take
+        self._socket = connection.socket
+        self._received: deque[bytes] = deque()
+
+    def require_open(self) -> None:
+        if self._socket.readyState != 1:
+            raise ConnectionError("the WebSocket has closed")
+
+    async def send(self, data: bytes) -> None:
+        self.require_open()
+        self._socket.send(to_js(data))
+        while self._socket.bufferedAmount > _MAX_UNSENT:
+            await asyncio.sleep(_DRAIN_INTERVAL)
+            self.require_open()
+
+    async def receive(self) -> bytes:
+        while not self._received:
+            self._received.extend(data.to_bytes() for data in await self._take())
+            if not self._received:
+                self.require_open()
+        return self._received.popleft()
+
+
+class BrowserPlatform:
+    """Is a `Platform`, of the browser."""
+
+    def cipher(self, secret: bytes, info: bytes) -> _Cipher:
+        return _Cipher(secret, info)
+
+    async def signer(self, secret: bytes, info: bytes) -> _Signer:
+        try:
+            return _Signer(await _script().signer(to_js(secret), to_js(info)))
+        except JsException as error:
+            raise Unsupported(
+                "This browser cannot encrypt for a keeper. Open the page with https://, in a"
+                " current Chromium, Firefox or Safari."
+            ) from error
+
+    @asynccontextmanager
+    async def connect(self, url: str) -> AsyncIterator[_Socket]:
+        try:
+            connection = _script().connect(url, _MAX_UNREAD)
+        except JsException as error:  # For example ws:// from a page of https://.
+            raise ConnectionError(str(error)) from error
+        try:
+            await connection.opened
+            socket = _Socket(connection)
+            socket.require_open()
+            yield socket
+        finally:
+            connection.socket.close()
+
+
+class BrowserKeeperTransport(KeeperTransport):
+    """The transport to keepers in a page. See `KeeperTransport` for arguments and methods."""
+
+    _platform = BrowserPlatform()

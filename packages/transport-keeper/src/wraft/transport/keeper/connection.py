@@ -1,0 +1,404 @@
+"""The connection to one keeper: it connects again and again, and carries requests and replies.
+
+One task reads and one writes, and each finishes a frame before it begins the next. So frames keep
+their order, although a page encrypts asynchronously. Both tasks end with their WebSocket, and the
+queue too. So no reply reaches a later connection, which a keeper's vote relies on.
+"""
+
+import asyncio
+import logging
+import re
+import secrets
+import time
+from collections import deque
+from collections.abc import Awaitable, Callable
+from contextlib import suppress
+from functools import partial
+from random import SystemRandom
+from typing import Final, Protocol, TypeAlias
+from urllib.parse import urlsplit
+
+import msgspec
+from msgspec.structs import replace
+
+from wraft.core import OperationRefused
+from wraft.core.errors import MalformedMessage, UnsupportedVersion
+from wraft.core.keeper import KeeperReply, KeeperRequest
+from wraft.core.wire.codec import decode_any_message, decode_header, encode_header, encode_message
+from wraft.core.wire.messages import AppendReply, FetchLog, FetchReply, Header
+from wraft.transport.common import LinkSettings, retry_delay
+from wraft.transport.common.link import Liveness, Verdict
+from wraft.transport.keeper import frames
+from wraft.transport.keeper.events import KeeperInfo
+from wraft.transport.keeper.platform import Platform, Socket, Unsupported
+from wraft.transport.keeper.sealing import Forged, open_reply, seal_request
+
+Token: TypeAlias = str | Callable[[], Awaitable[str]]
+"""A token for keepers that need one, or a function that gets one before each connection."""
+
+_FIRST_DELAY: Final = 0.1
+_LONGEST_DELAY: Final = 5.0
+"""Seconds between two attempts. After a connection that lasted so long, they begin anew."""
+_REPLACED_DELAY: Final = 20.0
+"""Seconds to wait if a clone has taken the place of this member. Each would push out the other."""
+_HANDSHAKE_TIMEOUT: Final = 20.0
+_FLUSH_TIMEOUT: Final = 1.0
+_PROBLEM_LASTS: Final = 30.0
+"""Seconds after which a problem is over. One that goes on repeats itself sooner."""
+_ROUNDS_BETWEEN_PINGS: Final = 10
+"""A connection that is never silent is pinged now and then, to learn the size of the copy."""
+
+_FORGED: Final = "forged"
+_NO_SPACE: Final = ("quota", "full")
+_ADDRESS: Final = re.compile(r"wss?://[^\s/#?@]+(/[^\s#]*)?")
+
+_log = logging.getLogger("wraft.transport.keeper")
+
+
+def is_keeper_address(url: object) -> bool:
+    """Whether this can be the address of a keeper, like `wss://example.org/keeper/v1`."""
+    if not isinstance(url, str) or not _ADDRESS.fullmatch(url):
+        return False
+    try:
+        parts = urlsplit(url)
+        return parts.port != 0 and bool(parts.hostname)
+    except ValueError:
+        return False
+
+
+class Owner(Protocol):
+    """What a connection reports to."""
+
+    def on_changed(self, keeper: "KeeperConnection", before: KeeperInfo) -> None:
+        """`info` has changed, or `peers`."""
+
+    def on_reply(self, keeper: "KeeperConnection", payload: bytes) -> None:
+        """Take a reply for the core."""
+
+    async def on_relayed(self, keeper: "KeeperConnection", peer: str, data: bytes) -> None:
+        """Take what the keeper has relayed.
+
+        :raises Forged: it is not authentic
+        """
+
+
+class KeeperConnection:
+    """Connects to the keeper at `url` from `start` to `close`."""
+
+    def __init__(
+        self,
+        url: str,
+        owner: Owner,
+        *,
+        platform: Platform,
+        secret: bytes,
+        token: Token,
+        settings: LinkSettings,
+    ) -> None:
+        self.info = KeeperInfo(url)
+        self.peers: dict[str, int] = {}
+        """The members that the keeper can relay to, and the numbers of their connections."""
+        self.buffered = 0
+        """Bytes in the queue."""
+        parts = urlsplit(url)
+        self.name = f"The keeper at {parts.netloc}"
+        """Begins a sentence."""
+        self._address = parts._replace(path=parts.path.rstrip("/") or frames.PATH)
+        self._owner = owner
+        self._platform = platform
+        self._secret = secret
+        self._token = token
+        self._settings = settings
+        self._queue: deque[tuple[int, Callable[[], Awaitable[frames.MemberFrame]]]] = deque()
+        self._has_work = asyncio.Event()
+        self._changed = asyncio.Event()
+        self._task: asyncio.Task[None] | None = None
+        self._is_closing = False
+        self._liveness = self._new_liveness()
+        self._reason = ""
+        """That of the problem."""
+        self._reported_at = 0.0
+        self._match_index = 0
+        self._inquiries: dict[FetchLog, Header | None] = {}
+
+    def start(self, member: str) -> None:
+        """Begin to connect."""
+        self._cipher = self._platform.cipher(self._secret, b"wraft keeper log 1")
+        self._task = asyncio.get_running_loop().create_task(self._run(member))
+
+    def close(self) -> None:
+        """Send what waits, for a short time, and disconnect."""
+        if self._task is not None and not self._is_closing:
+            self._is_closing = True
+            self._has_work.set()
+            delay = _FLUSH_TIMEOUT if self.info.connected else 0
+            timer = self._task.get_loop().call_later(delay, self._task.cancel)
+            self._task.add_done_callback(lambda _: timer.cancel())
+
+    async def wait_closed(self) -> None:
+        """Wait for the end of `close`."""
+        if self._task is not None:
+            await asyncio.wait({self._task})
+
+    # -------------------------------------------------------------------------------------- sending
+
+    def request(self, header: Header, request: KeeperRequest, size: int) -> bool:
+        """Send a request of about `size` bytes. False: there is no copy, or too much waits."""
+        keeper_id = self.info.keeper_id
+        if keeper_id is None or self.buffered > self._settings.send_limit:
+            return False
+
+        async def seal() -> frames.Raft:
+            sealed = await seal_request(self._cipher, header.cluster, request)
+            return frames.Raft(keeper_id, encode_message(sealed, encode_header(header)))
+
+        return self.enqueue(size, seal)
+
+    def enqueue(self, size: int, make: Callable[[], Awaitable[frames.MemberFrame]]) -> bool:
+        """Send a frame, which is made when its turn comes. False: not connected."""
+        if not self.info.connected:
+            return False
+        self._queue.append((size, make))
+        self.buffered += size
+        self._has_work.set()
+        return True
+
+    def send(self, frame: frames.MemberFrame) -> None:
+        """Send a small frame, unless too much waits."""
+        if self.buffered <= self._settings.send_limit:
+            self.enqueue(64, partial(asyncio.sleep, 0, frame))
+
+    # ------------------------------------------------------------------------------------- the copy
+
+    async def wait_connected(self) -> None:
+        """Wait until the keeper has said whether it has a copy."""
+        await self._until(lambda: self.info.connected)
+
+    async def create_copy(self) -> str:
+        """Return the id of the copy, which is started if there is none.
+
+        :raises OperationRefused: the keeper refuses
+        """
+        if self.info.keeper_id is None:
+            self._update(problem=None)
+            await self._ask(
+                partial(self.send, frames.Create()),
+                lambda: self.info.keeper_id or self.info.problem,
+            )
+        if self.info.keeper_id is None:
+            raise OperationRefused(self.info.problem)
+        return self.info.keeper_id
+
+    async def delete_copy(self, keeper_id: str) -> None:
+        """Delete the copy with this id."""
+        await self._ask(
+            partial(self.send, frames.Delete(keeper_id)),
+            lambda: self.info.connected and self.info.keeper_id != keeper_id,
+        )
+
+    async def inquire(self) -> tuple[str, Header] | None:
+        """Return the id of the copy, and the header that names its cluster. None: there is none."""
+        # The reply repeats the request, and so the number that tells it from those for the core.
+        request = FetchLog(0, 0, 2**62 + secrets.randbits(61))
+        self._inquiries[request] = None
+        try:
+            await self._ask(
+                partial(self.request, Header(), request, 64),
+                lambda: (
+                    self.info.connected and (self._inquiries[request] or not self.info.keeper_id)
+                ),
+            )
+        finally:
+            header = self._inquiries.pop(request)
+        return (self.info.keeper_id, header) if header and self.info.keeper_id else None
+
+    async def _ask(self, send: Callable[[], object], is_answered: Callable[[], object]) -> None:
+        """Repeat a request in each round: the connection can break, and the queue can be full."""
+        while not is_answered():
+            await self.wait_connected()
+            send()
+            with suppress(TimeoutError):
+                async with asyncio.timeout(self._settings.ping_interval):
+                    await self._until(is_answered)
+
+    async def _until(self, condition: Callable[[], object]) -> None:
+        while not condition():
+            self._changed.clear()
+            await self._changed.wait()
+
+    def _update(self, **changes: object) -> None:
+        before, self.info = self.info, replace(self.info, **changes)
+        self._changed.set()
+        self._owner.on_changed(self, before)
+
+    def _report(self, reason: str, sentence: str) -> None:
+        self._reason, self._reported_at = reason, time.monotonic()
+        self._update(problem=sentence)
+
+    def _report_forgery(self) -> None:
+        self._report(
+            _FORGED,
+            f"{self.name} sent forged or damaged data, which was ignored. Tell its operator.",
+        )
+
+    # ------------------------------------------------------------------------------- the connection
+
+    async def _run(self, member: str) -> None:
+        failures, rng = 0, SystemRandom()
+        while not self._is_closing:
+            began = time.monotonic()
+            try:
+                await self._connect(member)
+            except Unsupported as error:
+                self._report("unsupported", str(error))
+                return
+            except OSError as error:  # TimeoutError is one.
+                _log.debug("%s: %r", self.name, error)
+            except Exception:  # noqa: BLE001 - it is logged, and the next attempt may work
+                _log.exception("%s: the connection failed", self.name)
+            finally:
+                self._queue.clear()
+                self.buffered, self.peers = 0, {}
+                self._update(connected=False, keeper_id=None)
+            failures = 1 if time.monotonic() - began > _LONGEST_DELAY else failures + 1
+            delay = retry_delay(rng, failures, _FIRST_DELAY, _LONGEST_DELAY)
+            if self._reason == "replaced" and self._reported_at >= began:
+                delay += _REPLACED_DELAY
+            await asyncio.sleep(0 if self._is_closing else delay)
+
+    async def _connect(self, member: str) -> None:
+        """Make one connection, and use it until it ends."""
+        async with asyncio.timeout(_HANDSHAKE_TIMEOUT) as deadline:
+            signer = await self._platform.signer(self._secret, b"wraft keeper signature 1")
+            token = await self._get_token()
+            room = f"room={frames.room_of(signer.public_key)[:16]}"
+            query = "&".join(filter(None, (self._address.query, room)))
+            async with self._platform.connect(
+                self._address._replace(query=query).geturl()
+            ) as socket:
+                challenge = await self._receive(socket, frames.Challenge)
+                assert isinstance(challenge, frames.Challenge)  # noqa: S101 - for the type checker
+                host = self._address.hostname or ""
+                signature = await signer.sign(frames.signed_bytes(challenge.nonce, member, host))
+                hello = frames.Hello(signer.public_key, signature, member, token, host)
+                await socket.send(frames.encode_frame(hello))
+                deadline.reschedule(None)
+                await self._use(socket)
+
+    async def _get_token(self) -> str:
+        try:
+            return self._token if isinstance(self._token, str) else await self._token()
+        except Exception as error:  # noqa: BLE001 - it is the user's function
+            # Not the whole error: it could have the token.
+            _log.warning("no token for the keeper: %s", type(error).__name__)
+            raise ConnectionError from None
+
+    async def _use(self, socket: Socket) -> None:
+        self._liveness = self._new_liveness()
+        work = (self._read(socket), self._write(socket), self._watch())
+        tasks = [asyncio.create_task(each) for each in work]
+        try:
+            await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            for task in tasks:
+                task.cancel()
+            self.peers = {}
+            self._update(connected=False, keeper_id=None)  # Closing the socket can take a while.
+            results = await asyncio.gather(*tasks, return_exceptions=True)
+        for result in results:
+            if isinstance(result, Exception):
+                raise result
+
+    def _new_liveness(self) -> Liveness:
+        interval, dead_after = self._settings.ping_interval, self._settings.dead_after
+        return Liveness(time.monotonic(), interval=interval, dead_after=dead_after)
+
+    async def _watch(self) -> None:
+        """Return when the keeper is silent for too long."""
+        rounds = 0
+        while True:
+            await asyncio.sleep(self._settings.ping_interval)
+            now, rounds = time.monotonic(), rounds + 1
+            verdict = self._liveness.end_round(now)
+            if verdict is Verdict.DEAD:
+                return
+            if verdict is Verdict.PING or rounds % _ROUNDS_BETWEEN_PINGS == 0:
+                self.send(frames.Ping())
+            if self.info.problem and now - self._reported_at > _PROBLEM_LASTS:
+                self._update(problem=None)
+
+    async def _write(self, socket: Socket) -> None:
+        while self._queue or not self._is_closing:
+            if self._queue:
+                size, make = self._queue.popleft()
+                await socket.send(frames.encode_frame(await make()))
+                self.buffered -= size
+            else:
+                self._has_work.clear()
+                await self._has_work.wait()
+
+    # ------------------------------------------------------------------------------------ receiving
+
+    async def _receive(self, socket: Socket, expected: type = object) -> frames.KeeperFrame:
+        """Return the next frame that is no refusal."""
+        while True:
+            frame = None
+            with suppress(msgspec.DecodeError):
+                frame = frames.decode_keeper_frame(await socket.receive())
+            self._liveness.received = True
+            if isinstance(frame, frames.Refused):
+                # It reaches terminals and pages, and comes from a server that nobody has to trust.
+                sentence = "".join(filter(str.isprintable, frame.sentence))
+                self._report(frame.reason, f"{self.name} refuses: {sentence}")
+            elif frame is not None and isinstance(frame, expected):
+                return frame
+            else:
+                self._report("invalid", f"{self.name} does not speak the protocol of keepers.")
+                raise ConnectionError
+
+    async def _read(self, socket: Socket) -> None:
+        while True:
+            try:
+                match await self._receive(socket):
+                    case frames.Copy() as copy:
+                        self._on_copy(copy)
+                    case frames.Peers(members):
+                        self.peers = members
+                        self._update()
+                    case frames.Raft(keeper_id, payload) if keeper_id == self.info.keeper_id:
+                        await self._on_reply(payload)
+                    case frames.Relay(peer, data):
+                        await self._owner.on_relayed(self, peer, data)
+            except (Forged, MalformedMessage, UnsupportedVersion):
+                self._report_forgery()
+
+    def _on_copy(self, copy: frames.Copy) -> None:
+        info = self.info
+        is_new = not info.connected or copy.keeper_id != info.keeper_id
+        if is_new:
+            self._match_index = 0
+            self._inquiries = dict.fromkeys(self._inquiries)
+        is_over = is_new and self._reason != _FORGED
+        self._update(
+            connected=True,
+            problem=None if is_over else info.problem,
+            **msgspec.structs.asdict(copy),
+        )
+
+    async def _on_reply(self, payload: bytes) -> None:
+        said, reply = decode_header(payload), decode_any_message(payload)
+        if not isinstance(reply, KeeperReply):
+            raise Forged  # The core would believe a message that only members may send.
+        header = Header(said.cluster, said.generation, said.survivor)
+        if isinstance(reply, FetchReply) and reply.request.offset >= 2**62:
+            if reply.request in self._inquiries:
+                self._inquiries[reply.request] = header
+                self._changed.set()
+            return
+        if isinstance(reply, AppendReply) and reply.accepted:
+            has_grown = 0 < self._match_index < reply.match_index
+            self._match_index = max(self._match_index, reply.match_index)
+            if has_grown and self.info.problem and self._reason in _NO_SPACE:
+                self._update(problem=None)
+        opened = await open_reply(self._cipher, header.cluster, reply)
+        self._owner.on_reply(self, encode_message(opened, encode_header(header)))

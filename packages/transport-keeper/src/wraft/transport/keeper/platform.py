@@ -1,0 +1,60 @@
+"""What differs between a process and a page: the WebSocket, and the cryptographic library."""
+
+from collections.abc import Sequence
+from contextlib import AbstractAsyncContextManager
+from typing import Protocol, TypeAlias
+
+Item: TypeAlias = tuple[bytes, bytes, bytes]
+"""A nonce of 12 bytes, the data, and the associated data."""
+
+
+class Unsupported(Exception):
+    """This platform cannot use keepers. The message is for people."""
+
+
+class Cipher(Protocol):
+    """AES-256-GCM with one key. It takes many items at once, because a call costs in a page."""
+
+    async def encrypt(self, items: Sequence[Item]) -> list[bytes]:
+        """Return each ciphertext, with its tag of 16 bytes at the end."""
+
+    async def decrypt(self, items: Sequence[Item]) -> list[bytes] | None:
+        """Return each plaintext, or None if one of them is not authentic."""
+
+
+class Signer(Protocol):
+    """An Ed25519 key."""
+
+    public_key: bytes
+
+    async def sign(self, data: bytes) -> bytes:
+        """Return the signature."""
+
+
+class Socket(Protocol):
+    """An open WebSocket. Both methods raise `OSError` once it has closed."""
+
+    async def send(self, data: bytes) -> None:
+        """Send a binary message. Waits while the network is behind."""
+
+    async def receive(self) -> bytes:
+        """Return the next binary message."""
+
+
+class Platform(Protocol):
+    """Each key is 32 bytes of HKDF-SHA256 over `secret` and `info`, without a salt."""
+
+    def cipher(self, secret: bytes, info: bytes) -> Cipher:
+        """Derive a key for encryption."""
+
+    async def signer(self, secret: bytes, info: bytes) -> Signer:
+        """Derive a key for signatures.
+
+        :raises Unsupported: it lacks the algorithms
+        """
+
+    def connect(self, url: str) -> AbstractAsyncContextManager[Socket]:
+        """Open a WebSocket.
+
+        :raises OSError: it cannot be opened
+        """

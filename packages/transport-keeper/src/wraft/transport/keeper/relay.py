@@ -1,0 +1,238 @@
+"""Links between members through a keeper, for those that have no direct connection.
+
+The member with the smaller id *offers* a channel with a random nonce, and the other one *accepts*
+with a second nonce. The key of each direction comes from the cluster key, the sender, the receiver
+and both nonces. Each frame has a number, which is its nonce for AES-GCM. So a keeper cannot forge a
+frame, send it back, pass it to a third member, or repeat it, not even on a later channel.
+
+Offers are not authenticated: a forged one only opens a channel on which nothing arrives. A channel
+that loses a frame ends. So it is ordered and reliable, as a `Link` needs it.
+"""
+
+import os
+import time
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import Final
+
+import msgspec
+
+from wraft.transport.common import LinkSettings, LossReason
+from wraft.transport.common.events import Callbacks
+from wraft.transport.common.fencing import Fence
+from wraft.transport.common.incarnations import Comparison
+from wraft.transport.common.link import LOW_THRESHOLD, Channel, Link
+from wraft.transport.common.link_table import LinkTable
+from wraft.transport.keeper import frames
+from wraft.transport.keeper.connection import KeeperConnection
+from wraft.transport.keeper.events import KeeperEvent
+from wraft.transport.keeper.platform import Cipher
+from wraft.transport.keeper.sealing import Forged
+
+# The data of a `frames.Relay` are one of these bytes, a nonce, and the rest.
+_OFFER: Final = b"\x01"
+"""With the sender's nonce."""
+_ACCEPT: Final = b"\x02"
+"""With the receiver's nonce, and then the sender's."""
+_DATA: Final = b"\x03"
+"""With the receiver's nonce, the number of the frame, and its ciphertext."""
+
+_NONCE_BYTES: Final = 16
+_NUMBER_BYTES: Final = 12
+
+
+class RelayChannel:
+    """One end of a channel, with the link over it. Is a `ClosableChannel` and a `Peering`."""
+
+    def __init__(
+        self,
+        keeper: KeeperConnection,
+        own: tuple[str, bytes],
+        other: tuple[str, bytes],
+        *,
+        derive: Callable[[bytes], Cipher],
+        make_link: Callable[[str, Channel], Link],
+        on_closed: Callable[[], object],
+    ) -> None:
+        """`own` and `other` are the id and the nonce of each end."""
+        self.keeper = keeper
+        self.nonce = own[1]
+        self.peer, self.peer_nonce = other
+        self.peer_connection = keeper.peers[self.peer]
+        self.connection = self
+        self.link = make_link(self.peer, self)
+        self.receive: Callable[[bytes], None] = self.link.receive
+        self._sending = derive(msgspec.msgpack.encode(("wraft keeper relay 1", own, other)))
+        self._receiving = derive(msgspec.msgpack.encode(("wraft keeper relay 1", other, own)))
+        self._on_closed = on_closed
+        self._is_closed = False
+        self._sent = self._received = self._buffered = 0
+
+    def transmit(self, frame: bytes) -> bool:
+        """See `Channel`."""
+        size = len(frame) + _NUMBER_BYTES
+        if self._is_closed or not self.keeper.enqueue(size, partial(self._seal, frame, size)):
+            return False
+        self._buffered += size
+        return True
+
+    def buffered(self) -> int:
+        """See `Channel`."""
+        return self._buffered
+
+    def close(self) -> None:
+        """See `ClosableChannel`. What was transmitted is still sent."""
+        self._is_closed = True
+        self._on_closed()
+
+    async def on_data(self, data: bytes) -> None:
+        """Take a frame with its number.
+
+        :raises Forged: it is not authentic, or came before
+        """
+        number, sealed = data[:_NUMBER_BYTES], data[_NUMBER_BYTES:]
+        if len(data) < frames.SEAL_BYTES or int.from_bytes(number) < self._received:
+            raise Forged
+        opened = await self._receiving.decrypt([(number, sealed, b"")])
+        if opened is None:
+            raise Forged
+        if int.from_bytes(number) > self._received:
+            self.link.end(LossReason.CLOSED, "the keeper has dropped a frame")
+        elif not self._is_closed:
+            self._received += 1
+            self.receive(opened[0])
+
+    async def _seal(self, frame: bytes, size: int) -> frames.Relay:
+        number = self._sent.to_bytes(_NUMBER_BYTES)
+        self._sent += 1
+        [sealed] = await self._sending.encrypt([(number, frame, b"")])
+        self._buffered -= size
+        if self._buffered <= LOW_THRESHOLD < self._buffered + size:
+            self.link.on_drained()
+        return frames.Relay(self.peer, _DATA + self.peer_nonce + number + sealed)
+
+
+class Relay(LinkTable[RelayChannel]):
+    """The links to all members that a keeper can reach, and that are not `excluded`.
+
+    :param derive: returns the cipher for the `info` of HKDF
+    """
+
+    def __init__(
+        self,
+        member: str,
+        keepers: Sequence[KeeperConnection],
+        *,
+        derive: Callable[[bytes], Cipher],
+        fence: Fence,
+        callbacks: Callbacks[KeeperEvent],
+        settings: LinkSettings,
+    ) -> None:
+        super().__init__(
+            member,
+            fence=fence,
+            callbacks=callbacks,
+            clock=time.monotonic,
+            settings=settings,
+            observer=None,
+        )
+        self.excluded: frozenset[str] = frozenset()
+        """The peers that another transport has connected."""
+        self._keepers = keepers
+        self._derive = derive
+        self._channels: dict[bytes, RelayChannel] = {}
+        """By their own nonce. Also those to older incarnations, which `current` lacks."""
+        self._offers: dict[str, bytes] = {}
+        self._was_excluded: frozenset[str] = frozenset()
+        self._rounds = 0
+
+    def send(self, peer: str, payload: bytes) -> bool:
+        """Send a message to a member."""
+        link = self.connected.get(peer)
+        return link is not None and link.send(payload)
+
+    def update(self) -> None:
+        """End the links that have lost their route, and offer the missing ones."""
+        for channel in list(self.current.values()):
+            if _reached_by(channel.keeper).get(channel.peer) != channel.peer_connection:
+                channel.link.abandon()  # A bye could only reach a later connection.
+                self._on_ended(channel.link, LossReason.LEFT, "the keeper does not reach it")
+        self._offer(again=False)
+
+    def tick(self) -> None:
+        """End a round of all links."""
+        now = self._clock()
+        self._rounds += 1
+        self._fence.tick(now)
+        # Messages may still be under way in the first round in which a link is not needed.
+        unneeded, self._was_excluded = self.excluded & self._was_excluded, self.excluded
+        for peer, channel in list(self.current.items()):
+            if peer in unneeded and self._member < peer:
+                channel.link.end(LossReason.UNNEEDED, "there is a direct connection")
+            else:
+                channel.link.tick(now)
+        self._offer(again=True)
+
+    async def on_relayed(self, keeper: KeeperConnection, peer: str, data: bytes) -> None:
+        """Take what a keeper has relayed.
+
+        :raises Forged: it is not authentic
+        """
+        kind, nonce, rest = data[:1], data[1 : 1 + _NONCE_BYTES], data[1 + _NONCE_BYTES :]
+        if kind == _DATA:
+            channel = self._channels.get(nonce)  # If there is none, it has just ended.
+            if channel is not None and channel.keeper is keeper:
+                if channel.peer != peer:
+                    raise Forged
+                await channel.on_data(rest)
+        elif peer not in _reached_by(keeper):
+            return
+        elif kind == _OFFER and peer < self._member:
+            channel = self.current.get(peer)
+            if channel is None or channel.peer_nonce != nonce:
+                channel = self._open(keeper, os.urandom(_NONCE_BYTES), peer, nonce)
+            channel.keeper.send(frames.Relay(peer, _ACCEPT + nonce + channel.nonce))
+            channel.link.on_opened()
+        elif kind == _ACCEPT and self._offers.get(peer) == nonce and len(rest) == _NONCE_BYTES:
+            del self._offers[peer]  # A nonce serves one channel.
+            self._open(keeper, nonce, peer, rest).link.on_opened()
+
+    def _offer(self, *, again: bool) -> None:
+        if self._callbacks.stopped:
+            return
+        routes: dict[str, list[KeeperConnection]] = {}
+        for keeper in self._keepers:
+            for peer in _reached_by(keeper).keys() - self.current.keys() - self.excluded:
+                if self._member < peer:
+                    routes.setdefault(peer, []).append(keeper)
+        before = self._offers
+        self._offers = {peer: before.get(peer) or os.urandom(_NONCE_BYTES) for peer in routes}
+        for peer, keepers in routes.items():
+            if again or peer not in before:
+                offer = frames.Relay(peer, _OFFER + self._offers[peer])
+                keepers[self._rounds % len(keepers)].send(offer)
+
+    def _open(
+        self, keeper: KeeperConnection, nonce: bytes, peer: str, peer_nonce: bytes
+    ) -> RelayChannel:
+        if (old := self.current.get(peer)) is not None:
+            self.drop(old, LossReason.RESTARTED, "the peer has connected again")
+        channel = self.current[peer] = self._channels[nonce] = RelayChannel(
+            keeper,
+            (self._member, nonce),
+            (peer, peer_nonce),
+            derive=self._derive,
+            make_link=self._make_link,
+            on_closed=lambda: self._channels.pop(nonce, None),
+        )
+        return channel
+
+    def _on_connected(self, link: Link) -> None:
+        if self._fence.seen.add(link.peer, link.peer_incarnation) is Comparison.OLDER:
+            self.drop_older(self.current[link.peer])
+        else:
+            super()._on_connected(link)
+
+
+def _reached_by(keeper: KeeperConnection) -> dict[str, int]:
+    return keeper.peers if keeper.info.keeper_id else {}

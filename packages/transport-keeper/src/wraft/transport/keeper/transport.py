@@ -1,0 +1,325 @@
+"""`KeeperTransport`: what the transports of processes and pages share."""
+
+import asyncio
+from collections.abc import AsyncIterator, Callable, Sequence
+from contextlib import asynccontextmanager
+from functools import partial
+from typing import ClassVar, Final
+
+from wraft.core import Admin, OperationRefused, RaftError, Stopped, is_keeper
+from wraft.core.consensus.membership.other_clusters import are_separate
+from wraft.core.keeper import KeeperRequest
+from wraft.core.wire.codec import decode_any_message, decode_header
+from wraft.core.wire.messages import NO_HEADER, Header
+from wraft.transport.common import LinkSettings, PeerState, PeerStats
+from wraft.transport.common.cluster_key import key_bytes
+from wraft.transport.common.events import Callbacks
+from wraft.transport.common.fencing import Fence
+from wraft.transport.common.incarnations import Incarnation
+from wraft.transport.common.member_transport import MemberTransport
+from wraft.transport.keeper.connection import KeeperConnection, Token, is_keeper_address
+from wraft.transport.keeper.events import KeeperChanged, KeeperEvent, KeeperInfo, OtherCopy
+from wraft.transport.keeper.frames import MAX_FRAME_BYTES
+from wraft.transport.keeper.platform import Platform
+from wraft.transport.keeper.relay import Relay
+
+_MAX_PAYLOAD: Final = MAX_FRAME_BYTES * 3 // 4
+"""Leaves room for encryption, which adds to each entry."""
+
+_SETTINGS: Final = LinkSettings(max_payload=_MAX_PAYLOAD, ping_interval=2.0, dead_after=8.0)
+
+
+class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
+    """Connects a member to keepers, and to the other members through them.
+
+    It has the methods of wraft.core's `Transport` and `FencingTransport`. Use it alone, or as the
+    last part of a `CombinedTransport`. A keeper is a peer while it has a copy of the cluster.
+
+    :param cluster_key: 32 lower-case hexadecimal digits. Keepers never learn it
+    :param urls: the address of a keeper, like `wss://example.org/keeper/v1`, or of several. Give
+        all members the same ones
+    :param on_event: called with each event; must not raise
+    :param token: for keepers that need one; or a function that gets one before each connection
+    :param settings: the limits of queues, and when a silent keeper or member counts as gone
+    :raises ValueError: the key or an address is malformed, or an address is repeated.
+    """
+
+    _platform: ClassVar[Platform]
+
+    def __init__(
+        self,
+        cluster_key: str,
+        urls: str | Sequence[str],
+        *,
+        on_event: Callable[[KeeperEvent], None] | None = None,
+        token: Token | None = None,
+        settings: LinkSettings = _SETTINGS,
+    ) -> None:
+        super().__init__(cluster_key, on_event, min(settings.max_payload, _MAX_PAYLOAD))
+        self._urls = (urls,) if isinstance(urls, str) else tuple(urls)
+        for url in self._urls:
+            if not is_keeper_address(url):
+                raise ValueError(f"urls has {url!r}, not a URL that starts with wss:// or ws://")
+        if not self._urls or len(set(self._urls)) < len(self._urls):
+            raise ValueError("urls must have at least one address, and each only once")
+        self._token = token or ""
+        self._settings = settings
+        self._excluded: frozenset[str] = frozenset()
+
+    @property
+    def keepers(self) -> tuple[KeeperInfo, ...]:
+        """What is known about each keeper, in the order of `urls`."""
+        if self._mesh is None:
+            return tuple(map(KeeperInfo, self._urls))
+        return tuple(keeper.info for keeper in self._mesh.keepers)
+
+    async def start(
+        self,
+        node_id: str,
+        deliver: Callable[[str, bytes], None],
+        peers_changed: Callable[[frozenset[str]], None],
+    ) -> None:
+        """Begin to connect, and return at once.
+
+        :raises RuntimeError: it was started before.
+        :raises ValueError: `node_id` is malformed.
+        """
+        secret = key_bytes(self._cluster_key)
+        callbacks = self._prepare_start(
+            node_id, deliver, lambda members: peers_changed(members.union(mesh.copies))
+        )
+        mesh: _Mesh = _Mesh(callbacks, self._settings.ping_interval)
+        mesh.keepers = [
+            KeeperConnection(
+                url,
+                mesh,
+                platform=self._platform,
+                secret=secret,
+                token=self._token,
+                settings=self._settings,
+            )
+            for url in self._urls
+        ]
+        mesh.relay = Relay(
+            node_id,
+            mesh.keepers,
+            derive=partial(self._platform.cipher, secret),
+            fence=Fence(node_id, self._history, callbacks, mesh.on_superseded),
+            callbacks=callbacks,
+            settings=self._settings,
+        )
+        mesh.relay.excluded = self._excluded
+        self._mesh = mesh
+        mesh.start(node_id)
+
+    def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
+        """Has no effect: a link through the relay needs no connection of its own."""
+
+    def exclude_peers(self, peers: frozenset[str]) -> None:
+        """Relay to all members but these, which are connected otherwise."""
+        self._excluded = peers
+        if self._mesh is not None:
+            self._mesh.relay.excluded = peers
+            self._mesh.relay.update()
+
+    def stats(self) -> dict[str, PeerStats]:
+        """Return statistics about the keepers with a copy, and the members behind them."""
+        if self._mesh is None:
+            return {}
+        return self._mesh.relay.stats() | {
+            keeper_id: PeerStats(PeerState.CONNECTED, keeper.buffered)
+            for keeper_id, keeper in self._mesh.copies.items()
+        }
+
+    def leave(self) -> None:
+        """Begin to stop, for a page that cannot wait. No callback is called afterwards."""
+        if self._mesh is not None:
+            self._mesh.close()
+
+    async def stop(self) -> None:
+        """Send what waits, for at most a second, and disconnect. Idempotent."""
+        self.leave()
+        for keeper in self._mesh.keepers if self._mesh else ():
+            await keeper.wait_closed()
+
+    async def keep(
+        self,
+        admin: Admin,
+        *,
+        replace: bool = False,
+        timeout: float = 15.0,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> None:
+        """Let the keepers vote in place of the members. Each starts a copy, unless it has one.
+
+        You can repeat it. That also replaces a keeper that has lost its copy, while the others are
+        a majority. The leader must be connected to the same keepers.
+
+        :param admin: that of this transport's node
+        :param replace: delete the copies of another cluster of this key, with all their writes
+        :param timeout: seconds for the keepers to answer. `Admin.set_keepers` has its own limit
+        :raises OtherCopy: a keeper has such a copy; nothing was changed
+        :raises OperationRefused: a keeper refuses or does not answer; no voter was changed
+        :raises NoLeader, OutcomeUnknown, Stopped: see `Admin.set_keepers`
+        """
+        mesh = self._running()
+        others = []
+        for keeper in mesh.keepers:
+            async with _answer_of(keeper, timeout):
+                copy = await keeper.inquire()
+            if copy is not None and _is_other(mesh.header, copy[1]):
+                _check_replaceable(keeper, mesh.header, copy[1], replace=replace)
+                others.append((keeper, copy[0]))
+        for keeper, keeper_id in others:
+            async with _answer_of(keeper, timeout):
+                await keeper.delete_copy(keeper_id)
+        ids = []
+        for keeper in mesh.keepers:
+            async with _answer_of(keeper, timeout):
+                ids.append(await keeper.create_copy())
+        try:
+            await admin.set_keepers(ids)
+        except OperationRefused as error:
+            problems = [info.problem for info in self.keepers if info.problem]
+            if problems:  # It knows only that a keeper was too slow.
+                raise OperationRefused(problems[0]) from error
+            raise
+
+    async def stop_keeping(
+        self,
+        admin: Admin,
+        *,
+        timeout: float = 15.0,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> None:
+        """Return the votes to the members, and delete the copies of this cluster.
+
+        The relay ends with the copies, so the members need another transport from then on.
+
+        :param admin: that of this transport's node. That member becomes the first voter
+        :param timeout: seconds for the keepers to answer. `Admin.set_keepers` has its own limit
+        :raises RaftError: the votes have returned, but a keeper does not answer. You can repeat it
+        :raises NoLeader, OutcomeUnknown, Stopped: see `Admin.set_keepers`; no copy was deleted
+        """
+        mesh = self._running()
+        await admin.set_keepers(())
+
+        async def delete(keeper: KeeperConnection) -> str:
+            try:
+                async with _answer_of(keeper, timeout):
+                    copy = await keeper.inquire()
+                    if copy is not None and not _is_other(mesh.header, copy[1]):
+                        await keeper.delete_copy(copy[0])
+            except OperationRefused as error:
+                return str(error)
+            return ""
+
+        if problem := next(filter(None, await asyncio.gather(*map(delete, mesh.keepers))), ""):
+            raise RaftError(f"The members vote again, but a copy may be left. {problem}")
+
+    def _running(self) -> "_Mesh":
+        if self._mesh is None or self._mesh.callbacks.stopped:
+            raise Stopped("this member does not run")
+        return self._mesh
+
+
+@asynccontextmanager
+async def _answer_of(keeper: KeeperConnection, seconds: float) -> AsyncIterator[None]:
+    try:
+        async with asyncio.timeout(seconds):
+            yield
+    except TimeoutError:
+        silence = f"{keeper.name} does not answer. Check the connection, and try again."
+        raise OperationRefused(keeper.info.problem or silence) from None
+
+
+def _is_other(own: Header, copy: Header) -> bool:
+    """Whether a copy cannot follow this member's cluster.
+
+    Any other copy is safe to use, however old: to Raft it is a follower that was away.
+    """
+    is_forced = own.cluster == copy.cluster != "" and own.generation != copy.generation
+    return is_forced or are_separate(own, copy)
+
+
+def _check_replaceable(
+    keeper: KeeperConnection, own: Header, copy: Header, *, replace: bool
+) -> None:
+    if own.cluster == copy.cluster and own.generation < copy.generation:
+        raise OperationRefused(
+            f"{keeper.name} has a newer copy: another member has forced a new cluster. Join that."
+        )
+    if not replace:
+        raise OtherCopy(
+            f"{keeper.name} has another copy for this key, which may have changes that are missing"
+            " here. Replace it only if you can do without them."
+        )
+
+
+class _Mesh:
+    """The keepers and the relay of a transport that has started."""
+
+    keepers: Sequence[KeeperConnection]
+    relay: Relay
+
+    def __init__(self, callbacks: Callbacks[KeeperEvent], interval: float) -> None:
+        self.callbacks = callbacks
+        self.copies: dict[str, KeeperConnection] = {}
+        """The keepers that are peers, by their ids."""
+        self.header = NO_HEADER
+        """This member's. It greets each new peer, and all of them after a change."""
+        self._interval = interval
+
+    def start(self, member: str) -> None:
+        for keeper in self.keepers:
+            keeper.start(member)
+        self._timer = asyncio.get_running_loop().call_later(self._interval, self._tick)
+
+    def close(self) -> None:
+        if not self.callbacks.stopped:
+            self.callbacks.stopped = True
+            self._timer.cancel()
+            self.relay.close()
+            self.copies = {}
+            for keeper in self.keepers:
+                keeper.close()
+
+    def send(self, peer: str, payload: bytes, /) -> bool:
+        if not is_keeper(peer):
+            return self.relay.send(peer, payload)
+        keeper = self.copies.get(peer)
+        if keeper is None:
+            return False
+        self.header, message = decode_header(payload), decode_any_message(payload)
+        # Other messages are not encrypted, and must never reach a keeper.
+        return isinstance(message, KeeperRequest) and keeper.request(
+            self.header, message, len(payload)
+        )
+
+    def on_changed(self, keeper: KeeperConnection, before: KeeperInfo) -> None:
+        if self.callbacks.stopped:
+            return
+        known = self.copies
+        # If two keepers name one id, the first keeps it: it must not have two votes.
+        self.copies = {key: each for key, each in known.items() if each.info.keeper_id == key}
+        if keeper.info.keeper_id is not None:
+            self.copies.setdefault(keeper.info.keeper_id, keeper)
+        if self.copies != known:
+            self.callbacks.peers_changed(frozenset(self.relay.connected))
+        self.relay.update()
+        if keeper.info != before:
+            self.callbacks.emit(KeeperChanged(keeper.info))
+
+    def on_reply(self, keeper: KeeperConnection, payload: bytes) -> None:
+        keeper_id = keeper.info.keeper_id or ""
+        if self.copies.get(keeper_id) is keeper:
+            self.callbacks.deliver(keeper_id, payload)
+
+    async def on_relayed(self, keeper: KeeperConnection, peer: str, data: bytes) -> None:
+        if not self.callbacks.stopped:
+            await self.relay.on_relayed(keeper, peer, data)
+
+    def on_superseded(self, own: Incarnation, newer: Incarnation) -> None:
+        self.relay.yield_to(own, newer, self.close)
+
+    def _tick(self) -> None:
+        self._timer = asyncio.get_running_loop().call_later(self._interval, self._tick)
+        self.relay.tick()
