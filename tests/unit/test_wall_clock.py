@@ -12,6 +12,7 @@ ALLOWED = {
     "bench/load/runner.py": "the date of a result",
     "core/journal/forcing.py": "when a new cluster was forced, so that tokens rise after a restore",
     "introducer/websocket_server.py": "the expiry of TURN credentials",
+    "keeper/group_commit.py": "the day on which a copy was used, for its expiry",
     "node/doctor/addresses.py": "when a certificate expires",
     "node/process/log.py": "the time in log lines",
     "web/shell/member_runner.py": "the time of a bookmark",

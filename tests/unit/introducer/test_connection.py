@@ -1,14 +1,16 @@
 import pytest
 
 from wraft.introducer import connection as module
-from wraft.introducer.connection import ClientSocket, Waiting
+from wraft.introducer.connection import ClientSocket, Service, Waiting
 from wraft.introducer.limits import Limits
 from wraft.introducer.refusals import GOING_AWAY
 
 
 @pytest.fixture
 def connection() -> ClientSocket:
-    return ClientSocket(Limits(queue_frames=16, queue_bytes=32_768, message_bytes=1024), 0.0)
+    return ClientSocket(
+        Service(Limits(queue_frames=16, queue_bytes=32_768, message_bytes=1024)), 0.0
+    )
 
 
 def test_frames_leave_in_order(connection: ClientSocket) -> None:
@@ -37,7 +39,7 @@ def test_if_much_waits_for_all_together_only_those_with_little_get_more(
     monkeypatch.setattr(module, "_MOST_WAITING", 5000)
     limits = Limits(queue_bytes=32_768, message_bytes=1024)
     waiting = Waiting()
-    hostile, other = (ClientSocket(limits, 0.0, number, waiting) for number in range(2))
+    hostile, other = (ClientSocket(Service(limits), 0.0, number, waiting) for number in range(2))
     for _ in range(6):
         assert hostile.put(b"x" * 1000)
     assert not hostile.put(b"x" * 1000)

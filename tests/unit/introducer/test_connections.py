@@ -4,7 +4,7 @@ from collections import Counter
 from random import Random
 
 from tests.unit.introducer.simulated_server import SMALL, SimulatedServer, refusal
-from wraft.introducer.connection import ClientSocket, Connections
+from wraft.introducer.connection import ClientSocket, Connections, Service
 from wraft.introducer.limits import AddressLimits, AddressUse, Limits
 
 LIMITS = Limits()
@@ -21,7 +21,7 @@ def test_the_newest_connection_of_the_address_with_most_is_in_excess() -> None:
             connections.remove(removed)
             connections.remove(removed)
         else:
-            model.append(ClientSocket(LIMITS, 0.0, number))
+            model.append(ClientSocket(Service(LIMITS), 0.0, number))
             connections.add(model[-1], rng.choice([None, *uses]))
         numbers = Counter(one.address_use for one in model)
         assert len(connections) == len(model)
@@ -56,7 +56,7 @@ def test_a_few_addresses_cannot_keep_others_out() -> None:
 def test_forgotten_addresses_have_no_connections() -> None:
     addresses = AddressLimits(LIMITS)
     connections = Connections()
-    connection = ClientSocket(LIMITS, 0.0)
+    connection = ClientSocket(Service(LIMITS), 0.0)
     connections.add(connection, addresses.find("192.0.2.1", 0.0))
     addresses.find("192.0.2.2", 1000.0)
     assert addresses.find("192.0.2.1", 2000.0).connections == 1

@@ -8,10 +8,11 @@ import socket
 import sys
 from collections.abc import Sequence
 
+from wraft.introducer.network.handshake import KEEPER_PATH
 from wraft.introducer.options import Options, parse
 from wraft.introducer.process import OpenFileReports, Shutdown, raise_file_limit, write_log
 from wraft.introducer.status_pages import HEALTH_PATH, MetricsAddressError
-from wraft.introducer.websocket_server import BACKLOG, Server
+from wraft.introducer.websocket_server import BACKLOG, KeeperError, Server
 from wraft.introducer.workers.parent import Parent
 
 _OTHER_FILES = 64
@@ -19,7 +20,7 @@ _OTHER_FILES = 64
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run an introducer until SIGINT or SIGTERM. Return 0, or 1 if it cannot listen."""
+    """Run an introducer until SIGINT or SIGTERM. Return 0, or 1 if it cannot start."""
     options = parse(arguments)
     write_log(options.log_level)
     _allow_connections(options.settings.limits.connections)  # workers inherit the limit
@@ -27,6 +28,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
         asyncio.run(_run(options))
     except OSError as error:
         print(f"wraft introducer: {_explain(error, options)}", file=sys.stderr)
+        return 1
+    except KeeperError as error:
+        print(f"wraft introducer: {error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:  # on Windows, where the event loop cannot handle signals
         return 0
@@ -46,6 +50,8 @@ async def _run(options: Options) -> None:
     ) as server:
         health = server.url.replace("ws:", "http:").rpartition("/")[0] + HEALTH_PATH
         print(f"The introducer listens at {server.url} (health: {health}); Ctrl-C stops it.")
+        if options.settings.keeping is not None:
+            print(f"Its keeper is at {server.url.rpartition('/')[0]}{KEEPER_PATH}.")
         sys.stdout.flush()
         await shutdown.wait(server, options.drain_seconds)
     print("The introducer has stopped.")

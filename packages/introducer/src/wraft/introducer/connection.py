@@ -1,11 +1,14 @@
 """The connections of clients: their rooms, their rates, and the frames that wait for them."""
 
 from collections import deque
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from typing import Final
 
+from msgspec import Struct
+
+from wraft.introducer.frames import Refused, encode
 from wraft.introducer.limits import AddressUse, Limits, TokenBucket
-from wraft.introducer.refusals import Closing
+from wraft.introducer.refusals import Closing, RefusalError
 
 _MOST_WAITING: Final = 128 << 20
 """Bytes for all clients together. With more, nothing is added for those that already have much."""
@@ -20,6 +23,17 @@ class Waiting:
         self.bytes = 0
 
 
+def _encode_refusal(refusal: RefusalError) -> bytes:
+    return encode(Refused(refusal.code, refusal.message, fatal=refusal.closing is not None))
+
+
+class Service(Struct, frozen=True):
+    """What differs between the connections for signals, and those to the keeper."""
+
+    limits: Limits
+    encode_refusal: Callable[[RefusalError], bytes] = _encode_refusal
+
+
 class ClientSocket:
     """A connection as `Introducer` sees it. `Introducer.on_opened` makes it.
 
@@ -31,7 +45,6 @@ class ClientSocket:
     """
 
     __slots__ = (
-        "_limits",
         "_queue",
         "_queue_bytes",
         "address_use",
@@ -40,11 +53,12 @@ class ClientSocket:
         "member",
         "number",
         "room",
+        "service",
         "waiting",
     )
 
     def __init__(
-        self, limits: Limits, now: float, number: int = 0, waiting: Waiting | None = None
+        self, service: Service, now: float, number: int = 0, waiting: Waiting | None = None
     ) -> None:
         self.number = number
         self.room: str | None = None
@@ -55,9 +69,9 @@ class ClientSocket:
         """What the client's address uses; None if it has no limits."""
         self.closing: Closing | None = None
         """How to close the connection. Once it is set, no frame is added."""
-        self.bucket = TokenBucket(limits.rate, limits.burst, now)
+        self.bucket = TokenBucket(service.limits.rate, service.limits.burst, now)
         self.waiting = waiting or Waiting()
-        self._limits = limits
+        self.service = service
         self._queue: deque[bytes] = deque()
         self._queue_bytes = 0
 
@@ -68,10 +82,10 @@ class ClientSocket:
 
     def put(self, frame: bytes) -> bool:
         """Add a frame to the queue. False: it does not fit, and is not added."""
-        size = self._queue_bytes + len(frame)
-        if len(self._queue) >= self._limits.queue_frames or size > self._limits.queue_bytes:
+        limits, size = self.service.limits, self._queue_bytes + len(frame)
+        if len(self._queue) >= limits.queue_frames or size > limits.queue_bytes:
             return False
-        if self.waiting.bytes > _MOST_WAITING and size > 2 * self._limits.message_bytes:
+        if self.waiting.bytes > _MOST_WAITING and size > 2 * limits.message_bytes:
             return False
         self._queue.append(frame)
         self._queue_bytes = size

@@ -115,6 +115,12 @@ class TokenBucket:
         self._tokens -= cost
         return True
 
+    def borrow(self, cost: float, now: float) -> float:
+        """Take `cost` tokens, even if there are too few. Return the seconds to pay them back."""
+        self.take(0, now)
+        self._tokens -= cost
+        return max(0.0, -self._tokens / self._rate)
+
     def is_full(self, now: float) -> bool:
         """Whether it has all tokens that it can hold, so that a new one would be the same."""
         return self._tokens + max(0.0, now - self._filled_at) * self._rate >= self._burst
@@ -136,12 +142,14 @@ _SWEEP_SECONDS = 60.0
 class AddressUse:
     """What an address uses."""
 
-    __slots__ = ("attempts", "connections", "frames")
+    __slots__ = ("attempts", "connections", "frames", "keeper_frames")
 
     def __init__(self, limits: Limits, now: float) -> None:
         self.connections = 0
         self.attempts = TokenBucket(limits.address_attempts / 60, limits.address_attempts, now)
         self.frames = shared_bucket(limits.address_rate, now)
+        self.keeper_frames = shared_bucket(limits.address_rate, now)
+        """From the keeper and to it. They must not use up the tokens for signals."""
 
 
 class AddressLimits:
@@ -170,5 +178,6 @@ class AddressLimits:
         self._uses = {
             address: use
             for address, use in self._uses.items()
-            if use.connections or not (use.attempts.is_full(now) and use.frames.is_full(now))
+            if use.connections
+            or not all(one.is_full(now) for one in (use.attempts, use.frames, use.keeper_frames))
         }

@@ -4,8 +4,24 @@ from collections.abc import Iterable
 from typing import Final
 
 from msgspec import Struct, field
+from msgspec.structs import replace
 
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
+
+
+KEEPER_METRICS: Final = {
+    "rooms": ("gauge", "Clusters with connected members."),
+    "members": ("gauge", "Connected members."),
+    "copies": ("gauge", "Copies of clusters in the database."),
+    "stored_bytes": ("gauge", "Their size, as it counts towards --keep-total-bytes."),
+    "requests": ("counter", "Votes, appends, heartbeats and reads."),
+    "transactions": ("counter", "Transactions. Requests that wait share one."),
+    "relayed_bytes": ("counter", "Bytes relayed between members."),
+    "expired": ("counter", "Copies deleted because nobody used them."),
+}
+"""Fields of `wraft.keeper.Statistics`."""
+_OF_DATABASE: Final = ("copies", "stored_bytes")
+"""All workers have the same database, so these are not added up."""
 
 
 class Counts(Struct, frozen=True):
@@ -28,6 +44,9 @@ class Metrics(Struct):
     """By the code of the `refused` frame."""
     rejections: dict[str, int] = field(default_factory=dict)
     """HTTP requests that got no WebSocket, by the status of the response."""
+    keeper: dict[str, int] = field(default_factory=dict)
+    """The values of `KEEPER_METRICS`, if there is a keeper."""
+    keeper_refusals: dict[str, int] = field(default_factory=dict)
 
     def count_refusal(self, code: str) -> None:
         """Count a `refused` frame."""
@@ -44,11 +63,20 @@ def add_metrics(parts: Iterable[Metrics]) -> Metrics:
     for part in parts:
         for name in ("opened", "joins", "signals", "signal_bytes"):
             setattr(total, name, getattr(total, name) + getattr(part, name))
-        for name in ("refusals", "rejections"):
+        for name in ("refusals", "rejections", "keeper", "keeper_refusals"):
             sums = getattr(total, name)
             for key, value in getattr(part, name).items():
-                sums[key] = sums.get(key, 0) + value
+                old = sums.get(key, 0)
+                sums[key] = max(old, value) if key in _OF_DATABASE else old + value
     return total
+
+
+def without_gauges(metrics: Metrics) -> Metrics:
+    """Return what still counts when a worker has ended."""
+    counters = {
+        name: value for name, value in metrics.keeper.items() if KEEPER_METRICS[name][0] != "gauge"
+    }
+    return replace(metrics, keeper=counters)
 
 
 def prometheus_text(counts: Counts, metrics: Metrics) -> str:
@@ -72,10 +100,16 @@ def prometheus_text(counts: Counts, metrics: Metrics) -> str:
         ("signal_bytes_total", "Their size in bytes.", metrics.signal_bytes),
     ):
         add(name, "counter", what, [("", value)])
-    for name, what, label, values in (
+    for name, value in metrics.keeper.items():
+        kind, what = KEEPER_METRICS[name]
+        add(f"keeper_{name}{'_total' if kind == 'counter' else ''}", kind, what, [("", value)])
+    groups = [
         ("refusals_total", "Refused frames and connections.", "code", metrics.refusals),
         ("rejections_total", "HTTP requests without success.", "status", metrics.rejections),
-    ):
+    ]
+    if metrics.keeper:
+        groups.append(("keeper_refusals_total", "Refusals.", "reason", metrics.keeper_refusals))
+    for name, what, label, values in groups:
         labelled = [(f'{{{label}="{key}"}}', value) for key, value in sorted(values.items())]
         add(name, "counter", what, labelled)
     return "\n".join(lines) + "\n"

@@ -14,12 +14,13 @@ from wraft.introducer.access_tokens import check_secret
 from wraft.introducer.client_address import TrustedProxies, parse_network
 from wraft.introducer.ice_servers import IceServers
 from wraft.introducer.limits import Limits
-from wraft.introducer.network.handshake import parse_origin
-from wraft.introducer.settings import Settings
+from wraft.introducer.network.handshake import host_name, parse_origin
+from wraft.introducer.settings import Keeping, Settings
 
 DEFAULT_PORT = 8765
 _MAX_DRAIN_SECONDS = 3600
 _MAX_WORKERS = 256
+_MAX_COUNT = 10**15
 
 _LIMITS = {
     "room_members": "members in a room",
@@ -33,6 +34,13 @@ _LIMITS = {
     "room_rate": "like --rate, for all members of a room together",
     "join_seconds": "time for the first frame of a client",
     "check_seconds": "time between checks whether the load balancer has moved a room",
+}
+
+_KEEPER_LIMITS = {
+    "copy_bytes": "bytes of one cluster's copy",
+    "total_bytes": "bytes of all copies",
+    "address_copies": "new copies in a day from one client address",
+    "days": "days after which a copy that nobody uses is deleted; 0 for never",
 }
 
 
@@ -83,6 +91,7 @@ def parse(arguments: Sequence[str] | None) -> Options:
         token_secret=token_secret,
         metrics_address=given.metrics_address,
         log_clients=given.log_clients,
+        keeping=_keeping(parser, given),
     )
     return Options(
         given.host,
@@ -130,6 +139,7 @@ def _make_parser() -> argparse.ArgumentParser:
     )
     _add_processes(parser.add_argument_group("several introducers"))
     _add_admission(parser.add_argument_group("who may connect"))
+    _add_keeper(parser.add_argument_group("the keeper, which stores encrypted copies of clusters"))
     _add_ice_servers(parser.add_argument_group("STUN and TURN servers for members"))
     group = parser.add_argument_group("limits")
     defaults = Limits()
@@ -195,6 +205,40 @@ def _add_admission(group: argparse._ArgumentGroup) -> None:
     )
 
 
+def _add_keeper(group: argparse._ArgumentGroup) -> None:
+    group.add_argument(
+        "--keep",
+        metavar="DIR",
+        help="serve a keeper at /keeper/v1, with its database in this folder, or at an address like"
+        " postgresql://user@host/database",
+    )
+    group.add_argument(
+        "--keep-host",
+        action="append",
+        type=host_name,
+        metavar="NAME",
+        help="the name under which members reach the keeper, like example.org; can be repeated"
+        " (the header Host of each request)",
+    )
+    for name, meaning in _KEEPER_LIMITS.items():
+        group.add_argument(
+            f"--keep-{name.replace('_', '-')}",
+            type=_count,
+            metavar="N",
+            help=f"{meaning} ({getattr(Keeping(location=''), name)})",
+        )
+
+
+def _keeping(parser: argparse.ArgumentParser, given: argparse.Namespace) -> Keeping | None:
+    values = {name: getattr(given, f"keep_{name}") for name in _KEEPER_LIMITS}
+    values = {name: value for name, value in values.items() if value is not None}
+    if given.keep:
+        return Keeping(location=given.keep, hosts=tuple(given.keep_host or ()), **values)
+    if given.keep is not None or values or given.keep_host:
+        parser.error("a keeper needs --keep with the folder for its database")
+    return None
+
+
 def _add_ice_servers(group: argparse._ArgumentGroup) -> None:
     group.add_argument(
         "--stun-url",
@@ -255,6 +299,12 @@ def _read_secret(given: argparse.Namespace, name: str) -> str:
     if not secret:
         raise ValueError(f"{name}_file: {file} is empty")  # that would switch off what it protects
     return secret
+
+
+def _count(text: str) -> int:
+    if not text.isdecimal() or int(text) > _MAX_COUNT:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a whole number from 0 to {_MAX_COUNT}")
+    return int(text)
 
 
 def _workers(text: str) -> int:

@@ -125,7 +125,7 @@ class Reconnections:
         self._send(connection, _RECONNECT)
         if name is None or member is None or connection.closing is not None:
             return  # the client reads too slowly
-        place = ClientSocket(self._limits, now, connection.number, connection.waiting)
+        place = ClientSocket(connection.service, now, connection.number, connection.waiting)
         place.room, place.member = name, member
         self._rooms[name][member] = place
         self._places[place] = _Place(connection, now + self._limits.resume_seconds, is_check)

@@ -16,7 +16,7 @@ from collections.abc import Callable
 
 from msgspec import Struct
 
-from wraft.introducer.connection import ClientSocket, Connections, Room
+from wraft.introducer.connection import ClientSocket, Connections, Room, Service
 from wraft.introducer.frames import (
     PROTOCOL,
     Join,
@@ -24,7 +24,6 @@ from wraft.introducer.frames import (
     Left,
     LeftReason,
     NewIceServers,
-    Refused,
     RelayedSignal,
     Signal,
     Welcome,
@@ -77,6 +76,7 @@ class Introducer:
         ice_servers: Callable[[str], tuple[IceServer, ...]] = _no_servers,
     ) -> None:
         self._limits = limits
+        self._service = Service(limits)
         self._ice_servers = ice_servers
         self.metrics = Metrics()
         self._addresses = AddressLimits(limits)
@@ -115,15 +115,22 @@ class Introducer:
         return address is None or self._addresses.find(address, now).attempts.take(1, now)
 
     def on_opened(
-        self, now: float, address: str | None = None, refusal: RefusalError | None = None
+        self,
+        now: float,
+        address: str | None = None,
+        refusal: RefusalError | None = None,
+        service: Service | None = None,
     ) -> tuple[ClientSocket, tuple[ClientSocket, ...]]:
         """Make the connection of a WebSocket that opened. Call `on_closed` when it has closed.
 
         :param refusal: why the client may not use the introducer
+        :param service: if the connection is not for signals. It counts towards the same limits
         """
         self._last_number += 1
         self.metrics.opened += 1
-        connection = ClientSocket(self._limits, now, self._last_number, self._connections.waiting)
+        connection = ClientSocket(
+            service or self._service, now, self._last_number, self._connections.waiting
+        )
         if self._stopped:
             self._end(connection, GOING_AWAY, "lost")
             return connection, self._take_ready()
@@ -158,6 +165,12 @@ class Introducer:
                 check_frame(self._limits, 0, connection.bucket, connection.address_use, now)
             except RefusalError as refusal:
                 self._refuse(connection, refusal)
+        return self._take_ready()
+
+    def on_keeper_frame(self, connection: ClientSocket, frame: bytes) -> tuple[ClientSocket, ...]:
+        """Queue a frame of the keeper."""
+        if connection.closing is None:
+            self._send(connection, frame)
         return self._take_ready()
 
     def on_join_timeout(self, connection: ClientSocket) -> tuple[ClientSocket, ...]:
@@ -329,8 +342,7 @@ class Introducer:
         """Send a refusal. If it is fatal, also close the connection."""
         self.metrics.count_refusal(refusal.code)
         closing = refusal.closing
-        fatal = closing is not None
-        frame = encode(Refused(refusal.code, refusal.message, fatal=fatal))
+        frame = connection.service.encode_refusal(refusal)
         if closing is None:
             self._send(connection, frame)
         else:

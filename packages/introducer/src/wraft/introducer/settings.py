@@ -7,6 +7,18 @@ from wraft.introducer.ice_servers import IceServers
 from wraft.introducer.limits import Limits
 
 
+class Keeping(Struct, frozen=True, kw_only=True):
+    """The settings of the keeper. See `wraft.keeper.Limits` for its limits."""
+
+    location: str
+    """A folder for SQLite, or an address like `postgresql://...`."""
+    hosts: tuple[str, ...] = ()
+    copy_bytes: int = 16_000_000
+    total_bytes: int = 10_000_000_000
+    address_copies: int = 200
+    days: int = 365
+
+
 class Settings(Struct, frozen=True, kw_only=True):
     """See `introducer.serve` for the fields."""
 
@@ -18,6 +30,7 @@ class Settings(Struct, frozen=True, kw_only=True):
     token_secret: str = ""
     metrics_address: tuple[str, int] | None = None
     log_clients: bool = False
+    keeping: Keeping | None = None
 
     def __repr__(self) -> str:
         # Without the secret, which must not get into a log.

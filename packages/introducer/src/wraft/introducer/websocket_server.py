@@ -5,25 +5,68 @@ import contextlib
 import math
 import socket
 import time
-from collections.abc import Iterable
+from collections.abc import AsyncIterator, Iterable
 from types import TracebackType
-from typing import Final, Self
+from typing import TYPE_CHECKING, Final, Self
 
 from wraft.introducer.access_tokens import check_secret
 from wraft.introducer.client_address import TrustedProxies
 from wraft.introducer.ice_servers import IceServer, IceServers
 from wraft.introducer.limits import Limits
-from wraft.introducer.metrics import Counts, Metrics
+from wraft.introducer.metrics import KEEPER_METRICS, Counts, Metrics
 from wraft.introducer.network.clients import Clients
 from wraft.introducer.network.handshake import WEBSOCKET_PATH, Handshake, parse_origin
 from wraft.introducer.room_rules import Introducer
 from wraft.introducer.settings import Settings
 from wraft.introducer.status_pages import StatusPages, serve_pages
 
+if TYPE_CHECKING:
+    from wraft.keeper import KeeperServer
+
 BACKLOG = 1000
 """Clients that can connect at the same moment. After a restart all of them do."""
 _DRAIN_STEP = 0.1
 """Seconds between rooms that are asked to connect elsewhere."""
+
+
+class KeeperError(Exception):
+    """The keeper cannot start. The message says what to do."""
+
+
+def make_keeper(
+    settings: Settings, handshake: Handshake
+) -> "contextlib.AbstractAsyncContextManager[KeeperServer] | None":
+    """Return what runs the keeper, if the settings have one. It raises `KeeperError`."""
+    keeping = settings.keeping
+    if keeping is None:
+        return None
+
+    @contextlib.asynccontextmanager
+    async def run() -> "AsyncIterator[KeeperServer]":
+        try:
+            import wraft.keeper as package  # noqa: PLC0415  an extra
+        except ImportError as error:
+            raise KeeperError(
+                "--keep needs the package wraft-keeper. In the folder of WRaft, run:"
+                ' pip install -c wraft-packages.txt "wraft[keeper]"'
+            ) from error
+        limits = package.Limits(
+            copy_bytes=keeping.copy_bytes,
+            total_bytes=keeping.total_bytes,
+            address_copies=keeping.address_copies,
+            days=keeping.days,
+            rooms=settings.limits.rooms,
+            room_members=settings.limits.room_members,
+        )
+        try:
+            async with package.KeeperServer(
+                keeping.location, limits, hosts=keeping.hosts, check_token=handshake.check_token
+            ) as keeper:
+                yield keeper
+        except package.DatabaseError as error:
+            raise KeeperError(f"the keeper cannot open its database: {error}") from error
+
+    return run()
 
 
 class Server:
@@ -35,9 +78,11 @@ class Server:
         self._settings = settings
         self._renewal: asyncio.TimerHandle | None = None
         self._introducer = Introducer(settings.limits, self._ice_servers_for)
-        self._pages = StatusPages(self._introducer)
+        self._pages = StatusPages(self)
         self._handshake = Handshake(self._introducer, self._pages, settings)
         self._clients: Clients
+        self._keeper: KeeperServer | None = None
+        self._exits = contextlib.AsyncExitStack()
         self._listener: asyncio.Server | None = None
         self._metrics_listener: asyncio.Server | None = None
 
@@ -58,7 +103,12 @@ class Server:
     @property
     def metrics(self) -> Metrics:
         """What has happened since the start."""
-        return self._introducer.metrics
+        metrics = self._introducer.metrics
+        if self._keeper is not None:
+            statistics = self._keeper.statistics()
+            metrics.keeper = {name: getattr(statistics, name) for name in KEEPER_METRICS}
+            metrics.keeper_refusals = statistics.refusals
+        return metrics
 
     async def adopt(self, connection: socket.socket) -> None:
         """Serve a TCP connection that another process has accepted."""
@@ -77,10 +127,20 @@ class Server:
         for step in range(1, steps + 1):
             now = asyncio.get_running_loop().time()
             self._clients.send(self._introducer.on_drain(math.ceil(members * step / steps), now))
+            if self._keeper is not None:
+                self._keeper.drain(1 / (steps - step + 1))
             await asyncio.sleep(_DRAIN_STEP)
 
     async def __aenter__(self) -> Self:
-        self._clients = Clients(self._introducer, self._handshake, self._settings)
+        async with contextlib.AsyncExitStack() as exits:
+            if keeper := make_keeper(self._settings, self._handshake):
+                self._keeper = await exits.enter_async_context(keeper)
+            await self._listen()
+            self._exits = exits.pop_all()
+        return self
+
+    async def _listen(self) -> None:
+        self._clients = Clients(self._introducer, self._handshake, self._settings, self._keeper)
         if self._address is not None and self._settings.metrics_address is not None:
             self._metrics_listener = await serve_pages(self._pages, *self._settings.metrics_address)
         if self._address is not None:
@@ -89,7 +149,6 @@ class Server:
             )
             limit_send_buffers(self._listener)
         self._renew_credentials_later()
-        return self
 
     async def __aexit__(
         self,
@@ -106,6 +165,7 @@ class Server:
         await self._clients.stop()
         if self._listener is not None:
             await self._listener.wait_closed()
+        await self._exits.aclose()
 
     def _ice_servers_for(self, member: str) -> tuple[IceServer, ...]:
         return self._settings.ice_servers.for_member(member, time.time())

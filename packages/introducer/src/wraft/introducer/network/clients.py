@@ -10,24 +10,32 @@ There is one timer for each client. It runs in one of these, one after the other
 - `_pings`: then the client gets a ping;
 - `_pongs`: the ping must be answered, and `_pings` begins again;
 - `_ends`: the connection is closed, and must end.
+
+The clients of the keeper have the same timers and queues. Their frames go to `wraft.keeper`.
 """
 
 import asyncio
 import logging
 from collections import deque
 from collections.abc import Iterable
+from typing import TYPE_CHECKING
 
+from msgspec.structs import replace
 from websockets.frames import Opcode
 from websockets.http11 import Request, Response
 
-from wraft.introducer.connection import ClientSocket
+from wraft.introducer.connection import ClientSocket, Service
+from wraft.introducer.limits import BYTES_PER_TOKEN
 from wraft.introducer.network.handshake import Handshake, Visitor
 from wraft.introducer.network.timeouts import Timeouts
 from wraft.introducer.network.websocket import BUFFER_BYTES, WebSocket
-from wraft.introducer.refusals import INTERNAL_ERROR
+from wraft.introducer.refusals import INTERNAL_ERROR, Closing
 from wraft.introducer.room_rules import Introducer
 from wraft.introducer.settings import Settings
 from wraft.introducer.status_pages import make_parser
+
+if TYPE_CHECKING:
+    from wraft.keeper import KeeperServer, MemberConnection
 
 logger = logging.getLogger("wraft.introducer")
 
@@ -37,6 +45,9 @@ _READ_FACTOR = 4
 refusal `too_large`. At a larger one the library closes the connection with code 1009."""
 
 
+_KEEPER_QUEUE_BYTES = 8 << 20
+"""Can wait for a client of the keeper: twice its largest frame."""
+
 _CLOCK_SECONDS = 1.0
 """Between two calls of `Introducer.on_time`."""
 
@@ -44,8 +55,22 @@ _CLOCK_SECONDS = 1.0
 class Clients:
     """All clients, from their TCP connection on. It needs a running event loop."""
 
-    def __init__(self, introducer: Introducer, handshake: Handshake, settings: Settings) -> None:
+    def __init__(
+        self,
+        introducer: Introducer,
+        handshake: Handshake,
+        settings: Settings,
+        keeper: "KeeperServer | None" = None,
+    ) -> None:
         limits = settings.limits
+        self._keeper = keeper
+        self._keeper_service: Service | None = None
+        if keeper is not None:
+            self._keeper_service = Service(
+                replace(limits, queue_bytes=max(limits.queue_bytes, _KEEPER_QUEUE_BYTES)),
+                lambda refusal: keeper.refusal("limit", refusal.message),
+            )
+        self._links: dict[WebSocket, _KeeperLink] = {}
         self._introducer = introducer
         self._handshake = handshake
         self._with_details = settings.log_clients
@@ -125,8 +150,10 @@ class Clients:
         websocket.opened_at = self._loop.time()
         self._joins.start(websocket)
         visitor = websocket.visitor
+        websocket.is_binary = visitor.keeper_host is not None
+        service = self._keeper_service if websocket.is_binary else None
         connection, ready = self._introducer.on_opened(
-            websocket.opened_at, visitor.address, visitor.refusal
+            websocket.opened_at, visitor.address, visitor.refusal, service
         )
         websocket.connection = connection
         websocket.label = f"client={connection.number}"
@@ -136,9 +163,18 @@ class Clients:
             logger.info("refused %s: %s", websocket.label, visitor.refusal.message)
         self._by_connection[connection] = websocket
         self.send(ready)
+        if self._keeper and visitor.keeper_host is not None and connection.closing is None:
+            link = self._links[websocket] = _KeeperLink(self, websocket)
+            link.member = self._keeper.connect(link, visitor.address, visitor.keeper_host)
 
     def on_frame(self, websocket: WebSocket, data: str | bytes) -> None:
         connection = websocket.connection
+        if websocket.is_binary:
+            link = self._links.get(websocket)
+            if self._keeper and link is not None and connection.closing is None:
+                link.pay(1)
+                self._keeper.on_frame(link.member, data)
+            return
         ready = self._introducer.on_frame(connection, data, self._loop.time())
         if websocket.timeouts is self._joins and connection.room is not None:
             self._pings.start(websocket)
@@ -155,6 +191,10 @@ class Clients:
         else:
             self.send(self._introducer.on_other_frame(websocket.connection, self._loop.time()))
 
+    def on_read(self, websocket: WebSocket, size: int) -> None:
+        if (link := self._links.get(websocket)) is not None:
+            link.pay(size / BYTES_PER_TOKEN)
+
     def on_waiting(self, websocket: WebSocket) -> None:
         if not self._waiting:
             self._loop.call_soon(self._read_next)
@@ -167,6 +207,8 @@ class Clients:
     def on_closing(self, websocket: WebSocket) -> None:
         if websocket.timeouts is not self._ends:
             self._ends.start(websocket)
+            if websocket.is_binary:  # Not at once: the keeper itself may be the caller.
+                self._loop.call_soon(self._leave_keeper, websocket)
 
     def on_failed(self, websocket: WebSocket, error: Exception) -> None:
         logger.error("failed %s", websocket.label, exc_info=error)
@@ -183,12 +225,26 @@ class Clients:
         if websocket.timeouts is not None:
             websocket.timeouts.stop(websocket)
         self._websockets.discard(websocket)
+        self._leave_keeper(websocket)
         if websocket.is_opened:
             del self._by_connection[websocket.connection]
             self.send(self._introducer.on_closed(websocket.connection))
             self._log_end(websocket, websocket.connection)
         if self._all_closed is not None and not self._websockets:
             self._all_closed.set()
+
+    def on_keeper_frame(self, websocket: WebSocket, frame: bytes) -> None:
+        self.send(self._introducer.on_keeper_frame(websocket.connection, frame))
+
+    def on_admitted(self, websocket: WebSocket, largest_frame: int | None) -> None:
+        websocket.accept_frames(largest_frame or self._largest_frame)
+        if websocket.timeouts is self._joins:
+            self._pings.start(websocket)
+
+    def _leave_keeper(self, websocket: WebSocket) -> None:
+        link = self._links.pop(websocket, None)
+        if self._keeper and link is not None:
+            self._keeper.on_closed(link.member)
 
     def _make_room(self) -> None:
         """End the connection that has waited longest for its request, or for its end.
@@ -240,3 +296,54 @@ class Clients:
             websocket.frames,
             self._loop.time() - websocket.opened_at,
         )
+
+
+class _KeeperLink:
+    """A WebSocket as `wraft.keeper.Link`.
+
+    If its address sends or receives too much, it is read more slowly. To close it would not help: a
+    leader would connect again, and send the same entries.
+    """
+
+    __slots__ = ("_clients", "_is_paying", "_websocket", "member")
+
+    def __init__(self, clients: Clients, websocket: WebSocket) -> None:
+        self._clients = clients
+        self._websocket = websocket
+        self._is_paying = False
+        self.member: MemberConnection
+
+    def send(self, frame: bytes) -> None:
+        self.pay(len(frame) / BYTES_PER_TOKEN)
+        self._clients.on_keeper_frame(self._websocket, frame)
+
+    def close(self, code: int, reason: str) -> None:
+        connection = self._websocket.connection
+        if connection.closing is None:
+            connection.close(Closing(code, reason))
+            self._clients.send((connection,))
+
+    def hold(self) -> None:
+        self._websocket.hold()
+
+    def release(self) -> None:
+        self._websocket.release()
+
+    def admit(self, largest_frame: int | None) -> None:
+        self._clients.on_admitted(self._websocket, largest_frame)
+
+    def pay(self, tokens: float) -> None:
+        """Take tokens of the client's address. Without enough, wait until it has got them."""
+        use = self._websocket.connection.address_use
+        if use is None:
+            return
+        loop = asyncio.get_running_loop()
+        seconds = use.keeper_frames.borrow(tokens, loop.time())
+        if seconds and not self._is_paying:
+            self._is_paying = True
+            self.hold()
+            loop.call_later(seconds, self._on_paid)
+
+    def _on_paid(self) -> None:
+        self._is_paying = False
+        self.release()

@@ -18,6 +18,7 @@ from wraft.introducer.status_pages import HEALTH_PATH, METRICS_PATH, Page, Statu
 logger = logging.getLogger("wraft.introducer")
 
 WEBSOCKET_PATH = "/v1"
+KEEPER_PATH = "/keeper/v1"
 
 _ORIGIN: Final = re.compile(r"[a-z][a-z0-9+.-]*://([a-z0-9._~-]+|\[[0-9a-f:.]+\])(:[0-9]+)?")
 _DEFAULT_PORTS: Final = {"https": ":443", "http": ":80"}
@@ -37,6 +38,11 @@ def parse_origin(text: str) -> str:
     return origin.removesuffix(_DEFAULT_PORTS.get(origin.partition("://")[0], ""))
 
 
+def host_name(host: str = "") -> str:
+    """Return the name in a `Host` header: in lower case, without a port or brackets."""
+    return re.sub(r":[0-9]*$", "", host.lower()).strip("[]")
+
+
 class Visitor(Struct, frozen=True):
     """A client whose WebSocket opens."""
 
@@ -45,6 +51,8 @@ class Visitor(Struct, frozen=True):
     refusal: RefusalError | None = None
     """Why it may not use the introducer. It gets a `refused` frame, because a page cannot read the
     response to a failed handshake."""
+    keeper_host: str | None = None
+    """The name under which the client asks for the keeper; None if it comes for signals."""
 
 
 class Handshake:
@@ -61,6 +69,7 @@ class Handshake:
         self._addresses = ClientAddresses(settings.proxies)
         self._tokens = AccessTokens(settings.token_secret) if settings.token_secret else None
         self._with_metrics = settings.metrics_address is None
+        self._with_keeper = settings.keeping is not None
         self._has_warned = False
 
     def may_connect(self, peer: str, now: float) -> bool:
@@ -88,7 +97,12 @@ class Handshake:
         page = self._pages.find(path)
         if page is not None and (path != METRICS_PATH or self._with_metrics):
             return page
-        if path != WEBSOCKET_PATH:
+        if path == KEEPER_PATH and not self._with_keeper:
+            return self._reject(
+                http.HTTPStatus.NOT_FOUND,
+                "This introducer has no keeper. Its operator can start one with --keep.\n",
+            )
+        if path not in {WEBSOCKET_PATH, KEEPER_PATH}:
             return self._reject(
                 http.HTTPStatus.NOT_FOUND,
                 f"Not found. Open a WebSocket at {WEBSOCKET_PATH}, or see {HEALTH_PATH}.\n",
@@ -104,7 +118,10 @@ class Handshake:
                 "This introducer does not serve pages of this origin. Its operator can allow it"
                 " with --origin.\n",
             )
-        return Visitor(address, self._check_token(request.path))
+        if path == KEEPER_PATH:  # its token comes in the first frame
+            return Visitor(address, None, host_name(*request.headers.get_all("Host")[:1]))
+        problem = self.check_token(token_of(request.path)) if self._tokens else None
+        return Visitor(address, None if problem is None else RefusalError(Code.BAD_TOKEN, problem))
 
     def _warn_of_unknown_proxy(self) -> None:
         """Log once that a proxy may be missing in the settings. Everyone can cause it."""
@@ -116,14 +133,12 @@ class Handshake:
                 self._addresses.header,
             )
 
-    def _check_token(self, path: str) -> RefusalError | None:
-        problem = None if self._tokens is None else self._tokens.find_problem(token_of(path))
+    def check_token(self, token: str | None) -> str | None:
+        """Return what is wrong with an access token and what to do; None if it is accepted."""
+        problem = None if self._tokens is None else self._tokens.find_problem(token)
         if problem is None:
             return None
-        return RefusalError(
-            Code.BAD_TOKEN,
-            f"{problem}. Reload the page. If that does not help, tell the owner of the site.",
-        )
+        return f"{problem}. Reload the page. If that does not help, tell the owner of the site."
 
     def _is_allowed(self, origins: list[str]) -> bool:
         return self._origins is None or self._origins.issuperset(origins)

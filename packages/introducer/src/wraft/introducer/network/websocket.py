@@ -53,6 +53,9 @@ class Owner(Protocol):
     def on_other_frame(self, websocket: "WebSocket", opcode: Opcode) -> None:
         """A ping, a pong, or a fragment of a longer frame has arrived."""
 
+    def on_read(self, websocket: "WebSocket", size: int) -> None:
+        """So many bytes have arrived. Only a binary WebSocket reports it."""
+
     def on_waiting(self, websocket: "WebSocket") -> None:
         """The client has filled the buffer: call `read_on` soon, but let others go first."""
 
@@ -78,6 +81,7 @@ class WebSocket(asyncio.BufferedProtocol):
     __slots__ = (
         "_after_close",
         "_fragments",
+        "_holds",
         "_is_refused",
         "_library",
         "_owner",
@@ -86,6 +90,7 @@ class WebSocket(asyncio.BufferedProtocol):
         "_transport",
         "connection",
         "frames",
+        "is_binary",
         "is_opened",
         "is_writable",
         "label",
@@ -108,6 +113,9 @@ class WebSocket(asyncio.BufferedProtocol):
         self._fragments: tuple[Opcode, bytearray] | None = None
         """The kind and the beginning of a message that is sent in several frames. The frames are
         not kept: the library limits their size together, but not their number."""
+        self._holds = 0
+        self.is_binary = False
+        """Whether its frames are binary ones, as those of the keeper."""
         self.is_opened = False
         """Whether the WebSocket has been open. It may have closed since."""
         self.is_writable = True
@@ -140,10 +148,10 @@ class WebSocket(asyncio.BufferedProtocol):
     def _is_open(self) -> bool:
         return self._library.state is State.OPEN
 
-    def send(self, text: bytes) -> None:
-        """Send a text frame, unless the WebSocket is closing."""
+    def send(self, frame: bytes) -> None:
+        """Send a frame, unless the WebSocket is closing."""
         if self._is_open:
-            self._library.send_text(text)
+            (self._library.send_binary if self.is_binary else self._library.send_text)(frame)
             self._write_answers()
 
     def ping(self) -> None:
@@ -158,6 +166,20 @@ class WebSocket(asyncio.BufferedProtocol):
         if self._is_open:
             self._library.send_close(closing.code, closing.reason)
             self._write_answers()
+
+    def accept_frames(self, largest: int) -> None:
+        """Change the size of the largest frame, in bytes."""
+        self._library.max_message_size = largest
+
+    def hold(self) -> None:
+        """Read nothing more until `release`."""
+        self._holds += 1
+        self._transport.pause_reading()
+
+    def release(self) -> None:
+        """Undo one `hold`."""
+        self._holds -= 1
+        self.read_on()
 
     def abort(self) -> None:
         """End the TCP connection now."""
@@ -176,6 +198,8 @@ class WebSocket(asyncio.BufferedProtocol):
         is_full = nbytes == self._read_size
         try:
             self._read(bytes(self._owner.buffer[:nbytes]))
+            if self.is_binary:
+                self._owner.on_read(self, nbytes)
         except Exception as error:  # noqa: BLE001  it ends only this connection, and is logged
             self._owner.on_failed(self, error)
         if not is_full:
@@ -194,7 +218,8 @@ class WebSocket(asyncio.BufferedProtocol):
 
     def read_on(self) -> None:
         """Read more: see `Owner.on_waiting`."""
-        self._transport.resume_reading()
+        if not self._holds:
+            self._transport.resume_reading()
 
     def eof_received(self) -> None:
         # No WebSocket client closes only one direction: nobody reads what still waits here.
@@ -260,8 +285,7 @@ class WebSocket(asyncio.BufferedProtocol):
         for frame in events:
             if not isinstance(frame, Frame) or frame.opcode is Opcode.CLOSE:
                 continue
-            if frame.opcode is not Opcode.PONG and not (frame.opcode is Opcode.TEXT and frame.fin):
-                self._read_size = _SMALL_BYTES
+            self._choose_read_size(frame)
             if frame.opcode in {Opcode.PING, Opcode.PONG}:
                 self._owner.on_other_frame(self, frame.opcode)
             elif not frame.fin:
@@ -279,6 +303,17 @@ class WebSocket(asyncio.BufferedProtocol):
                     self._owner.on_frame(self, data)
                 elif not self._on_text(data):
                     return
+
+    def _choose_read_size(self, frame: Frame) -> None:
+        if frame.opcode is Opcode.PONG:
+            return
+        if self.is_binary:  # Browsers send large frames in fragments.
+            is_usual = len(frame.data) > _SMALL_BYTES or (
+                frame.opcode is Opcode.BINARY and frame.fin
+            )
+            self._read_size = BUFFER_BYTES if is_usual else _SMALL_BYTES
+        elif not (frame.opcode is Opcode.TEXT and frame.fin):
+            self._read_size = _SMALL_BYTES
 
     def _add_fragment(self, frame: Frame) -> tuple[Opcode, bytearray]:
         """Return the message of a fragment, as far as it has arrived."""

@@ -13,12 +13,18 @@ from urllib.parse import parse_qs
 
 import msgspec
 
-from wraft.introducer.metrics import Counts, Metrics, add_metrics
+from wraft.introducer.metrics import Counts, Metrics, add_metrics, without_gauges
 from wraft.introducer.network.handshake import Handshake
 from wraft.introducer.options import Options
 from wraft.introducer.room_rules import Introducer
 from wraft.introducer.status_pages import METRICS_PATH, StatusPages, answer, path_of, serve_pages
-from wraft.introducer.websocket_server import BACKLOG, address_of, limit_send_buffers, url_of
+from wraft.introducer.websocket_server import (
+    BACKLOG,
+    address_of,
+    limit_send_buffers,
+    make_keeper,
+    url_of,
+)
 from wraft.introducer.workers.first_lines import FirstLines
 from wraft.introducer.workers.worker import CONNECTION, STOP, Report
 from wraft.transport.common.decoding import JsonDecoder
@@ -86,6 +92,9 @@ class Parent:
 
     async def _start(self) -> None:
         loop = asyncio.get_running_loop()
+        if keeper := make_keeper(self._options.settings, self._handshake):
+            async with keeper:  # Creates the tables, and explains a problem once for all workers.
+                pass
         # It never accepts anything: only its sockets are used.
         self._listener = await loop.create_server(
             asyncio.Protocol, *self._address, start_serving=False
@@ -215,7 +224,7 @@ class WorkerProcess:
             started = self._loop.time()
             status = await self._run_process()
             self.counts = _NOTHING
-            self._earlier, self._metrics = self.metrics, Metrics()
+            self._earlier, self._metrics = without_gauges(self.metrics), Metrics()
             if not self.is_running.is_set():
                 raise OSError(f"worker {self._number} ended with status {status}")
             if not self._is_stopping:

@@ -1,0 +1,11 @@
+"""The server of a keeper: it votes for any number of clusters, and stores their encrypted logs.
+
+`wraft introducer --keep DIR` runs it, and gives it the WebSockets. `wraft.core.keeper` has its
+rules, and `wraft.transport.keeper.frames` its protocol.
+"""
+
+from wraft.keeper.copies import Limits
+from wraft.keeper.database import DatabaseError
+from wraft.keeper.server import KeeperServer, Link, MemberConnection, Statistics
+
+__all__ = ["DatabaseError", "KeeperServer", "Limits", "Link", "MemberConnection", "Statistics"]

@@ -1,0 +1,338 @@
+"""The copies of clusters in a database, and the limits on their size.
+
+A leader cannot take back an entry that is refused. All later entries wait behind it, also the no-op
+of the next leader, and the configuration that ends the keeping. So a limit stops only *new
+commands*: those of the present term, with no other entry in their message. All other entries may
+use a reserve. So may a snapshot, which needs space before it frees any.
+"""
+
+import secrets
+from collections.abc import Collection, Iterator, Sequence
+from typing import Final
+
+import msgspec
+from msgspec import Struct
+
+from wraft.core import MsgpackDecoder
+from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, KeeperState
+from wraft.core.types import KEEPER_PREFIX, Index, NodeId, Term
+from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.wire.messages import Header, InstallSnapshot
+from wraft.keeper.database import Database
+
+ROW_BYTES: Final = 64
+"""What an entry or a chunk counts beside its data."""
+COPY_BYTES: Final = 256
+"""What an empty copy counts towards `Limits.total_bytes`."""
+SMALLEST_RESERVE: Final = 1 << 20
+DISK_RESERVE: Final = 64 << 20
+"""With less free space on the disk, the keeper is full."""
+
+FULL: Final = (
+    "The server that keeps the copy is full, so it takes no changes. Nothing is lost. Tell the"
+    " owner of the site, or keep the data only on your devices."
+)
+
+_PARTS: Final = 64
+"""Rows of `keeper_totals`."""
+_LARGEST_PAGE: Final = 512
+"""Entries that one statement reads."""
+
+_encode: Final = msgspec.msgpack.Encoder().encode
+_decode_state: Final = MsgpackDecoder(KeeperState).decode
+
+
+class Limits(Struct, frozen=True, kw_only=True):
+    """The limits of a keeper. `wraft introducer --help` has their defaults."""
+
+    copy_bytes: int
+    """Of the log and the snapshot of one cluster. Its reserve is as large, and at least 1 MiB."""
+    total_bytes: int
+    """Of all copies. Their reserve is a tenth of it, and at least 1 MiB."""
+    address_copies: int
+    """New copies in a day for one client address."""
+    days: int
+    """A copy that nobody has used for so long is deleted. 0: never."""
+    rooms: int
+    """Rooms with members at a time."""
+    room_members: int
+
+
+class RefusalError(Exception):
+    """A request is refused, and has changed nothing. See `Refused` for the fields."""
+
+    def __init__(self, reason: str, sentence: str) -> None:
+        super().__init__(sentence)
+        self.reason = reason
+        self.sentence = sentence
+
+
+def choose_part() -> int:
+    """Return the row of `keeper_totals` for a new process."""
+    return secrets.randbelow(_PARTS)
+
+
+class Transaction:
+    """The copies of some rooms, from the `begin` of a transaction to its `commit`.
+
+    :param today: days since 1970
+    :param notes_use: whether to write down that a copy was used today, if nothing else changes
+    """
+
+    def __init__(
+        self,
+        database: Database,
+        limits: Limits,
+        rooms: Collection[bytes],
+        *,
+        today: int,
+        notes_use: bool = True,
+    ) -> None:
+        self.database = database
+        self.limits = limits
+        self._today = today
+        self._notes_use = notes_use
+        self._added_copies = 0
+        self._added_bytes = 0
+        self._totals: tuple[int, int] | None = None
+        self._free_bytes: float | None = None
+        self._copies: dict[bytes, StoredCopy] = {}
+        database.begin(rooms)
+        if rooms:
+            for room, *row in database.execute(
+                "SELECT room, number, state, size, day FROM keeper_copies"  # noqa: S608  no values
+                f" WHERE room IN ({', '.join('?' * len(rooms))})",
+                tuple(rooms),
+            ):
+                self._copies[room] = StoredCopy(self, *row)
+
+    def find(self, room: bytes) -> "StoredCopy | None":
+        """Return the copy of one of the rooms. That counts as a use."""
+        copy = self._copies.get(room)
+        if copy is not None and self._notes_use:
+            copy.day = max(copy.day, self._today)
+        return copy
+
+    def create(self, room: bytes) -> "StoredCopy":
+        """Start an empty copy in a room that has none.
+
+        :raises RefusalError: the keeper is full
+        """
+        self.take_space(COPY_BYTES, from_reserve=False)
+        row = (secrets.randbits(63), _encode(KeeperState()), 0, self._today)
+        self.database.execute("INSERT INTO keeper_copies VALUES (?, ?, ?, ?, ?)", (room, *row))
+        self._added_copies += 1
+        copy = self._copies[room] = StoredCopy(self, *row)
+        return copy
+
+    def delete(self, room: bytes) -> None:
+        """Delete the copy of a room."""
+        copy = self._copies.pop(room)
+        for statement in (
+            "DELETE FROM keeper_entries WHERE number = ?",
+            "DELETE FROM keeper_chunks WHERE number = ?",
+            "DELETE FROM keeper_copies WHERE number = ?",
+        ):
+            self.database.execute(statement, (copy.number,))
+        self._added_copies -= 1
+        self.free_space(copy.size + COPY_BYTES)
+
+    def find_expired(self, most: int) -> list[bytes]:
+        """Return rooms for `expire`. They are not locked."""
+        if not self.limits.days:
+            return []
+        rows = self.database.execute(
+            "SELECT room FROM keeper_copies WHERE day < ? ORDER BY day LIMIT ?",
+            (self._today - self.limits.days, most),
+        )
+        return [room for (room,) in rows]
+
+    def expire(self, room: bytes) -> bool:
+        """Delete the copy of a room if it is still unused. Return whether it was."""
+        copy = self._copies.get(room)
+        if copy is None or copy.day >= self._today - self.limits.days:
+            return False
+        self.delete(room)
+        return True
+
+    def totals(self) -> tuple[int, int]:
+        """Return the number of all copies, and their bytes."""
+        if self._totals is None:
+            ((copies, size),) = self.database.execute(
+                "SELECT SUM(copies), SUM(size) FROM keeper_totals"
+            )
+            self._totals = int(copies or 0), int(size or 0)
+        return self._totals[0] + self._added_copies, self._totals[1] + self._added_bytes
+
+    def take_space(self, size: int, *, from_reserve: bool) -> None:
+        """:raises RefusalError: the keeper is full"""
+        most = self.limits.total_bytes
+        if from_reserve:
+            most += max(most // 10, SMALLEST_RESERVE)
+        else:
+            if self._free_bytes is None:
+                self._free_bytes = self.database.free_bytes()
+            if self._free_bytes - self._added_bytes - size < DISK_RESERVE:
+                raise RefusalError("full", FULL)
+        if self.totals()[1] + size > most:
+            raise RefusalError("full", FULL)
+        self._added_bytes += size
+
+    def free_space(self, size: int) -> None:
+        self._added_bytes -= size
+
+    def commit(self, part: int) -> tuple[int, int] | None:
+        """Make all changes durable. Return the totals, if they were read or have changed.
+
+        :param part: see `choose_part`
+        """
+        rows = [row for copy in self._copies.values() if (row := copy.changed_row())]
+        if rows:
+            self.database.execute_many(
+                "UPDATE keeper_copies SET state = ?, size = ?, day = ? WHERE number = ?", rows
+            )
+        is_changed = bool(self._added_copies or self._added_bytes)
+        totals = self.totals() if is_changed or self._totals else None
+        if is_changed:
+            self.database.execute(
+                "INSERT INTO keeper_totals VALUES (?, ?, ?) ON CONFLICT (part) DO UPDATE SET"
+                " copies = keeper_totals.copies + excluded.copies,"
+                " size = keeper_totals.size + excluded.size",
+                (part, self._added_copies, self._added_bytes),
+            )
+        self.database.commit()
+        return totals
+
+
+class StoredCopy:
+    """The `KeeperStorage` of one cluster, within one transaction."""
+
+    def __init__(
+        self, transaction: Transaction, number: int, state: bytes, size: int, day: int
+    ) -> None:
+        self.number = number
+        self.state = _decode_state(state)
+        self.size = size
+        """The bytes of its entries and chunks."""
+        self.day = day
+        self._stored = (self.state, size, day)
+        self._transaction = transaction
+        self._execute = transaction.database.execute
+        self._limit = transaction.limits.copy_bytes
+        self._with_reserve = self._limit + max(self._limit, SMALLEST_RESERVE)
+        self._has_savepoint = False
+        self._snapshot_size = 0
+
+    @property
+    def keeper_id(self) -> NodeId:
+        return f"{KEEPER_PREFIX}{self.number:016x}"
+
+    @property
+    def used_bytes(self) -> int:
+        """What counts towards `Limits.copy_bytes`: all but a snapshot that is on its way."""
+        incoming = self.state.incoming
+        return self.size - (0 if incoming is None else incoming.received)
+
+    def changed_row(self) -> tuple[bytes, int, int, int] | None:
+        if (self.state, self.size, self.day) == self._stored:
+            return None
+        return _encode(self.state), self.size, self.day, self.number
+
+    def answer(
+        self, keeper: Keeper, sender: NodeId, header: Header, request: KeeperRequest, now: float
+    ) -> KeeperReply | None:
+        """Like `Keeper.answer`.
+
+        :raises RefusalError: there is no space
+        """
+        state, size, self._has_savepoint = self.state, self.size, False
+        if isinstance(request, InstallSnapshot):
+            self._snapshot_size = request.size
+        try:
+            return keeper.answer(self, sender, header, request, now)
+        except RefusalError:
+            if self._has_savepoint:
+                self._execute("ROLLBACK TO SAVEPOINT request")
+            self._transaction.free_space(self.size - size)
+            self.state, self.size = state, size
+            raise
+
+    # --- KeeperStorage ----------------------------------------------------------------------------
+
+    def term_at(self, index: Index, /) -> Term:
+        term: Term
+        ((term,),) = self._execute(
+            "SELECT term FROM keeper_entries WHERE number = ? AND place = ?", (self.number, index)
+        )
+        return term
+
+    def entries_from(self, index: Index, /) -> Iterator[Entry]:
+        page = 1  # Most callers want one entry.
+        while rows := self._execute(
+            "SELECT place, term, kind, data FROM keeper_entries"
+            " WHERE number = ? AND place BETWEEN ? AND ? ORDER BY place",
+            (self.number, index, index + page - 1),
+        ):
+            yield from (Entry(*row) for row in rows)
+            index, page = index + page, min(4 * page, _LARGEST_PAGE)
+
+    def add_entries(self, entries: Sequence[Entry], /) -> None:
+        size = sum(len(entry.data) + ROW_BYTES for entry in entries)
+        are_new = all(entry.kind == COMMAND and entry.term == self.state.term for entry in entries)
+        if self.used_bytes + size > (self._limit if are_new else self._with_reserve):
+            raise self._quota_error()
+        self._grow(size, from_reserve=not are_new)
+        self._transaction.database.execute_many(
+            "INSERT INTO keeper_entries VALUES (?, ?, ?, ?, ?)",
+            [(self.number, entry.index, entry.term, entry.kind, entry.data) for entry in entries],
+        )
+
+    def delete_entries(self, first: Index, last: Index, /) -> None:
+        self._delete("keeper_entries WHERE number = ? AND place BETWEEN ? AND ?", first, last)
+
+    def chunk(self, name: bytes, offset: int, /) -> bytes | None:
+        rows = self._execute(
+            "SELECT data FROM keeper_chunks WHERE number = ? AND name = ? AND place = ?",
+            (self.number, name, offset),
+        )
+        return rows[0][0] if rows else None
+
+    def add_chunk(self, name: bytes, offset: int, data: bytes, /) -> None:
+        size = len(data) + ROW_BYTES
+        largest = max(self._limit, min(self.used_bytes, self._with_reserve))
+        if (offset == 0 and self._snapshot_size > largest) or (
+            self.size + size > 2 * self._with_reserve
+        ):
+            raise self._quota_error()
+        self._grow(size, from_reserve=True)
+        self._execute(
+            "INSERT INTO keeper_chunks VALUES (?, ?, ?, ?)", (self.number, name, offset, data)
+        )
+
+    def delete_chunks(self, name: bytes, /) -> None:
+        self._delete("keeper_chunks WHERE number = ? AND name = ?", name)
+
+    def _grow(self, size: int, *, from_reserve: bool) -> None:
+        self._transaction.take_space(size, from_reserve=from_reserve)
+        self.size += size
+
+    def _delete(self, rows: str, *values: object) -> None:
+        if not self._has_savepoint:  # What replaces these rows may be refused.
+            self._has_savepoint = True
+            self._execute("SAVEPOINT request")
+        values = (self.number, *values)
+        ((count, data),) = self._execute(f"SELECT COUNT(*), SUM(LENGTH(data)) FROM {rows}", values)  # noqa: S608  constants
+        self._execute(f"DELETE FROM {rows}", values)  # noqa: S608
+        size = count * ROW_BYTES + (data or 0)
+        self._transaction.free_space(size)
+        self.size -= size
+
+    def _quota_error(self) -> RefusalError:
+        limit = self._limit
+        size = f"{limit / 1e6:.3g} MB" if 10**6 <= limit < 10**9 else f"{limit:,} bytes"
+        return RefusalError(
+            "quota",
+            f"The copy on the server has reached its limit of {size}, so changes wait. Nothing is"
+            " lost. Delete what you no longer need and reload, or keep the data only on your"
+            " devices, or ask the owner of the site for more space.",
+        )

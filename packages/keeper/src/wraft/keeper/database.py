@@ -1,0 +1,78 @@
+"""The tables of a keeper, and what it needs of a database. One thread uses a `Database`."""
+
+from collections.abc import Collection, Iterable, Sequence
+from typing import Any, Final, Protocol
+
+VERSION: Final = 1
+"""Of the tables, and of the values in them."""
+
+# `number` is the keeper's id in a cluster. `day` is that of the last use, since 1970.
+# The totals are the sums of all rows: with one row, all processes would wait for each other.
+_TABLES: Final = """
+CREATE TABLE keeper_copies (
+    room {bytes} PRIMARY KEY, number BIGINT NOT NULL UNIQUE,
+    state {bytes} NOT NULL, size BIGINT NOT NULL, day BIGINT NOT NULL
+){clustered};
+CREATE INDEX keeper_copies_by_day ON keeper_copies (day);
+CREATE TABLE keeper_entries (
+    number BIGINT, place BIGINT, term BIGINT NOT NULL, kind SMALLINT NOT NULL,
+    data {bytes} NOT NULL, PRIMARY KEY (number, place)
+);
+CREATE TABLE keeper_chunks (
+    number BIGINT, name {bytes}, place BIGINT,
+    data {bytes} NOT NULL, PRIMARY KEY (number, name, place)
+);
+CREATE TABLE keeper_totals (part BIGINT PRIMARY KEY, copies BIGINT NOT NULL, size BIGINT NOT NULL);
+CREATE TABLE keeper_version (version BIGINT NOT NULL);
+INSERT INTO keeper_version VALUES ({version})
+"""
+
+
+class DatabaseError(Exception):
+    """The database cannot be opened, or has failed. `is_full`: for lack of space."""
+
+    def __init__(self, problem: str, *, is_full: bool = False) -> None:
+        super().__init__(problem)
+        self.is_full = is_full
+
+
+class Database(Protocol):
+    """A connection. Statements have `?` for their values. All methods raise `DatabaseError`."""
+
+    def begin(self, rooms: Collection[bytes]) -> None:
+        """Begin a transaction, and wait until no other one uses any of these rooms."""
+
+    def execute(self, statement: str, values: Sequence[object] = ()) -> list[tuple[Any, ...]]:
+        """Return all rows of the result."""
+
+    def execute_many(self, statement: str, rows: Iterable[Sequence[object]]) -> None:
+        """Execute a statement once for each row."""
+
+    def commit(self) -> None:
+        """Return when the transaction is durable. One that changed nothing writes nothing."""
+
+    def rollback(self) -> None:
+        """End a transaction that has failed, if there is one. It raises nothing."""
+
+    def free_bytes(self) -> float:
+        """Return how much more fits on the disk; `inf` if that is unknown."""
+
+    def close(self) -> None:
+        """End the connection."""
+
+
+def prepare_tables(database: Database, *, exist: bool, bytes_type: str, clustered: str) -> None:
+    """Create the tables, or check their version. Call it in a transaction.
+
+    :param clustered: what makes a table store its rows in its primary key
+    """
+    if not exist:
+        script = _TABLES.format(bytes=bytes_type, clustered=clustered, version=VERSION)
+        for statement in script.split(";"):
+            database.execute(statement)
+    ((version,),) = database.execute("SELECT version FROM keeper_version")
+    if version != VERSION:
+        raise DatabaseError(
+            f"its tables have version {version}, and this keeper knows only {VERSION}. Nothing was"
+            " changed. Use the version of wraft-keeper that wrote them"
+        )

@@ -1,0 +1,154 @@
+"""Runs transactions in a thread. All jobs that wait share one transaction, and so one sync."""
+
+import asyncio
+import concurrent.futures
+import logging
+import time
+from collections import deque
+from collections.abc import Callable, Sequence
+from pathlib import Path
+from typing import Any, Final, Generic, NamedTuple, TypeVar
+
+from wraft.keeper.copies import FULL, Limits, RefusalError, Transaction, choose_part
+from wraft.keeper.database import Database, DatabaseError
+from wraft.keeper.sqlite import SqliteDatabase
+
+logger = logging.getLogger("wraft.keeper")
+
+T = TypeVar("T")
+
+SECONDS_IN_DAY: Final = 86_400
+_MOST_JOBS: Final = 64
+"""In one transaction. PostgreSQL has room for as many locks of each connection."""
+_REPORT_SECONDS: Final = 60.0
+_UNAVAILABLE: Final = (
+    "The server that keeps the copy cannot use its database at present. Nothing is lost, and"
+    " changes wait. If this lasts, tell the owner of the site."
+)
+
+
+def open_database(location: str) -> Database:
+    """Open a folder for SQLite, or an address like `postgresql://...`.
+
+    :raises DatabaseError: that is impossible
+    """
+    if location.startswith(("postgresql://", "postgres://")):
+        try:
+            from wraft.keeper.postgresql import PostgresqlDatabase  # noqa: PLC0415  an extra
+        except ImportError as error:
+            raise DatabaseError(
+                "the driver for PostgreSQL is missing. In the folder of WRaft, run:"
+                ' pip install -c wraft-packages.txt "wraft-keeper[postgresql]"'
+            ) from error
+        return PostgresqlDatabase(location)
+    if "://" in location:
+        raise DatabaseError("give a folder, or an address that begins with postgresql://")
+    return SqliteDatabase(Path(location))
+
+
+class Job(NamedTuple, Generic[T]):
+    """`work` runs in the thread, perhaps twice. Then `done` runs in the event loop, once."""
+
+    room: bytes | None
+    work: Callable[[Transaction], T]
+    done: Callable[[T | RefusalError], None]
+
+
+class GroupCommit:
+    """Runs jobs in the order in which they come. `done` is called when a job is durable."""
+
+    def __init__(self, limits: Limits) -> None:
+        self.transactions = 0
+        self.totals = (0, 0)
+        """See `Transaction.totals`: the last that are known."""
+        self._limits = limits
+        self._part = choose_part()
+        self._loop = asyncio.get_running_loop()
+        self._thread = concurrent.futures.ThreadPoolExecutor(1, "wraft-keeper")
+        self._database: Database
+        self._waiting: deque[Job[Any]] = deque()
+        self._idle = asyncio.Event()
+        self._idle.set()
+        self._next_report = 0.0
+
+    async def open(self, location: str) -> None:
+        """See `open_database`."""
+        try:
+            self._database = await self._loop.run_in_executor(self._thread, open_database, location)
+        except BaseException:
+            self._thread.shutdown(wait=False)
+            raise
+
+    async def close(self) -> None:
+        """Finish all jobs, and close the database."""
+        await self._idle.wait()
+        await self._loop.run_in_executor(self._thread, self._database.close)
+        self._thread.shutdown()
+
+    def add(self, job: Job[T]) -> None:
+        self._waiting.append(job)
+        if self._idle.is_set():
+            self._idle.clear()
+            self._loop.call_soon(self._start)  # Other sockets may have a job in this turn, too.
+
+    def _start(self) -> None:
+        jobs = [self._waiting.popleft() for _ in range(min(len(self._waiting), _MOST_JOBS))]
+        self.transactions += 1
+        self._thread.submit(
+            lambda: self._loop.call_soon_threadsafe(self._finish, jobs, self._run(jobs))
+        )
+
+    def _finish(self, jobs: Sequence[Job[Any]], results: Sequence[object]) -> None:
+        is_running = bool(self._waiting)
+        if is_running:
+            self._start()
+        for job, result in zip(jobs, results, strict=True):
+            try:
+                job.done(result)
+            except Exception:
+                logger.exception("the keeper has failed to answer")
+        if not is_running:
+            if self._waiting:
+                self._start()
+            else:
+                self._idle.set()
+
+    # --- in the thread ----------------------------------------------------------------------------
+
+    def _run(self, jobs: Sequence[Job[Any]], *, is_retry: bool = False) -> list[object]:
+        transaction = None
+        try:
+            transaction = Transaction(
+                self._database,
+                self._limits,
+                {job.room for job in jobs if job.room is not None},
+                today=int(time.time() // SECONDS_IN_DAY),
+                notes_use=not is_retry,
+            )
+            results = [_attempt(job, transaction) for job in jobs]
+            self.totals = transaction.commit(self._part) or self.totals
+        except Exception as error:  # noqa: BLE001  it is logged, and must not end the thread
+            self._database.rollback()
+            if is_retry or (transaction is None and isinstance(error, DatabaseError)):
+                return [self._explain(error)] * len(jobs)
+            # One job must not make the others fail. On a full disk, those that only read succeed.
+            # If the commit was durable after all, the job is like a message that came twice.
+            return [self._run([job], is_retry=True)[0] for job in jobs]
+        return results
+
+    def _explain(self, error: Exception) -> RefusalError:
+        is_expected = isinstance(error, DatabaseError)
+        if time.monotonic() >= self._next_report:
+            self._next_report = time.monotonic() + _REPORT_SECONDS
+            details = None if is_expected else error
+            logger.error("the keeper's database has failed: %s", error, exc_info=details)
+        if isinstance(error, DatabaseError) and error.is_full:
+            return RefusalError("full", FULL)
+        return RefusalError("unavailable", _UNAVAILABLE)
+
+
+def _attempt(job: Job[T], transaction: Transaction) -> T | RefusalError:
+    try:
+        return job.work(transaction)
+    except RefusalError as refusal:
+        return refusal

@@ -1,0 +1,509 @@
+"""The rooms of a keeper, and the connections of their members.
+
+A room exists in memory only while a member is connected. No answer depends on what it remembers:
+each request reads the copy in its own transaction.
+"""
+
+import asyncio
+import logging
+import math
+import secrets
+import time
+from collections import Counter
+from collections.abc import Callable, Collection
+from functools import partial
+from types import TracebackType
+from typing import Final, NamedTuple, Protocol, Self
+
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
+from msgspec import DecodeError, Struct
+
+from wraft.core.errors import MalformedMessage, UnsupportedVersion
+from wraft.core.keeper import Keeper, KeeperRequest
+from wraft.core.types import NodeId, Term
+from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
+from wraft.core.wire.messages import FetchLog, InstallSnapshot
+from wraft.keeper.copies import Limits, RefusalError, StoredCopy, Transaction
+from wraft.keeper.group_commit import SECONDS_IN_DAY, GroupCommit, Job
+from wraft.transport.keeper import frames
+from wraft.transport.keeper.frames import encode_frame
+
+logger = logging.getLogger("wraft.keeper")
+
+# Close codes: RFC 6455, section 7.4.1, and IANA's registry.
+_GOING_AWAY: Final = 1001
+_REFUSED: Final = 1008
+_CONNECT_AGAIN: Final = 1012
+
+_PENDING_BYTES: Final = 256 * 1024
+"""A member is not read while its requests that wait for the database weigh more."""
+_REQUEST_BYTES: Final = 16 * 1024
+"""What a request weighs beside its size."""
+_LONGEST_NAME: Final = 64
+"""Bytes in the name of a snapshot."""
+_REFUSAL_SECONDS: Final = 1.0
+"""Between two equal refusals of requests: a leader repeats its request with each heartbeat."""
+_SWEEP_SECONDS: Final = 3600.0
+_SWEEP_COPIES: Final = 16
+"""So many expired copies are deleted before members get their turn."""
+_REPORT_SECONDS: Final = 3600.0
+_MOST_ADDRESSES: Final = 100_000
+
+
+class Link(Protocol):
+    """The WebSocket of a member. No method calls the keeper before it returns."""
+
+    def send(self, frame: bytes) -> None:
+        """Send a binary message, or close the WebSocket if too much waits for it."""
+
+    def close(self, code: int, reason: str) -> None:
+        """Close the WebSocket after what was sent."""
+
+    def hold(self) -> None:
+        """Read nothing more until `release`."""
+
+    def release(self) -> None:
+        """Undo one `hold`."""
+
+    def admit(self, largest_frame: int | None) -> None:
+        """The member is in its room. Accept frames of this size; None: only small ones."""
+
+
+class Statistics(Struct):
+    """What a keeper has now, and what it has done since its start."""
+
+    rooms: int = 0
+    members: int = 0
+    copies: int = 0
+    """In the database, at the last change by this process, or within the last hour."""
+    stored_bytes: int = 0
+    requests: int = 0
+    transactions: int = 0
+    relayed_bytes: int = 0
+    expired: int = 0
+    refusals: dict[str, int] = {}
+
+
+class _Room:
+    __slots__ = ("keeper", "keeper_id", "members", "name", "term")
+
+    def __init__(self, name: bytes) -> None:
+        self.name = name
+        self.members: dict[NodeId, MemberConnection] = {}
+        self.keeper = Keeper(frames.SEAL_BYTES)
+        """Only the thread of the database uses it."""
+        self.keeper_id: NodeId | None = None
+        """Of the copy that the members know."""
+        self.term: Term | None = None
+        """In which the last transaction of this process has left that copy."""
+
+
+class _Outcome(NamedTuple):
+    """The copy of a room after a job, and the job's answer."""
+
+    keeper_id: NodeId | None = None
+    used_bytes: int = 0
+    term_before: Term | None = None
+    term: Term | None = None
+    answer: bytes | RefusalError | None = None
+
+
+class KeeperServer:
+    """A keeper. Use it once, as an async context manager, and close all links before its end.
+
+    :param location: a folder for SQLite, or an address like `postgresql://...`
+    :param hosts: the names under which members reach it; if there are none, that in each request
+    :param check_token: returns what is wrong with an access token, or None
+    :raises DatabaseError: at the beginning of the block, the database cannot be opened
+    """
+
+    def __init__(
+        self,
+        location: str,
+        limits: Limits,
+        *,
+        hosts: Collection[str] = (),
+        check_token: Callable[[str], str | None] = lambda _: None,
+    ) -> None:
+        self._location = location
+        self._limits = limits
+        self._hosts = hosts
+        self._check_token = check_token
+        self._loop = asyncio.get_running_loop()
+        self._jobs = GroupCommit(limits)
+        self._rooms: dict[bytes, _Room] = {}
+        self._statistics = Statistics()
+        self._created: Counter[str] = Counter()
+        """Today's new copies of each address. Only the thread of the database uses it."""
+        self._created_day = 0
+        self._sweeper: asyncio.TimerHandle | None = None
+        self._is_stopping = False
+        self._next_report = 0.0
+
+    async def __aenter__(self) -> Self:
+        await self._jobs.open(self._location)
+        self._sweep()
+        return self
+
+    async def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+    ) -> None:
+        self._is_stopping = True
+        if self._sweeper is not None:
+            self._sweeper.cancel()
+        await self._jobs.close()
+
+    def connect(self, link: Link, address: str | None, host: str) -> "MemberConnection":
+        """Serve a new WebSocket.
+
+        :param address: whose limits hold for the client; None: no limits
+        :param host: the name in the client's request, in the form of `Hello.host`
+        """
+        connection = MemberConnection(link, address, self._hosts or (host,))
+        link.send(encode_frame(frames.Challenge(connection.nonce)))
+        return connection
+
+    @staticmethod
+    def refusal(reason: str, sentence: str) -> bytes:
+        """Return the frame that tells a member why its link is closed."""
+        return encode_frame(frames.Refused(reason, sentence))
+
+    def drain(self, part: float) -> None:
+        """Send this part of the rooms, from 0 to 1, to other processes."""
+        for room in list(self._rooms.values())[: math.ceil(part * len(self._rooms))]:
+            self._close_room(room, _GOING_AWAY, "the keeper stops: connect again")
+
+    def statistics(self) -> Statistics:
+        """Return what it has now, and what it has done."""
+        statistics = self._statistics
+        statistics.rooms = len(self._rooms)
+        statistics.members = sum(len(room.members) for room in self._rooms.values())
+        statistics.transactions = self._jobs.transactions
+        statistics.copies, statistics.stored_bytes = self._jobs.totals
+        return statistics
+
+    # --- the frames of members --------------------------------------------------------------------
+
+    def on_frame(self, connection: "MemberConnection", data: str | bytes) -> None:
+        """Handle a message of a WebSocket."""
+        if connection.is_closed:
+            return
+        try:
+            self._handle(connection, data)
+        except RefusalError as refusal:
+            self._end(connection, refusal)
+
+    def on_closed(self, connection: "MemberConnection") -> None:
+        """Remove a connection whose WebSocket is closing or closed. Idempotent."""
+        room = self._leave(connection)
+        if room is not None and room.members:
+            self._send_peers(room)
+        elif room is not None:
+            del self._rooms[room.name]
+
+    def _handle(self, connection: "MemberConnection", data: str | bytes) -> None:
+        if isinstance(data, str):
+            raise _invalid("a text, but frames are binary")
+        try:
+            frame = frames.decode_member_frame(data)
+        except DecodeError:
+            raise _invalid("a frame that the keeper does not know") from None
+        room = connection.room
+        if isinstance(frame, frames.Hello):
+            if room is not None:
+                raise _invalid("a second Hello")
+            self._on_hello(connection, frame)
+        elif room is None:
+            raise _invalid("another frame before Hello")
+        elif isinstance(frame, frames.Raft):
+            self._on_request(connection, room, frame)
+        elif isinstance(frame, frames.Relay):
+            receiver = room.members.get(frame.peer)
+            if receiver is not None and receiver.is_greeted and room.keeper_id is not None:
+                self._statistics.relayed_bytes += len(frame.data)
+                receiver.link.send(encode_frame(frames.Relay(connection.member, frame.data)))
+        elif isinstance(frame, frames.Create):
+            self._add(connection, room, partial(self._create, room.name, connection.address))
+        elif isinstance(frame, frames.Delete):
+            self._add(connection, room, partial(self._delete, room.name, frame.keeper_id))
+        else:
+            self._add(connection, room, partial(_look, room.name))
+
+    def _on_hello(self, connection: "MemberConnection", hello: frames.Hello) -> None:
+        if problem := self._check_token(hello.token):
+            raise RefusalError("token", problem)
+        signed = frames.signed_bytes(connection.nonce, hello.member, hello.host)
+        try:
+            Ed25519PublicKey.from_public_bytes(hello.public_key).verify(hello.signature, signed)
+        except (InvalidSignature, ValueError):
+            raise _invalid("a wrong signature") from None
+        if hello.host not in connection.hosts:
+            raise RefusalError(
+                "invalid",
+                f"The keeper does not know itself as {hello.host[:100]!r}. Tell the owner of the"
+                " site: the web server must pass the header Host, or --keep-host must name it.",
+            )
+        name = bytes.fromhex(frames.room_of(hello.public_key))
+        room = self._rooms.get(name) or _Room(name)
+        if not room.members and len(self._rooms) >= self._limits.rooms:
+            raise RefusalError("limit", "The keeper is too busy. Try again in a minute.")
+        if (older := room.members.get(hello.member)) is not None:
+            self._leave(older)
+            self._end(older, RefusalError("replaced", "This member has connected again."))
+        elif len(room.members) >= self._limits.room_members:
+            raise RefusalError(
+                "limit",
+                f"The keeper takes {self._limits.room_members} windows of one cluster at a time."
+                " Close one, and try again.",
+            )
+        self._rooms[name] = connection.room = room
+        connection.member = hello.member
+        room.members[hello.member] = connection
+        self._add(connection, room, partial(_look, name))
+
+    def _on_request(self, connection: "MemberConnection", room: _Room, frame: frames.Raft) -> None:
+        try:
+            header, request = decode_header(frame.payload), decode_message(frame.payload)
+        except UnsupportedVersion:
+            raise _invalid("a message of another version") from None
+        except MalformedMessage:
+            raise _invalid("a damaged message") from None
+        if not isinstance(request, KeeperRequest):
+            return
+        if isinstance(request, InstallSnapshot) and len(request.digest) > _LONGEST_NAME:
+            raise _invalid("a snapshot with a name that is too long")
+        keeper_id = frame.keeper_id
+
+        def work(transaction: Transaction) -> _Outcome:
+            copy = transaction.find(room.name)
+            is_needless = connection.is_closed and isinstance(request, FetchLog)
+            if copy is None or copy.keeper_id != keeper_id or is_needless:
+                return _describe(copy)
+            term = copy.state.term
+            try:
+                reply = copy.answer(
+                    room.keeper, connection.member, header, request, time.monotonic()
+                )
+            except RefusalError as refusal:
+                return _describe(copy, refusal)
+            answer = None
+            if reply is not None:
+                payload = encode_message(reply, encode_header(copy.state.header))
+                answer = encode_frame(frames.Raft(keeper_id, payload))
+            return _Outcome(keeper_id, copy.used_bytes, term, copy.state.term, answer)
+
+        self._statistics.requests += 1
+        self._add(connection, room, work, request_bytes=len(frame.payload))
+
+    # --- jobs, in the thread of the database ------------------------------------------------------
+
+    def _create(self, room: bytes, address: str | None, transaction: Transaction) -> _Outcome:
+        copy = transaction.find(room)
+        if copy is None:
+            today = int(time.monotonic() // SECONDS_IN_DAY)
+            if today != self._created_day or len(self._created) > _MOST_ADDRESSES:
+                self._created_day = today
+                self._created.clear()
+            if address is not None and self._created[address] >= self._limits.address_copies:
+                raise RefusalError(
+                    "limit",
+                    f"Your network has started {self._limits.address_copies} copies on this server"
+                    " today, which is its limit. Try again tomorrow. Until then the data stays on"
+                    " your devices.",
+                )
+            copy = transaction.create(room)
+            if address is not None:
+                self._created[address] += 1
+        return _describe(copy)
+
+    def _delete(self, room: bytes, keeper_id: NodeId, transaction: Transaction) -> _Outcome:
+        copy = transaction.find(room)
+        if copy is not None and copy.keeper_id == keeper_id:
+            transaction.delete(room)
+        return _look(room, transaction)
+
+    # --- answers ----------------------------------------------------------------------------------
+
+    def _add(
+        self,
+        connection: "MemberConnection",
+        room: _Room,
+        work: Callable[[Transaction], _Outcome],
+        request_bytes: int | None = None,
+    ) -> None:
+        """Run a job for a member. Its answer is `Copy`, unless the job is a request of Raft."""
+        weight = _REQUEST_BYTES + (request_bytes or 0)
+        connection.add_pending(weight)
+
+        def done(outcome: _Outcome | RefusalError) -> None:
+            connection.add_pending(-weight)
+            if isinstance(outcome, RefusalError):
+                self._refuse(connection, outcome, is_request=request_bytes is not None)
+                return
+            self._note(room, outcome, asker=connection if request_bytes is None else None)
+            if isinstance(outcome.answer, RefusalError):
+                self._refuse(connection, outcome.answer, is_request=True)
+            elif outcome.answer is not None and not connection.is_closed:
+                connection.link.send(outcome.answer)
+
+        self._jobs.add(Job(room.name, work, done))
+
+    def _note(self, room: _Room, outcome: _Outcome, asker: "MemberConnection | None") -> None:
+        """Send `Copy` to the member that asked for it, or to all if the copy is another one."""
+        is_other = outcome.keeper_id != room.keeper_id
+        if not is_other and outcome.term_before != room.term:
+            # Another process has members of this room, too. They could neither reach these ones
+            # nor know their leader. The load balancer brings all together.
+            self._close_room(room, _CONNECT_AGAIN, "the room has moved: connect again")
+            return
+        room.keeper_id, room.term = outcome.keeper_id, outcome.term
+        receivers = [one for one in room.members.values() if one.is_greeted] if is_other else []
+        if asker is not None and not asker.is_closed and asker not in receivers:
+            receivers.append(asker)
+        if not receivers:
+            return
+        limits = self._limits
+        copy = frames.Copy(outcome.keeper_id, outcome.used_bytes, limits.copy_bytes, limits.days)
+        for member in receivers:
+            member.link.admit(None if outcome.keeper_id is None else frames.MAX_FRAME_BYTES)
+            member.link.send(encode_frame(copy))
+        if asker is not None and not asker.is_closed and not asker.is_greeted:
+            asker.is_greeted = True
+            self._send_peers(room)
+
+    def _send_peers(self, room: _Room) -> None:
+        greeted = [member for member in room.members.values() if member.is_greeted]
+        for receiver in greeted:
+            others = {one.member: one.number for one in greeted if one is not receiver}
+            receiver.link.send(encode_frame(frames.Peers(others)))
+
+    def _refuse(
+        self, connection: "MemberConnection", refusal: RefusalError, *, is_request: bool
+    ) -> None:
+        """Tell a member that a job has changed nothing."""
+        now = self._loop.time()
+        if refusal.reason == "full" and now >= self._next_report:
+            self._next_report = now + _REPORT_SECONDS
+            logger.error("the keeper is full: free some disk space, or raise --keep-total-bytes")
+        if not connection.is_greeted:
+            self._end(connection, refusal)
+        elif not connection.is_closed and not (is_request and now < connection.next_refusal):
+            connection.next_refusal = now + _REFUSAL_SECONDS
+            self._send_refusal(connection, refusal)
+
+    def _send_refusal(self, connection: "MemberConnection", refusal: RefusalError) -> None:
+        refusals = self._statistics.refusals
+        refusals[refusal.reason] = refusals.get(refusal.reason, 0) + 1
+        connection.link.send(self.refusal(refusal.reason, refusal.sentence))
+
+    # --- the end of connections and of copies -----------------------------------------------------
+
+    def _end(self, connection: "MemberConnection", refusal: RefusalError) -> None:
+        self._send_refusal(connection, refusal)
+        connection.link.close(_REFUSED, refusal.reason)
+        self.on_closed(connection)
+
+    def _leave(self, connection: "MemberConnection") -> _Room | None:
+        """Take a member out of its room. Return the room, if it was in one."""
+        room, connection.room, connection.is_closed = connection.room, None, True
+        if room is not None:
+            del room.members[connection.member]
+            # As a job, because requests of this member may still wait.
+            forget = room.keeper.on_disconnected
+            self._jobs.add(Job(None, lambda _: forget(connection.member), lambda _: None))
+        return room
+
+    def _close_room(self, room: _Room, code: int, reason: str) -> None:
+        if room.members:
+            del self._rooms[room.name]
+        for member in tuple(room.members.values()):
+            self._leave(member)
+            member.link.close(code, reason)
+
+    def _sweep(self) -> None:
+        """Delete expired copies, a few at a time."""
+
+        def find(transaction: Transaction) -> list[bytes]:
+            transaction.totals()  # for the statistics
+            return transaction.find_expired(_SWEEP_COPIES)
+
+        def on_found(rooms: list[bytes] | RefusalError) -> None:
+            if self._is_stopping:
+                return
+            rooms = [] if isinstance(rooms, RefusalError) else rooms
+            self._sweeper = self._loop.call_later(_SWEEP_SECONDS, self._sweep)
+            for name in rooms:
+                expire = partial(Transaction.expire, room=name)
+                self._jobs.add(Job(name, expire, partial(on_expired, name, name is rooms[-1])))
+
+        def on_expired(name: bytes, is_last: bool, is_deleted: bool | RefusalError) -> None:  # noqa: FBT001
+            if is_deleted is True:
+                self._statistics.expired += 1
+                if (room := self._rooms.get(name)) is not None:
+                    self._note(room, _Outcome(), asker=None)
+            if is_last and not isinstance(is_deleted, RefusalError) and not self._is_stopping:
+                self._sweep()
+
+        if self._sweeper is not None:
+            self._sweeper.cancel()
+        self._jobs.add(Job(None, find, on_found))
+
+
+class MemberConnection:
+    """What a keeper knows of one WebSocket. `KeeperServer.connect` makes it."""
+
+    __slots__ = (
+        "_pending",
+        "address",
+        "hosts",
+        "is_closed",
+        "is_greeted",
+        "link",
+        "member",
+        "next_refusal",
+        "nonce",
+        "number",
+        "room",
+    )
+
+    def __init__(self, link: Link, address: str | None, hosts: Collection[str]) -> None:
+        self.link = link
+        self.address = address
+        self.hosts = hosts
+        self.nonce = secrets.token_bytes(frames.NONCE_BYTES)
+        self.number = secrets.randbits(53)
+        """Random, so that it is also new after a restart."""
+        self.member: NodeId = ""
+        self.room: _Room | None = None
+        self.is_greeted = False
+        """Whether it was sent its first `Copy`. Only then do the others learn of it."""
+        self.is_closed = False
+        self.next_refusal = 0.0
+        self._pending = 0
+
+    def add_pending(self, weight: int) -> None:
+        """Count requests that wait for the database, and stop reading while there are many."""
+        was_held = self._pending > _PENDING_BYTES
+        self._pending += weight
+        if was_held != (self._pending > _PENDING_BYTES):
+            (self.link.release if was_held else self.link.hold)()
+
+
+def _look(room: bytes, transaction: Transaction) -> _Outcome:
+    return _describe(transaction.find(room))
+
+
+def _describe(copy: StoredCopy | None, refusal: RefusalError | None = None) -> _Outcome:
+    if copy is None:
+        return _Outcome()
+    return _Outcome(copy.keeper_id, copy.used_bytes, copy.state.term, copy.state.term, refusal)
+
+
+def _invalid(what: str) -> RefusalError:
+    return RefusalError(
+        "invalid", f"This device has sent {what}. Reload the page, or update the program."
+    )

@@ -1,0 +1,35 @@
+"""An introducer with a keeper, in the process of a test."""
+
+import asyncio
+from collections.abc import Callable
+from pathlib import Path
+
+from tools.harness.keeper_client import TIMEOUT, KeeperClient
+from wraft.introducer.options import parse
+from wraft.introducer.websocket_server import Server
+from wraft.transport.keeper.frames import Refused
+
+
+def keeper(location: Path | str, *options: str) -> Server:
+    """Return the server that `wraft introducer --keep` runs with these options."""
+    return Server(("127.0.0.1", 0), parse(["--keep", str(location), *options]).settings)
+
+
+async def until(condition: Callable[[], object]) -> None:
+    async with asyncio.timeout(TIMEOUT):
+        while not condition():  # noqa: ASYNC110  nothing reports it
+            await asyncio.sleep(0.005)
+
+
+async def close_code(client: KeeperClient) -> int | None:
+    """Wait until the keeper has closed the connection."""
+    async with asyncio.timeout(TIMEOUT):
+        await client.socket.wait_closed()
+    return client.socket.close_code
+
+
+async def last_refusal(client: KeeperClient) -> Refused:
+    """Return the refusal with which the keeper closes the connection."""
+    refusal = await client.expect(Refused)
+    await close_code(client)
+    return refusal

@@ -1,0 +1,191 @@
+"""Members enter a room of a keeper, create its copy, write to it, and reach each other."""
+
+import asyncio
+import sys
+from pathlib import Path
+
+import pytest
+from websockets.exceptions import InvalidStatus
+
+from tests.unit.keeper.running import close_code, keeper, last_refusal, until
+from tools.harness.introducer import IntroducerProcess
+from tools.harness.keeper_client import KeeperClient
+from wraft import introducer
+from wraft.core.wire.messages import FetchLog, FetchReply, RequestVote, TimeoutNow, VoteReply
+from wraft.introducer.cli import main
+from wraft.introducer.metrics import prometheus_text
+from wraft.introducer.network.handshake import KEEPER_PATH
+from wraft.transport.keeper import frames
+from wraft.transport.keeper.frames import Copy, Create, Delete, Peers, Ping, Relay
+
+
+async def test_a_copy_outlasts_its_members_and_the_server(tmp_path: Path) -> None:
+    assert KEEPER_PATH == frames.PATH
+    async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
+        assert await ann.ask(ann.hello()) == Copy(None, 0, 16_000_000, 365)
+        created = await ann.ask(Create())
+        assert await ann.ask(Create()) == created
+        await ann.append(b"milk", b"eggs")
+    async with keeper(tmp_path) as server, KeeperClient(server.port, member="bob") as bob:
+        assert (await bob.enter()).keeper_id == created.keeper_id
+        assert await bob.read() == [b"milk", b"eggs"]
+
+
+async def test_all_members_learn_of_a_new_copy_and_of_its_end(tmp_path: Path) -> None:
+    async with (
+        keeper(tmp_path) as server,
+        KeeperClient(server.port) as ann,
+        KeeperClient(server.port, member="bob") as bob,
+    ):
+        await bob.ask(bob.hello())
+        first = await ann.enter()
+        assert await bob.expect(Copy) == first
+        await ann.append(b"milk")
+        assert (await ann.ask(Delete("@" + "1" * 16))).keeper_id == first.keeper_id
+        assert (await ann.ask(Delete(ann.keeper_id))).keeper_id is None
+        assert (await bob.expect(Copy)).keeper_id is None
+        assert server.metrics.keeper["stored_bytes"] == server.metrics.keeper["copies"] == 0
+
+        assert (await bob.ask(Create())).keeper_id not in (None, first.keeper_id)
+        await ann.post(ann.next_entries([b"for the old copy"]))
+        await ann.expect(Copy)
+        await ann.ask(Ping())
+        assert not any(isinstance(frame, frames.Raft) for frame in ann.passed)
+        assert await bob.read() == []
+
+
+async def test_replies_come_in_order_and_only_to_the_connection_that_asked(tmp_path: Path) -> None:
+    async with (
+        keeper(tmp_path) as server,
+        KeeperClient(server.port) as ann,
+        KeeperClient(server.port) as clone,
+    ):
+        await ann.enter()
+        await ann.append(b"milk")
+        await ann.post(TimeoutNow(1))  # not for a keeper
+        for after in range(200):
+            await ann.post(FetchLog(after))
+        assert [(await ann.reply(FetchReply)).request.after for _ in range(200)] == [*range(200)]
+        assert server.metrics.keeper["transactions"] < 100
+
+        await ann.post(RequestVote(2, 1, 1, pre=False))
+        await until(lambda: server.metrics.keeper["requests"] == 202)
+        await clone.enter()
+        assert (await last_refusal(ann)).reason == "replaced"
+        await clone.post(RequestVote(2, 1, 1, pre=False))
+        assert not (await clone.reply(VoteReply)).granted
+
+
+async def test_a_leader_that_leaves_is_forgotten_at_once(tmp_path: Path) -> None:
+    async with keeper(tmp_path) as server, KeeperClient(server.port, member="bob") as bob:
+        await bob.enter()
+        assert await bob.expect(Peers) == Peers({})
+        async with KeeperClient(server.port) as ann:
+            await ann.enter()
+            await ann.append(b"milk")
+            assert [*(await bob.expect(Peers)).members] == ["ann"]
+            await bob.post(FetchLog(0))
+            assert (await bob.reply(FetchReply)).leader_silence is not None
+        assert await bob.expect(Peers) == Peers({})
+        await bob.post(FetchLog(0))
+        assert (await bob.reply(FetchReply)).leader_silence is None
+
+
+async def test_only_a_room_with_a_copy_relays_and_only_within_itself(tmp_path: Path) -> None:
+    async with (
+        keeper(tmp_path) as server,
+        KeeperClient(server.port) as ann,
+        KeeperClient(server.port, member="bob") as bob,
+        KeeperClient(server.port, room=1) as stranger,
+    ):
+        await bob.ask(bob.hello())
+        await ann.ask(ann.hello())
+        await ann.send(Relay("bob", b"too early"))
+        await ann.ask(Create())
+        await stranger.enter()
+        await stranger.send(Relay("bob", b"from another room"))
+        await stranger.ask(Ping())
+        await ann.send(Relay("bob", b"hello"))
+        assert await bob.expect(Relay) == Relay("ann", b"hello")
+
+
+async def test_heartbeats_and_polls_write_nothing(tmp_path: Path) -> None:
+    def files() -> list[bytes]:
+        return [file.read_bytes() for file in sorted(tmp_path.glob("*[3l]"))]
+
+    async with keeper(tmp_path) as server:
+        async with KeeperClient(server.port) as ann:
+            await ann.enter()
+            await ann.append(b"milk")
+            await ann.append()
+            before = files()
+            assert len(before) == 2
+            await ann.append()
+            await ann.read()
+            await ann.post(RequestVote(2, 1, 1, pre=True))
+            assert (await ann.reply(VoteReply)).granted
+        async with KeeperClient(server.port, member="bob") as bob:
+            await bob.enter()
+        await until(lambda: server.metrics.keeper["rooms"] == 0)
+        assert files() == before
+        text = prometheus_text(server.counts(), server.metrics)
+        assert "\nintroducer_keeper_copies 1\n" in text
+        assert "\nintroducer_keeper_requests_total 6\n" in text
+
+
+async def test_a_keeper_that_drains_sends_its_members_away(tmp_path: Path) -> None:
+    async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
+        await ann.enter()
+        await server.drain(0.1)
+        assert await close_code(ann) == 1001
+        with pytest.raises(InvalidStatus, match="503"):
+            await KeeperClient(server.port).__aenter__()
+
+
+async def test_an_introducer_without_a_keeper_says_so() -> None:
+    async with introducer.serve() as server:
+        with pytest.raises(InvalidStatus) as raised:
+            await KeeperClient(server.port).__aenter__()
+    assert b"--keep" in raised.value.response.body
+
+
+@pytest.mark.parametrize("workers", ["1", "2"])
+def test_the_command_says_why_the_keeper_cannot_start(
+    workers: str,
+    tmp_path: Path,
+    capsys: pytest.CaptureFixture[str],
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def problem(location: object) -> str:
+        assert main(["--port", "0", "--workers", workers, "--keep", str(location)]) == 1
+        return capsys.readouterr().err
+
+    (tmp_path / "keeper.sqlite3").write_text("something else" * 100)
+    assert "not a database" in problem(tmp_path)
+    assert "Choose a folder" in problem(tmp_path / "keeper.sqlite3")
+    assert "postgresql://" in problem("mysql://host/database")
+    monkeypatch.setitem(sys.modules, "wraft.keeper.postgresql", None)
+    assert '"wraft-keeper[postgresql]"' in problem("postgresql://host/database")
+    monkeypatch.setitem(sys.modules, "wraft.keeper", None)
+    assert '"wraft[keeper]"' in problem(tmp_path)
+
+
+@pytest.mark.slow
+async def test_workers_share_one_database(tmp_path: Path) -> None:
+    async def write(room: int) -> None:
+        async with KeeperClient(process.port, room) as ann:
+            await ann.enter()
+            for _ in range(20):
+                await ann.append(bytes([room]))
+
+    process = IntroducerProcess()
+    process.start("--keep", str(tmp_path), "--workers", "2")
+    try:
+        await asyncio.gather(*map(write, range(8)))
+    finally:
+        process.kill()
+    async with keeper(tmp_path) as server:
+        for room in range(8):
+            async with KeeperClient(server.port, room) as bob:
+                await bob.enter()
+                assert await bob.read() == [bytes([room])] * 20
