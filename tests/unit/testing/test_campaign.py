@@ -25,7 +25,7 @@ def test_it_runs_all_seeds_on_several_processes(monkeypatch: pytest.MonkeyPatch)
     alone = run_seeds(order, range(5, 35))
     assert (total.seeds, total.failed) == (30, [])
     assert (total.steps, total.counts) == (alone.steps, alone.counts)
-    assert set(total.by_profile) == set(PROFILES)
+    assert set(total.by_profile) == {name for name, p in PROFILES.items() if not p.has_keepers}
     assert lines[0] == "30 histories of all profiles, 2 processes"
     assert lines[2].startswith("30 of 30: ")
     assert "30 histories, " in lines[3]

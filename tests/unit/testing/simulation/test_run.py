@@ -7,8 +7,9 @@ from wraft.testing.simulation.world import SimulatedWorld
 
 
 def test_the_default_profiles_take_turns() -> None:
-    assert [profile_of(seed).name for seed in range(len(PROFILES))] == list(PROFILES)
-    assert profile_of(len(PROFILES)) is profile_of(0)
+    names = [name for name, profile in PROFILES.items() if not profile.has_keepers]
+    assert [profile_of(seed).name for seed in range(len(names))] == names
+    assert profile_of(len(names)) is profile_of(0)
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ the simulator runs, but not the simulator.
 from collections.abc import Sequence
 
 from wraft.core.consensus.effects import Output
-from wraft.core.types import NodeId
+from wraft.core.types import Index, NodeId
 from wraft.core.wire.messages import Message
 from wraft.testing.invariants.amnesia import RecoveringMembers
 from wraft.testing.invariants.base import (
@@ -19,6 +19,7 @@ from wraft.testing.invariants.base import (
 )
 from wraft.testing.invariants.durable import Durable
 from wraft.testing.invariants.elections import ElectionSafety, LeadershipTransfer, VoteStability
+from wraft.testing.invariants.keepers import KeeperSafety
 from wraft.testing.invariants.logs import (
     LeaderAppendOnly,
     LeaderCompleteness,
@@ -37,7 +38,7 @@ class Invariants:
     """All invariants of one history. Each method raises ``InvariantViolated`` if one is broken.
 
     :param members: the running members; the caller keeps it up to date
-    :param durable: the durable state of all members; likewise
+    :param durable: the durable state of all members and keepers; likewise
     """
 
     def __init__(self, members: Members, durable: DurableStates) -> None:
@@ -55,6 +56,7 @@ class Invariants:
             LogMatching(),
             completeness,
             RecoveringMembers(completeness),
+            KeeperSafety(completeness),
             Promptness(),
             self.state_machine_safety,
         )
@@ -83,6 +85,11 @@ class Invariants:
         """A member sends a message now; ``durable`` is the sender's durable state."""
         for check in self._transmitted:
             check(durable, to, message)
+
+    def answered(self, durable: Durable, commit_index: Index, to: NodeId, reply: Message) -> None:
+        """A keeper replies to a member; ``durable`` and ``commit_index`` are what it has stored."""
+        for each in self.all:
+            each.answered(durable, commit_index, to, reply)
 
     def cluster_forced(self, durable: Durable) -> None:
         """A new cluster was forced from this survivor's journal; no member has started with it."""

@@ -11,8 +11,11 @@ them on this member. Nor do those of later leaders that it has not heard from. A
 continues the epoch. A member that is detected as a clone starts its epoch in that step.
 
 A member may request pre-votes before its recovery is durable, since a pre-vote has no effect.
+Where keepers vote and it does not, it may campaign and lead. It recovers as a leader with its log in
+memory: the write that says so follows those of the entries.
 """
 
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output
 from wraft.core.types import Index, NodeId, Role, generation_of
 from wraft.core.wire.messages import AppendReply, Message, RequestVote, SnapshotReply, VoteReply
@@ -51,9 +54,12 @@ class RecoveringMembers(Invariant):
             if known is not None:
                 del self._recovering[node_id]
                 last = self._needed[node_id, known[0]]
-                self._check_recovered(member, self._durable[node_id], last)
+                if member.role is not Role.LEADER:  # Otherwise it is leader completeness.
+                    self._check_recovered(member, self._durable[node_id], last)
             return
-        if member.role is not Role.FOLLOWER:
+        configuration = member.configuration
+        may_lead = configuration.keepers and node_id not in configuration.all_voters
+        if member.role is not Role.FOLLOWER and not may_lead:
             raise self.fail(f"{node_id} is recovering, and is {member.role}")
         if known != (member.amnesia.memory_epoch, member.amnesia.cloned):
             self._recovering[node_id] = (member.amnesia.memory_epoch, member.amnesia.cloned)
@@ -81,7 +87,13 @@ class RecoveringMembers(Invariant):
             if sent < stored or message.memory_epoch > incarnation.memory_epoch:
                 raise self.fail(f"{durable.node_id} sends {message}, its journal has {incarnation}")
         elif incarnation.recovering and (
-            (isinstance(message, RequestVote) and not message.pre)
+            (isinstance(message, RequestVote) and not message.pre and _has_vote(durable))
             or (isinstance(message, VoteReply) and message.granted)
         ):
             raise self.fail(f"{durable.node_id} is recovering, and sends {message} to {to}")
+
+
+def _has_vote(durable: Durable) -> bool:
+    """Whether its own vote counts in an election, or no keepers vote."""
+    configuration = durable.configurations()[-1][1] if durable.last_index else Configuration()
+    return durable.node_id in configuration.all_voters or not configuration.keepers

@@ -102,6 +102,9 @@ class Invariant:
     def transmitted(self, durable: Durable, to: NodeId, message: Message) -> None:
         """A member sends a message now; ``durable`` is the sender's durable state."""
 
+    def answered(self, durable: Durable, commit_index: Index, to: NodeId, reply: Message) -> None:
+        """A keeper replies to a member; ``durable`` and ``commit_index`` are what it has stored."""
+
     def cluster_forced(self, durable: Durable) -> None:
         """A new generation starts with this state (``wraft.core.journal.forcing``)."""
 

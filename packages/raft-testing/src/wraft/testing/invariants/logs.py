@@ -6,6 +6,7 @@ from wraft.core.consensus.effects import Checkpoint, Output, Write
 from wraft.core.consensus.log import Snapshot
 from wraft.core.types import Index, NodeId, Role, Term, generation_of
 from wraft.core.wire.entries import Entry
+from wraft.core.wire.messages import AppendReply, Message
 from wraft.testing.invariants.base import Invariant, Members, MemberView
 from wraft.testing.invariants.durable import Durable
 
@@ -75,12 +76,20 @@ class LogMatching(Invariant):
         """Index and term of the last entry that each member has written."""
 
     def started(self, member: MemberView, durable: Durable) -> None:
+        self._ends[member.node_id] = (durable.last_index, self._compare_all(durable))
+        self._check_end(member)
+
+    def answered(self, durable: Durable, commit_index: Index, to: NodeId, reply: Message) -> None:
+        if isinstance(reply, AppendReply) and reply.accepted:
+            self._compare_all(durable)  # Snapshots keep the log of a keeper short.
+
+    def _compare_all(self, durable: Durable) -> Term:
+        """Compare a whole log, and return its last term."""
         before = durable.base_term
         for entry in durable.entries:
-            self._compare(member.node_id, entry, before)
+            self._compare(durable.node_id, entry, before)
             before = entry.term
-        self._ends[member.node_id] = (durable.last_index, before)
-        self._check_end(member)
+        return before
 
     def stepped(self, member: MemberView, output: Output) -> None:
         write = output.write

@@ -11,7 +11,8 @@ Members count their starts here, and the simulated transports compare these coun
 
 Raft stays safe only if one of them comes in time. If none does, the simulator tells the clone
 before it receives a message that could make it vote, or follow a leader older than the original's.
-It tells a clone that is the only voter of its configuration at its start.
+It tells a clone that is the only voter of its configuration at its start. Where only keepers vote, a
+clone may campaign and lead without being told.
 """
 
 from collections.abc import Callable, Mapping
@@ -129,6 +130,9 @@ class CloneDetection:
                 self._detect(peer, "by a peer")
 
     def _is_dangerous(self, name: NodeId, message: Message) -> bool:
+        raft = self._members[name].raft
+        if raft is not None and raft.configuration.keepers >= raft.configuration.all_voters > set():
+            return isinstance(message, RequestVote)
         if isinstance(message, AppendEntries | InstallSnapshot):
             return message.term < self._terms[name]
         return isinstance(message, RequestVote | VoteReply | TimeoutNow)

@@ -24,10 +24,12 @@ from wraft.core.consensus.effects import (
 from wraft.core.consensus.raft import Raft
 from wraft.core.errors import JournalDamaged
 from wraft.core.journal.records import BOOTSTRAP_TERM, bootstrap_record, first_record
+from wraft.core.keeper import KeeperReply
 from wraft.core.state_machine.introspection import supported_version
-from wraft.core.types import NodeId, Role, generation_of, name_of
+from wraft.core.types import KEEPER_PREFIX, NodeId, Role, generation_of, is_keeper, name_of
 from wraft.core.wire.codec import decode_message
 from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.wire.messages import AppendEntries, FetchReply, Header
 from wraft.core.wire.records import Step, encode_record
 from wraft.testing.invariants import Invariants, InvariantViolated
 from wraft.testing.invariants.base import MemberView
@@ -35,6 +37,7 @@ from wraft.testing.invariants.clients import ClientHistory
 from wraft.testing.invariants.durable import Durable
 from wraft.testing.simulation.clone_detection import CloneDetection
 from wraft.testing.simulation.intact_quorum import IntactQuorum
+from wraft.testing.simulation.keeper import SimulatedKeeper
 from wraft.testing.simulation.ledgers import PROGRAMS, Append, TimedLedger, TimerInvariant
 from wraft.testing.simulation.member import MemberClock, MemberTimer, SimulatedMember
 from wraft.testing.simulation.network import Network
@@ -73,8 +76,9 @@ class SimulatedCluster:
         self.steps = 0
         """How many steps the members have taken."""
         self.members: dict[NodeId, SimulatedMember] = {}
+        self.keepers: dict[NodeId, SimulatedKeeper] = {}
         self.retired: set[NodeId] = set()
-        """Members that never start again."""
+        """Members and keepers that never start again."""
         self.violation: InvariantViolated | None = None
         """The first violation. It is not raised at once, since a driver would handle it."""
         self.histories = [ClientHistory()]
@@ -84,7 +88,7 @@ class SimulatedCluster:
         self._durable: dict[NodeId, Durable] = {}
         self._timers: dict[NodeId, MemberTimer] = {}
         self.invariants = Invariants(self._running, self._durable)
-        self.intact_quorum = IntactQuorum(self.members, self.retired)
+        self.intact_quorum = IntactQuorum(self.members, self.retired, self.keepers)
         self.clone_detection = CloneDetection(self.members, self.record)
         self.timer_invariant = TimerInvariant()
         self.network = Network(
@@ -93,7 +97,8 @@ class SimulatedCluster:
             self.events,
             deliver=self._deliver,
             peers_changed=self._peers_changed,
-            is_paused=lambda name: self.members[name].paused,
+            is_paused=lambda name: name in self.members and self.members[name].paused,
+            ask=lambda name, *request: self.keepers[name].deliver(*request),
         )
         self.config = profile.config
         if rng.random() < profile.narrow_limits:
@@ -111,24 +116,61 @@ class SimulatedCluster:
         names = list(self.members)
         established = rng.random() < profile.established
         voters = names[: profile.config.target_size if established else 1]
-        self._bootstrap(voters)
+        count = rng.choice([1, 3, 3]) if profile.kept and rng.random() < profile.kept else 0
+        self._bootstrap(voters, [self.add_keeper() for _ in range(count)])
         for name in names:
             delay = rng.random() * (0.1 if name in voters else 1.5)
             self.schedule.at(delay, self.start, name)
 
-    def _bootstrap(self, voters: Sequence[NodeId]) -> None:
-        """Store the first configuration in the journals of its voters."""
+    def _bootstrap(self, voters: Sequence[NodeId], keepers: Sequence[NodeId]) -> None:
+        """Store the first configuration with its members. Keepers vote in place of ``voters``."""
         version = supported_version(self.members[voters[0]].program())
-        configuration = Configuration(
-            tuple(sorted(voters)), cluster=_CLUSTER, state_version=version
-        )
+        empty = Configuration(cluster=_CLUSTER, state_version=version)
+        configuration = empty.with_members(keepers or voters, voters)
         data = encode_configuration(configuration)
         entry = Entry(1, BOOTSTRAP_TERM, CONFIGURATION, data)
         record = encode_record(Step(2, BOOTSTRAP_TERM, None, 0, (entry,)))
+        is_alone = len(configuration.members) == 1
         for name in voters:
             self.members[name].storage.store(
-                bootstrap_record(name, _CLUSTER, version) if len(voters) == 1 else record
+                bootstrap_record(name, _CLUSTER, version) if is_alone else record
             )
+        request = AppendEntries(BOOTSTRAP_TERM, 0, 0, 0, (entry,))
+        for name in keepers:
+            self.keepers[name].answer(voters[0], Header(_CLUSTER), request)
+
+    # --- keepers ----------------------------------------------------------------------------------
+
+    def add_keeper(self) -> NodeId:
+        """Start a keeper with an empty copy, and return its id."""
+        name = f"{KEEPER_PREFIX}{len(self.keepers)}"
+        rng = self.events.rng(name)
+        self.keepers[name] = SimulatedKeeper(name, self.schedule, self.profile, rng, self._answered)
+        self._durable[name] = self.keepers[name].durable
+        self.start_keeper(name)
+        return name
+
+    def start_keeper(self, name: NodeId) -> None:
+        """Start a keeper, unless it is running or retired."""
+        keeper = self.keepers[name]
+        if not keeper.running and name not in self.retired:
+            self.trace("start", name)
+            keeper.start()
+            self.network.start(name, keeper.incarnation)
+
+    def crash_keeper(self, name: NodeId) -> None:
+        """Stop a keeper, if it is running."""
+        if self.keepers[name].running:
+            self.network.stop(name)
+            self.keepers[name].stop()
+
+    def _answered(self, keeper: SimulatedKeeper, to: NodeId, reply: KeeperReply) -> None:
+        self.trace("send", keeper.node_id, to, reply)
+        if isinstance(reply, FetchReply):
+            self.counts["fetched entries"] += len(reply.entries)
+            self.counts["fetched chunks"] += reply.chunk is not None
+        commit_index = keeper.storage.state.commit_index
+        self.check(self.invariants.answered, keeper.durable, commit_index, to, reply)
 
     # --- members ----------------------------------------------------------------------------------
 
@@ -276,6 +318,11 @@ class SimulatedCluster:
         return self.schedule.now
 
     @property
+    def names(self) -> list[NodeId]:
+        """All members and keepers."""
+        return [*self.members, *self.keepers]
+
+    @property
     def started(self) -> list[NodeId]:
         """The members that are not stopped."""
         return [member.node_id for member in self.members.values() if member.raft is not None]
@@ -343,7 +390,8 @@ class SimulatedCluster:
     def stepped(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
         self.steps += 1
         profile = self.profile
-        if profile.lossy_storage or profile.clone_every or profile.lose_storage_every:
+        loses_data = profile.lossy_storage or profile.clone_every or profile.lose_storage_every
+        if loses_data or profile.has_keepers:
             self.intact_quorum.observe(raft)
             self.clone_detection.stepped(raft)
         if self._trace is not None:
@@ -358,6 +406,13 @@ class SimulatedCluster:
                 self.counts["steps of outdated leaders"] += 1
         if output.role is Role.LEADER:
             self.counts["leaders"] += 1
+            if raft.configuration.keepers:
+                self.counts["joint leaders"] += raft.configuration.is_joint
+                self.counts["leaders that are new"] += (
+                    raft.node_id not in raft.configuration.members
+                )
+                self.counts["recovering leaders"] += raft.recovering
+                self.counts["clones that lead"] += self.members[raft.node_id].undetected_clone
         self.counts["steps of idle leaders"] += raft.idle and raft.role is Role.LEADER
         if output.configuration is not None and raft.role is Role.LEADER:
             # Clients remove members, or choose their roles.
@@ -410,7 +465,10 @@ class SimulatedCluster:
 
     def _peers_changed(self, name: NodeId, peers: frozenset[NodeId]) -> None:
         self.trace("peers", name, sorted(peers))
-        self.clone_detection.connected(name, peers)
+        if is_keeper(name):
+            self.keepers[name].peers_changed(peers)
+            return
+        self.clone_detection.connected(name, peers.difference(self.keepers))
         self.members[name].put(PeersChanged(peers))
 
 

@@ -11,12 +11,14 @@ that ends in this way without a possible leader is not a failure; ``is_lost`` re
 
 from collections.abc import Mapping
 from collections.abc import Set as AbstractSet
+from types import MappingProxyType
 
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.election import campaigns
 from wraft.core.consensus.quorum import is_quorum
 from wraft.core.consensus.raft import Raft
-from wraft.core.types import Index, NodeId, Role, Term
+from wraft.core.types import Index, NodeId, Role, Term, is_keeper
+from wraft.testing.simulation.keeper import SimulatedKeeper
 from wraft.testing.simulation.member import SimulatedMember
 
 
@@ -24,12 +26,17 @@ class IntactQuorum:
     """Knows which members have lost nothing, and which configurations may be in force.
 
     :param members: all members of the cluster; the cluster keeps it up to date
-    :param retired: those that never start again; likewise
+    :param retired: the members and keepers that never start again; likewise
+    :param keepers: all keepers; likewise
     """
 
     def __init__(
-        self, members: Mapping[NodeId, SimulatedMember], retired: AbstractSet[NodeId]
+        self,
+        members: Mapping[NodeId, SimulatedMember],
+        retired: AbstractSet[NodeId],
+        keepers: Mapping[NodeId, SimulatedKeeper] = MappingProxyType({}),
     ) -> None:
+        self._keepers = keepers
         self._members = members
         self._retired = retired
         self._configurations: dict[tuple[Index, Term], Configuration] = {}
@@ -50,11 +57,22 @@ class IntactQuorum:
     def remains_without(self, name: NodeId) -> bool:
         """Whether each configuration that may be in force has an intact quorum without ``name``."""
         intact = self._intact() - {name}
+        return all(is_quorum(configuration, intact) for configuration in self._may_be_in_force())
+
+    def may_lead_alone(self, name: NodeId) -> bool:
+        """Whether this member needs only keepers, in each configuration that may be in force."""
+        keepers = set(filter(is_keeper, self._intact()))
         return all(
-            is_quorum(configuration, intact)
+            is_quorum(configuration, keepers) and name not in configuration.tombstones
+            for configuration in self._may_be_in_force()
+        )
+
+    def _may_be_in_force(self) -> list[Configuration]:
+        return [
+            configuration
             for (index, term), configuration in self._configurations.items()
             if index >= self._committed and not self._is_overwritten(index, term)
-        )
+        ]
 
     @property
     def is_lost(self) -> bool:
@@ -69,8 +87,11 @@ class IntactQuorum:
         voters = [
             name
             for name in self._intact()
-            if (voter := self._members[name].raft) is not None
-            and voter.log.is_up_to_date(raft.log.last_index, raft.log.last_term)
+            if is_keeper(name)  # If it has more, the member fetches that.
+            or (
+                (voter := self._members[name].raft) is not None
+                and voter.log.is_up_to_date(raft.log.last_index, raft.log.last_term)
+            )
         ]
         return campaigns(raft) and is_quorum(raft.configuration, voters)
 
@@ -84,7 +105,7 @@ class IntactQuorum:
                 or member.storage.durable.incarnation.recovering
             )
         }
-        return intact - self._retired
+        return intact.union(self._keepers) - self._retired
 
     def _is_overwritten(self, index: Index, term: Term) -> bool:
         """Whether another entry is committed at this index."""

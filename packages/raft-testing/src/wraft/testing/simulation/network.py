@@ -5,10 +5,11 @@ Transports notice late which peers are connected.
 
 from collections import Counter
 from collections.abc import Callable, Iterable
+from functools import partial
 from random import Random
 from typing import NamedTuple
 
-from wraft.core.types import NodeId
+from wraft.core.types import NodeId, is_keeper
 from wraft.core.wire.codec import decode_message
 from wraft.core.wire.messages import VoteReply
 from wraft.testing.simulation.profiles import Profile
@@ -17,6 +18,9 @@ from wraft.testing.simulation.schedule import Schedule
 
 Link = tuple[NodeId, NodeId]
 """The direction from one member to another."""
+
+Reply = Callable[[bytes], object]
+"""Sends a keeper's payload to the incarnation that has asked."""
 
 
 class _LinkState:
@@ -36,6 +40,8 @@ class _Packet(NamedTuple):
     payload: bytes
     clones: tuple[int, int]
     """How often the sender was cloned, and the receiver when the sender last connected to it."""
+    start: int
+    """The start of the member that asks, between it and a keeper."""
 
 
 class Network:
@@ -45,6 +51,8 @@ class Network:
         the payload was sent
     :param peers_changed: called with a member and its connected peers, some time after a change
     :param is_paused: whether a member takes no steps now
+    :param ask: called in place of ``deliver`` if the receiver is a keeper, and also with the way
+        to reply
     """
 
     def __init__(
@@ -56,6 +64,7 @@ class Network:
         deliver: Callable[[NodeId, NodeId, bytes], None],
         peers_changed: Callable[[NodeId, frozenset[NodeId]], None],
         is_paused: Callable[[NodeId], bool] = lambda _: False,
+        ask: Callable[[NodeId, NodeId, bytes, Reply], None] = lambda *_: None,
     ) -> None:
         self.counts: Counter[str] = Counter()
         self._schedule = schedule
@@ -65,6 +74,7 @@ class Network:
         self._deliver = deliver
         self._peers_changed = peers_changed
         self._is_paused = is_paused
+        self._ask = ask
         self._links: dict[Link, _LinkState] = {}
         self._blocked: set[Link] = set()
         self._running: dict[NodeId, int] = {}
@@ -118,8 +128,11 @@ class Network:
 
     # --- messages ---------------------------------------------------------------------------------
 
-    def send(self, sender: NodeId, receiver: NodeId, payload: bytes) -> bool:
-        """See ``Transport.send``."""
+    def send(self, sender: NodeId, receiver: NodeId, payload: bytes, start: int = 0) -> bool:
+        """See ``Transport.send``.
+
+        :param start: if the sender is a keeper, the only start of the receiver that gets this
+        """
         if receiver not in self._connected[sender]:
             return False
         link = (sender, receiver)
@@ -130,7 +143,7 @@ class Network:
         delay = random_delay(state.rng, self._profile.delay)
         draw, extra = state.rng.random(), state.rng.random()
         clones = self._clones[sender], self._connected_clone.get(link, 0)
-        packet = _Packet(sender, receiver, payload, clones)
+        packet = _Packet(sender, receiver, payload, clones, start or self._running[sender])
         if self._events.active:
             if link in self._blocked:
                 self.counts["lost"] += 1
@@ -166,16 +179,20 @@ class Network:
         return fault != "full"
 
     def _arrive(self, packet: _Packet) -> None:
-        sender, receiver, payload, _ = packet
+        sender, receiver, payload, _, start = packet
         connected = receiver in self._running and (sender, receiver) not in self._blocked
-        if connected and (not self._clones or self._reaches_clone(packet)):
+        if is_keeper(sender):
+            connected = connected and self._running[receiver] == start
+        if connected and is_keeper(receiver):
+            self._ask(receiver, sender, payload, partial(self.send, receiver, sender, start=start))
+        elif connected and (not self._clones or self._reaches_clone(packet)):
             self._deliver(receiver, sender, payload)
         else:
             self.counts["lost"] += 1
 
     def _reaches_clone(self, packet: _Packet) -> bool:
         """Whether a message arrives although one end may have become a clone; see ``clone``."""
-        sender, receiver, payload, clones = packet
+        sender, receiver, payload, clones, _ = packet
         if clones[1] != self._clones[receiver]:
             return False
         if clones[0] == self._clones[sender]:
@@ -192,7 +209,7 @@ class Network:
         for one in members:
             for other in sorted(self._running):
                 pair = (min(one, other), max(one, other))
-                if one != other and pair not in seen:
+                if one != other and pair not in seen and not all(map(is_keeper, pair)):
                     seen.add(pair)
                     delay = random_delay(self._notice_rng, mean)
                     self._schedule.after(delay, self._notify, *pair)

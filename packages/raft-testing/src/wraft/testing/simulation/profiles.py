@@ -1,7 +1,7 @@
 """What a simulated history is like: its cluster, its faults, and how often each occurs.
 
 Each of the predefined ``PROFILES`` concentrates on some faults. ``python -m wraft.testing
-campaign`` runs all of them in turn.
+campaign`` runs those without keepers in turn, and any one by its name.
 """
 
 from typing import Final
@@ -162,6 +162,14 @@ class Profile(Struct, frozen=True, kw_only=True):
     """A leader is isolated and notices it late. A member that already follows its successor
     restarts from an older image, and reaches only the old leader."""
 
+    # Keepers
+    kept: float = 0.0
+    """The cluster starts with one keeper or three as its voters."""
+    set_keepers_every: float = 0.0
+    """A member is asked to move the votes to keepers, to other keepers, or back to itself."""
+    keeper_fault_every: float = 0.0
+    """A keeper crashes, writes slowly, or loses its disk while the others are a quorum."""
+
     # Clients and operators
     few_sessions: float = 0.4
     """Members store the session of one client only."""
@@ -192,6 +200,11 @@ class Profile(Struct, frozen=True, kw_only=True):
             check_number(name, value, may_be_zero=True)
             if value > 1 and not name.endswith(_TIMES):
                 raise InvalidConfig(f"{name} is {value!r}, but must be a probability, at most 1")
+
+    @property
+    def has_keepers(self) -> bool:
+        """Whether keepers may vote at some time."""
+        return bool(self.kept or self.set_keepers_every)
 
     @property
     def message_fault(self) -> float:
@@ -594,12 +607,81 @@ _PROFILES: Final = (
     ),
 )
 
-PROFILES: Final[dict[str, Profile]] = {profile.name: profile for profile in _PROFILES}
+_WITH_KEEPERS: Final = (
+    # Members are seldom up together, or do not see each other and fight for the lead.
+    Profile(
+        name="keepers",
+        spare_members=1,
+        kept=1.0,
+        set_keepers_every=4.0,
+        keeper_fault_every=0.7,
+        notice_delay=0.05,
+        crash_every=0.5,
+        down_time=1.0,
+        shutdown_every=2.0,
+        reload_every=2.0,
+        partition_every=0.4,
+        partition_length=0.8,
+        isolate_leader_every=1.5,
+        slow_clock_every=3.0,
+        pause_every=2.0,
+        snapshot_every=0.5,
+        slow_storage_every=3.0,
+        lossy_storage=0.5,
+        torn_writes=0.0,
+        image_every=0.3,
+        clone_every=1.5,
+        change_members_every=4.0,
+        transfer_every=2.0,
+        loss=0.04,
+        duplicate=0.04,
+        slow=0.04,
+        slow_delay=0.8,
+        reorder=0.05,
+        full=0.01,
+        write_every=0.12,
+        read_every=0.4,
+    ),
+    # The votes move all the time between members and keepers, and leaders have leases if they may.
+    Profile(
+        name="keeper-changes",
+        spare_members=1,
+        kept=0.4,
+        set_keepers_every=0.15,
+        keeper_fault_every=1.5,
+        notice_delay=0.03,
+        crash_every=1.0,
+        down_time=0.4,
+        partition_every=0.8,
+        partition_length=0.6,
+        isolate_leader_every=0.6,
+        slow_clock_every=3.0,
+        snapshot_every=0.6,
+        slow_storage_every=4.0,
+        lossy_storage=0.3,
+        torn_writes=0.0,
+        change_members_every=2.0,
+        transfer_every=2.0,
+        loss=0.02,
+        duplicate=0.03,
+        slow=0.03,
+        slow_delay=0.8,
+        reorder=0.05,
+        write_every=0.2,
+        read_every=0.4,
+        config=replace(CONFIG, election_timeout_max=0.45, read_lease=0.27),
+    ),
+)
+"""They run only by name: adding one to the others would give each seed another history."""
+
+PROFILES: Final[dict[str, Profile]] = {
+    profile.name: profile for profile in (*_PROFILES, *_WITH_KEEPERS)
+}
 """All predefined profiles by name."""
 
 
 def profile_of(seed: int) -> Profile:
-    """Return the default profile of a seed: the profiles take turns.
+    """Return the default profile of a seed: those without keepers take turns.
 
     :raises InvalidConfig: ``seed`` is not a whole number
     """

@@ -11,6 +11,7 @@ from wraft.testing.invariants.clients import Linearizability
 from wraft.testing.simulation.actors.clients import QueueWriters, Readers, Writers
 from wraft.testing.simulation.actors.data_loss import Clones, LostMajorities, LostStorages
 from wraft.testing.simulation.actors.faults import MemberFaults, Partitions, StorageFaults
+from wraft.testing.simulation.actors.keepers import Keepers
 from wraft.testing.simulation.actors.operators import Operators, Updates
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.ledgers import VersionedLedger
@@ -50,6 +51,7 @@ class SimulatedWorld:
         self.partitions = Partitions(cluster)
         self.clones = Clones(cluster, self.partitions)
         self.updates = Updates(cluster)
+        self.keepers = Keepers(cluster)
 
     def run(self, steps: int) -> None:
         """Take this many steps with faults. Then end all faults, and require progress.
@@ -68,6 +70,7 @@ class SimulatedWorld:
             self.partitions,
             self.clones,
             self.updates,
+            self.keepers,
         ):
             actor.start()
         while self.cluster.steps < steps:
@@ -79,6 +82,8 @@ class SimulatedWorld:
                 self.updates.finish()
                 self.readers.stop()  # Members that stopped do not answer.
                 self._start_all()
+            if self.cluster.profile.has_keepers:
+                self._require_service_alone()
             self._require_progress()
         except ClusterStuck:
             self.cluster.counts["stuck"] += 1
@@ -91,6 +96,7 @@ class SimulatedWorld:
         cluster.network.heal()
         cluster.clone_detection.detect_all()
         self.storage_faults.heal()
+        self.keepers.heal()
         self.writers.stop()
         self.readers.stop()
         self._start_all()
@@ -110,6 +116,21 @@ class SimulatedWorld:
             self.writers.call(name)
             goal = f"a write at {name} is acknowledged during an update"
             self._run_until(lambda: not self.writers.open, goal)
+
+    def _require_service_alone(self) -> None:
+        """If keepers vote, any one member is enough, however far behind it is."""
+        cluster = self.cluster
+        names = [name for name in cluster.members if cluster.intact_quorum.may_lead_alone(name)]
+        if not names:
+            return
+        name = cluster.events.rng("alone").choice(names)
+        for other in cluster.members:
+            cluster.crash(other)
+        cluster.start(name)
+        cluster.record("one member alone", name)
+        self.writers.call(name)
+        self._run_until(lambda: not self.writers.open, f"a write at {name} alone is acknowledged")
+        self._start_all()
 
     def _require_progress(self) -> None:
         """Without faults the members must agree, and must serve their clients."""
@@ -187,8 +208,12 @@ def has_converged(cluster: SimulatedCluster) -> bool:
     return (
         len(started) == len(rafts)
         and not configuration.is_joint
-        and len(configuration.voters) >= (target - 1) // 2 * 2 + 1
-        and configuration.members - irreplaceable == expected
+        and (configuration.is_kept or len(configuration.voters) >= (target - 1) // 2 * 2 + 1)
+        and configuration.replicas - irreplaceable == expected
+        and all(
+            cluster.keepers[name].durable.last_index == last
+            for name in configuration.keepers - cluster.retired
+        )
         and all(
             raft.applied_index == last and not raft.recovering
             if raft.node_id in expected

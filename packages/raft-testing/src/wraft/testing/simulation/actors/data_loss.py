@@ -199,7 +199,7 @@ class Clones(Actor):
         self._partitions.end_later(rng)
 
     def _isolate(self, *names: NodeId) -> None:
-        self._partitions.replace(links_between(names, self._cluster.members))
+        self._partitions.replace(links_between(names, self._cluster.names))
 
 
 _MAX_NEW_CLUSTERS = 3

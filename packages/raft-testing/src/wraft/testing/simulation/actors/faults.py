@@ -183,7 +183,7 @@ class Partitions(Actor):
             self.blocked = []
 
     def _partition(self, rng: Random) -> None:
-        self.replace(self.random_links(rng, list(self._cluster.members)))
+        self.replace(self.random_links(rng, self._cluster.names))
         self.end_later(rng)
 
     def random_links(self, rng: Random, names: list[NodeId]) -> list[Link]:
@@ -217,7 +217,7 @@ class Partitions(Actor):
         name = rng.choice(leaders)
         cluster.record("isolated leader", name)
         cluster.slow_clock(name, random_delay(rng, cluster.profile.slow_clock_length))
-        peers = [other for other in cluster.members if other != name]
+        peers = [other for other in cluster.names if other != name]
         rng.shuffle(peers)
         self._disconnect(name, peers, rng, self.blocked)
 
@@ -232,7 +232,7 @@ class Partitions(Actor):
             return
         peer, *rest = peers
         self.replace([*links, (name, peer), (peer, name)])
-        if rng.random() < 0.3 and cluster.members[peer].raft is not None:
+        if rng.random() < 0.3 and peer in cluster.started:
             cluster.record("crash", peer)
             cluster.crash(peer)
             cluster.restart_later(peer, random_delay(rng, 0.01))

@@ -1,0 +1,71 @@
+"""Keepers that fail, and people who move the votes to keepers, to other keepers, and back."""
+
+from functools import partial
+from random import Random
+
+from wraft.core.errors import RaftError
+from wraft.core.types import NodeId
+from wraft.core.wire.messages import MembersChange
+from wraft.testing.simulation.actors.base import Actor
+from wraft.testing.simulation.random_events import random_delay
+
+_MAX_KEEPERS = 6
+"""In a history, including those that lost their disks."""
+
+
+class Keepers(Actor):
+    """See the description of this module."""
+
+    def start(self) -> None:
+        profile = self._profile
+        self._repeat_at_member("set-keepers", profile.set_keepers_every, self._set_keepers)
+        self._events.repeat("keeper-fault", profile.keeper_fault_every, self._fail)
+
+    def heal(self) -> None:
+        """Start all keepers that have their disks."""
+        for name, keeper in self._cluster.keepers.items():
+            keeper.slow = False
+            self._cluster.start_keeper(name)
+
+    def _intact(self) -> list[NodeId]:
+        return [name for name in self._cluster.keepers if name not in self._cluster.retired]
+
+    def _set_keepers(self, name: NodeId, rng: Random) -> None:
+        cluster, member = self._cluster, self._cluster.members[name]
+        if member.driver is None or not member.running:
+            return
+        count = rng.choice([0, 1, 3] if member.driver.raft.configuration.is_kept else [1, 3])
+        wanted = count + (rng.random() < 0.3)
+        while len(self._intact()) < wanted and len(cluster.keepers) < _MAX_KEEPERS:
+            cluster.add_keeper()
+        intact = self._intact()
+        keepers = tuple(sorted(rng.sample(intact, min(count, len(intact)))))
+        change = MembersChange(add=() if keepers else (name,), keepers=keepers)
+        cluster.record("set keepers", name, *keepers)
+        done = partial(self._record_end, "keeping on" if keepers else "keeping off")
+        member.driver.change_members(change, 0, cluster.config.change_timeout, done)
+
+    def _record_end(self, request: str, reply: object) -> None:
+        outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"
+        self._cluster.record(f"{request}: {outcome}")
+
+    def _fail(self, rng: Random) -> None:
+        cluster, intact = self._cluster, self._intact()
+        if not intact:
+            return
+        name, kind = rng.choice(intact), rng.random()
+        if kind < 0.15 and cluster.intact_quorum.remains_without(name):
+            cluster.record("keeper lost its disk", name)
+            cluster.crash_keeper(name)
+            cluster.retired.add(name)
+        elif kind < 0.7:
+            cluster.record("keeper crash", name)
+            cluster.crash_keeper(name)
+            down = random_delay(rng, 0.01 if rng.random() < 0.3 else 0.5)
+            cluster.schedule.after(down, cluster.start_keeper, name)
+        else:
+            cluster.record("slow keeper", name)
+            keeper = cluster.keepers[name]
+            keeper.slow = True
+            seconds = random_delay(rng, self._profile.slow_storage_length)
+            cluster.schedule.after(seconds, setattr, keeper, "slow", False)
