@@ -72,6 +72,8 @@ class KeeperState(Struct, frozen=True, array_like=True):
     """The log has the entries after it."""
     incoming: StoredSnapshot | None = None
     """A newer snapshot that is not complete."""
+    term_start: Entry | None = None
+    """The no-op that begins the term of ``snapshot``, if this keeper had it. It has the nonce."""
 
     @property
     def base_index(self) -> Index:
@@ -296,6 +298,7 @@ def _collect(
 def _install(storage: KeeperStorage, snapshot: StoredSnapshot) -> None:
     state = storage.state
     if _term_at(storage, snapshot.index) == snapshot.term:
+        state = replace(state, term_start=_term_start(storage, snapshot.index))
         storage.delete_entries(state.base_index + 1, snapshot.index)
     else:
         storage.delete_entries(state.base_index + 1, state.last_index)
@@ -326,7 +329,10 @@ def _search(bisect: Callable[..., int], storage: KeeperStorage, term: Term, last
 
 
 def _term_start(storage: KeeperStorage, index: Index) -> Entry | None:
-    """Return the no-op that begins the term of an entry, unless it is compacted."""
+    """Return the no-op that begins the term of an entry, or None if it is unknown."""
+    compacted = storage.state.term_start
+    if compacted is not None and compacted.term == _term_at(storage, index):
+        return compacted
     if not storage.state.base_index < index <= storage.state.last_index:
         return None
     first = _search(bisect_left, storage, storage.term_at(index), index)

@@ -24,13 +24,11 @@ def campaigns(raft: RaftState) -> bool:
     voter that an uncommitted entry removes: perhaps no other member has that entry, and then nobody
     else can be elected without this member's vote (thesis, 4.2.2).
 
-    Where keepers vote, any member may. It may even recover, unless its own vote counts.
+    Where keepers vote, a member without a vote may as well, even while it recovers.
     """
     configuration = raft.configuration
-    if configuration.keepers:
-        is_out = raft.removed or raft.node_id in configuration.tombstones
-        lacks_vote = raft.recovering and raft.node_id in configuration.all_voters
-        return raft.can_apply and not is_out and not lacks_vote
+    if configuration.keepers and raft.node_id not in configuration.all_voters:
+        return raft.can_apply and not raft.removed and raft.node_id not in configuration.tombstones
     if raft.removed or raft.recovering:
         return False
     if not raft.can_apply and not state_versions.sees_able_voter(raft):

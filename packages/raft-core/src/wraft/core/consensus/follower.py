@@ -8,7 +8,7 @@ from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.log import follow
 from wraft.core.consensus.state import RaftState
 from wraft.core.errors import Diverged
-from wraft.core.types import FOLLOWER, Index, NodeId
+from wraft.core.types import FOLLOWER, Index, NodeId, Term
 from wraft.core.wire.entries import CONFIGURATION, NOOP, Entry
 from wraft.core.wire.messages import (
     AppendEntries,
@@ -32,6 +32,8 @@ def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -
     follow_leader(raft, sender)
     log = raft.log
     last = prev + len(entries)
+    if prev < log.last_index and raft.configuration.keepers:
+        _compare_history(raft, sender, entries)
     if prev < log.base_index:
         # Compacted entries are committed, so the leader has the same (paper, section 5.4.3).
         entries = entries[log.base_index - prev :]
@@ -42,8 +44,6 @@ def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -
         if entries[0].index == log.last_index + 1:
             raft.append(entries)
         else:
-            for entry in entries:
-                compare_nonce(raft, sender, entry)
             merge(raft, entries)
     raft.commit_index = max(raft.commit_index, min(message.commit_index, last))
     raft.accepted_upto = max(raft.accepted_upto or 0, last)
@@ -67,13 +67,25 @@ def are_readable(entries: Sequence[Entry]) -> bool:
     return True
 
 
+def _compare_history(raft: RaftState, sender: NodeId, entries: Sequence[Entry]) -> None:
+    for entry in entries:
+        compare_nonce(raft, sender, entry)
+        if replaces_committed(raft, entry.index, entry.term):
+            raise diverged(sender, entry.index)
+
+
+def replaces_committed(raft: RaftState, index: Index, term: Term) -> bool:
+    """Whether this member has committed an entry of another term there."""
+    return index <= raft.commit_index and raft.log.term_at(index) not in (None, term)
+
+
 def compare_nonce(raft: RaftState, sender: NodeId, entry: Entry) -> None:
     """Stop if this no-op is of another leader than this member has for that term.
 
     :raises Diverged: it is, so a keeper was rolled back (``consensus.keepers``)
     """
     is_nonce = entry.kind == NOOP and entry.data
-    if is_nonce and raft.log.nonce_of(entry.term) not in (b"", entry.data):
+    if is_nonce and raft.nonce_of(entry.term) not in (b"", entry.data):
         raise diverged(sender, entry.index)
 
 

@@ -37,10 +37,14 @@ def forward_proposals(raft: RaftState, proposals: Sequence[Proposed]) -> None:
 def on_forward_reply(raft: RaftState, sender: NodeId, message: ForwardReply) -> None:
     """Take the leader's answers, and its commit index.
 
-    That index relies on what this member acknowledged. A recovering member may have lost it.
+    That index relies on what this member acknowledged. A recovering member may have lost it. So may
+    a clone, which nothing need detect where keepers vote: only an entry of this term proves that it
+    has the leader's log.
     """
     if sender == raft.leader and raft.role is FOLLOWER and not raft.recovering:
-        raft.commit_index = max(raft.commit_index, min(message.commit_index, raft.log.last_index))
+        index = min(message.commit_index, raft.log.last_index)
+        if not raft.configuration.keepers or raft.log.term_at(index) == raft.term:
+            raft.commit_index = max(raft.commit_index, index)
     take_answers(raft, message.answers)
 
 

@@ -13,7 +13,8 @@ Fetching is safe for any member, also for a voter (``docs/explanation/keepers.md
 
 A keeper that was rolled back lets members write a second history, perhaps with the same terms. So
 the no-op of each leader contains a random *nonce*. A member that meets another nonce for one of its
-terms, or another committed entry in place of its own, stops with ``Diverged``.
+terms, or another committed entry in place of its own, stops with ``Diverged``. A snapshot contains
+the newest nonces, so compaction hides nothing.
 """
 
 from typing import Final
@@ -48,7 +49,14 @@ def poll(raft: RaftState) -> None:
     A member does so in any configuration: it may have been away when the keepers were added.
     """
     if raft.connected_keepers and raft.leader is None:
-        raft.poll = Poll()
+        earlier, raft.poll = raft.poll, Poll()
+        # On a slow link a fetch outlasts a poll. Another keeper would begin its snapshot anew.
+        if (
+            earlier is not None
+            and earlier.source in raft.connected_keepers
+            and raft.now - earlier.advanced_at < raft.config.storage_timeout
+        ):
+            raft.poll = Poll(earlier.source, advanced_at=earlier.advanced_at)
         raft.send(raft.connected_keepers, FetchLog(raft.commit_index))
 
 
@@ -68,18 +76,21 @@ def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
         return
     if reply.term > raft.term:
         raft.become_follower(reply.term, None)
-    following = _take(raft, keeper, reply) if is_usable and _is_ahead(raft, reply) else None
+    following = None
+    if is_usable and _is_ahead(raft, reply) and current.source in (None, keeper):
+        following = _take(raft, keeper, reply)
     if raft.log.term_at(reply.last_index) == reply.last_term:
         raft.commit_index = max(raft.commit_index, reply.commit_index)
-    is_awaited = current.fetching == (keeper, reply.request)
     if is_usable and _is_ahead(raft, reply):
-        if following is not None and (is_awaited or current.fetching is None):
-            current.fetching = (keeper, following)
+        if following is not None and current.request in (None, reply.request):
+            if current.source is None or reply.request.limit:
+                current.advanced_at = raft.now
+            current.source, current.request = keeper, following
             raft.send((keeper,), following)
             raft.reset_election_timer()
         return
-    if is_awaited:
-        current.fetching = None
+    if keeper == current.source:
+        current.source = current.request = None
         others = sorted({*raft.connected_keepers} - current.free - {keeper})
         if others:  # Their replies were of no use while this one was ahead.
             raft.send(tuple(others), FetchLog(raft.commit_index))
@@ -96,6 +107,7 @@ def _is_valid(raft: RaftState, reply: FetchReply) -> bool:
         and follower.are_readable(entries)
         and (not entries or entries[-1].term <= reply.last_term)
         and (chunk is None or chunk.last_term <= reply.last_term)
+        and (chunk is None or chunk.last_index <= reply.commit_index)
     )
 
 
@@ -119,7 +131,7 @@ def _lacks_committed(raft: RaftState, keeper: NodeId, reply: FetchReply) -> bool
     conflicts = [
         index
         for index, term in known
-        if index <= raft.commit_index and term and raft.log.term_at(index) not in (None, term)
+        if term is not None and follower.replaces_committed(raft, index, term)
     ]
     if conflicts and min(conflicts) <= reply.commit_index:
         raise follower.diverged(keeper, min(conflicts))
@@ -158,8 +170,7 @@ def _count(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) ->
     configuration = raft.configuration
     if keeper not in configuration.keepers:
         return
-    asked = reply.request.after  # If it is committed, the present voters had it before the poll.
-    if reply.last_index < asked and raft.configuration_index <= asked <= raft.commit_index:
+    if _has_lost_entries(raft, reply):
         current.lacking.add(keeper)
         if not is_quorum(configuration, configuration.all_voters - current.lacking):
             raft.incompatible.append((keeper, _ROLLED_BACK))
@@ -169,5 +180,20 @@ def _count(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) ->
     # Voters that are no keepers answer a pre-vote only if they hear no leader.
     if is_quorum(configuration, (configuration.all_voters - configuration.keepers) | current.free):
         raft.poll = None
-        if election.campaigns(raft):
-            election.campaign(raft)
+        has_promised = raft.node_id in configuration.all_voters and raft.hears_leader()  # A lease.
+        if not has_promised:
+            election.on_election_timeout(raft)
+
+
+def _has_lost_entries(raft: RaftState, reply: FetchReply) -> bool:
+    """Whether a keeper lacks an entry that a majority of the present voters had before the poll.
+
+    After a joint configuration the new voters may have committed it alone.
+    """
+    is_poll, committed = not reply.request.limit, reply.request.after
+    return (
+        is_poll
+        and reply.last_index < committed
+        and raft.configuration_index <= committed <= raft.commit_index
+        and not raft.configuration.is_joint
+    )

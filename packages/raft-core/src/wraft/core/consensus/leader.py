@@ -11,7 +11,7 @@ from wraft.core.consensus.faults.state_versions import refuse_too_new
 from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.membership import changes, other_clusters, removal
 from wraft.core.consensus.progress import REPLICATE
-from wraft.core.consensus.quorum import quorum_reached
+from wraft.core.consensus.quorum import is_quorum, quorum_reached
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import LEADER, NodeId
 from wraft.core.wire.entries import COMMAND, NOOP, Entry
@@ -80,10 +80,17 @@ def _on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
 
 
 def _hears_quorum(raft: RaftState, leadership: Leadership) -> bool:
-    """Check-quorum: a leader that no quorum hears steps down (thesis, section 6.2)."""
+    """Check-quorum: a leader that no quorum hears steps down (thesis, section 6.2).
+
+    Unlike a member, a keeper sends no reply while it writes. So it gets the time of a storage.
+    """
+    timeout = raft.config.election_timeout + raft.idle_extension()
+    configuration = raft.configuration
+    if configuration.keepers and is_quorum(configuration, raft.connected | {raft.node_id}):
+        timeout += raft.config.storage_timeout
     # An idle leader expected no replies earlier.
     heard_at = max(quorum_reached(raft, leadership, raft.now, _LAST_HEARD), leadership.busy_since)
-    return raft.now - heard_at < raft.config.election_timeout + raft.idle_extension()
+    return raft.now - heard_at < timeout
 
 
 def _is_blocked(raft: RaftState) -> bool:

@@ -2,9 +2,11 @@
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
+from typing import Final
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import astuple
 
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.errors import InvariantBroken
@@ -26,6 +28,15 @@ def follow(entries: Sequence[Entry], index: Index, term: Term) -> bool:
 
 def _term(entry: Entry) -> Term:
     return entry.term
+
+
+def nonce_in(entries: Sequence[Entry], term: Term) -> bytes:
+    """Return the nonce of the leader of a term (``consensus.keepers``), or b"" if unknown."""
+    position = bisect_left(entries, term, key=_term)
+    for entry in entries[position : position + 1]:
+        if entry.term == term and entry.kind == NOOP:
+            return entry.data
+    return b""
 
 
 class Log:
@@ -75,12 +86,8 @@ class Log:
         return found
 
     def nonce_of(self, term: Term) -> bytes:
-        """Return the nonce of the leader of a term (``consensus.keepers``), or b"" if unknown."""
-        position = bisect_left(self._entries, term, key=_term)
-        for entry in self._entries[position : position + 1]:
-            if entry.term == term and entry.kind == NOOP:
-                return entry.data
-        return b""
+        """Return the nonce of the leader of a term, or b"" if it is not in the log."""
+        return nonce_in(self._entries, term)
 
     def entry(self, index: Index) -> Entry:
         """Return an entry.
@@ -152,11 +159,16 @@ class Log:
 # --- snapshots (paper, section 7) -----------------------------------------------------------------
 
 
+MAX_TERM_STARTS: Final = 256
+"""A snapshot has the nonces of this many leaders, the newest. They take about 4 KiB."""
+
+
 class Snapshot(Struct, frozen=True, array_like=True):
     """The result of all entries up to ``index``, which has ``term``.
 
     ``data`` is the encoded state machine. ``configuration`` was in force at ``index``, and is from
-    entry ``configuration_index``.
+    entry ``configuration_index``. ``term_starts`` are the no-ops with nonces that it replaces
+    (``consensus.keepers``).
     """
 
     index: Index
@@ -164,6 +176,7 @@ class Snapshot(Struct, frozen=True, array_like=True):
     configuration_index: Index
     configuration: Configuration
     data: bytes
+    term_starts: tuple[Entry, ...] = ()
 
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -172,7 +185,7 @@ _decode = MsgpackDecoder(Snapshot).decode
 
 def encode_snapshot(snapshot: Snapshot) -> bytes:
     """Encode a snapshot, to send or to store it."""
-    return _encode(snapshot)
+    return _encode(snapshot if snapshot.term_starts else astuple(snapshot)[:-1])
 
 
 def decode_snapshot(payload: bytes) -> Snapshot | None:

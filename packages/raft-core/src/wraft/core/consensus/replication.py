@@ -253,7 +253,7 @@ def _send_entries(
         leadership.read_round,
         raft.idle,
         raft.lagging,
-        raft.log.nonce_of(prev_term) if raft.configuration.keepers else b"",
+        raft.nonce_of(prev_term) if raft.configuration.keepers else b"",
     )
     raft.send(tuple(peers), message, durable=waits)
     known = min(commit, prev + len(entries))

@@ -9,9 +9,9 @@ from wraft.core.config import TRAILING_BYTES
 from wraft.core.consensus import reads
 from wraft.core.consensus.effects import SnapshotTaken
 from wraft.core.consensus.faults import amnesia
-from wraft.core.consensus.follower import follow_leader
+from wraft.core.consensus.follower import diverged, follow_leader
 from wraft.core.consensus.leadership import Leadership
-from wraft.core.consensus.log import Snapshot
+from wraft.core.consensus.log import MAX_TERM_STARTS, Snapshot
 from wraft.core.consensus.progress import REPLICATE, SNAPSHOT
 from wraft.core.consensus.snapshot_chunks import (
     EncodedSnapshot,
@@ -42,7 +42,8 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     position, configuration = next(
         place for place in reversed(raft.configurations) if place[0] <= item.index
     )
-    raft.snapshot = Snapshot(item.index, term, position, configuration, item.data)
+    starts = raft.term_starts(item.index)[-MAX_TERM_STARTS:]
+    raft.snapshot = Snapshot(item.index, term, position, configuration, item.data, starts)
     raft.encoded_snapshot = None
     base = _last_to_compact(raft, item.index)
     leadership = raft.leadership
@@ -212,6 +213,8 @@ def collect(raft: RaftState, sender: NodeId, chunk: InstallSnapshot) -> Snapshot
     """Add a chunk. Return the snapshot if it is complete and valid.
 
     If only a later version can read it, its digest becomes ``unreadable_digest``.
+
+    :raises Diverged: it is of another history
     """
     if chunk.digest != raft.unreadable_digest:
         incoming = raft.incoming
@@ -222,11 +225,24 @@ def collect(raft: RaftState, sender: NodeId, chunk: InstallSnapshot) -> Snapshot
             return None
         raft.incoming = None
         try:
-            return incoming.decode(has_digest=not is_keeper(sender))
+            snapshot = incoming.decode(has_digest=not is_keeper(sender))
         except UnsupportedVersion:
             raft.unreadable_digest = chunk.digest
+        else:
+            if snapshot is not None:
+                _compare_history(raft, sender, snapshot)
+            return snapshot
     raft.incompatible.append((sender, "its snapshot has a newer format: update this member"))
     return None
+
+
+def _compare_history(raft: RaftState, sender: NodeId, snapshot: Snapshot) -> None:
+    """The same leader must have written the last entry that this member knows to be committed."""
+    commit_index = raft.commit_index
+    theirs = tuple(entry for entry in snapshot.term_starts if entry.index <= commit_index)
+    reaches_back = theirs or len(snapshot.term_starts) < MAX_TERM_STARTS
+    if reaches_back and theirs[-1:] != raft.term_starts(commit_index)[-1:]:
+        raise diverged(sender, commit_index)
 
 
 def _reply(raft: RaftState, sender: NodeId, message: InstallSnapshot, offset: int) -> None:

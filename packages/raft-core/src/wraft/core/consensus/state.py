@@ -16,12 +16,12 @@ from wraft.core.consensus.leadership import (
     FastQuorum,
     Leadership,
 )
-from wraft.core.consensus.log import Log, Restored, Snapshot
+from wraft.core.consensus.log import Log, Restored, Snapshot, nonce_in
 from wraft.core.consensus.pending_writes import PendingWrites
 from wraft.core.consensus.snapshot_chunks import EncodedSnapshot, IncomingSnapshot
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import FOLLOWER, LEADER, Index, NodeId, RequestId, Role, Term, WriteId
-from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.wire.entries import CONFIGURATION, NOOP, Entry
 from wraft.core.wire.messages import (
     UNKNOWN,
     Answer,
@@ -285,6 +285,18 @@ class RaftState:
         """How many bytes of a snapshot have arrived."""
         return 0 if self.incoming is None else self.incoming.offset
 
+    def nonce_of(self, term: Term) -> bytes:
+        """Return the nonce of the leader of a term (``consensus.keepers``), or b"" if unknown."""
+        compacted = () if self.snapshot is None else self.snapshot.term_starts
+        return self.log.nonce_of(term) or nonce_in(compacted, term)
+
+    def term_starts(self, last: Index) -> tuple[Entry, ...]:
+        """Return the known no-ops with nonces up to ``last``, which is not before the snapshot."""
+        snapshot = self.snapshot
+        compacted, after = ((), 0) if snapshot is None else (snapshot.term_starts, snapshot.index)
+        firsts = (self.log.entry(index) for index, _ in self.log.terms() if after < index <= last)
+        return (*compacted, *(entry for entry in firsts if entry.kind == NOOP and entry.data))
+
     def storage_hangs(self) -> bool:
         """Whether the storage has completed no write for ``Config.storage_timeout``."""
         return self.pending_writes.is_stalled(self.now, self.config.storage_timeout)
@@ -420,8 +432,12 @@ class Candidacy(Struct):
 class Poll(Struct):
     """What the keepers have replied to a member without a leader (``consensus.keepers``)."""
 
-    fetching: tuple[NodeId, FetchLog] | None = None
-    """The keeper whose log this member fetches, and the request that waits for a reply."""
+    source: NodeId | None = None
+    """The keeper whose log this member fetches."""
+    request: FetchLog | None = None
+    """The request to it that waits for a reply."""
+    advanced_at: float = -inf
+    """When the fetch began, or got its last part."""
     free: set[NodeId] = set()
     """Those that hear no leader, and whose logs are not ahead."""
     lacking: set[NodeId] = set()

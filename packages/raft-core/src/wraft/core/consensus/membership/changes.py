@@ -321,7 +321,8 @@ def _with_keepers(
 ) -> Configuration:
     """Return the configuration in which these keepers vote, or without any their successors."""
     if not keepers and not configuration.is_kept:
-        return configuration
+        learners = configuration.replicas  # Without the keepers of a change that has failed.
+        return configuration.with_members(configuration.voters, learners)
     target = configuration.with_members(keepers or successors, configuration.replicas)
     return replace(target, chosen=())
 
@@ -356,6 +357,10 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
         (
             (named.keys() - set(change.remove)) & set(configuration.tombstones),
             "removed members cannot return; start again with empty storage and a new id",
+        ),
+        (
+            set(change.keepers or ()) & set(configuration.tombstones),
+            "it keeps the cluster from before a forcing; let it start an empty copy",
         ),
         (
             {*change.promote, *change.demote, *change.remove} - known,

@@ -1,0 +1,401 @@
+"""One member and real keepers, step by step (``docs/explanation/keepers.md``)."""
+
+from collections.abc import Sequence
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.support import Member, append, configured, entries, request_vote, sent, terms
+from wraft.core.config import Config
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.effects import (
+    ApplyFailed,
+    Output,
+    PeersChanged,
+    ReadRequested,
+    SnapshotTaken,
+)
+from wraft.core.consensus.log import MAX_TERM_STARTS, Snapshot, encode_snapshot
+from wraft.core.consensus.membership.changes import apply_change, why_impossible
+from wraft.core.consensus.snapshot_chunks import prepare_snapshot
+from wraft.core.errors import Diverged
+from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage
+from wraft.core.types import Index, Role, Term
+from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.wire.messages import (
+    AppendEntries,
+    AppendReply,
+    FetchLog,
+    FetchReply,
+    ForwardReply,
+    Header,
+    InstallSnapshot,
+    MembersChange,
+    RequestVote,
+    VoteReply,
+)
+from wraft.core.wire.records import Incarnation
+
+ONE = Configuration.of(["@0"], "ab")
+THREE = Configuration.of(["@0", "@1", "@2"], "ab")
+TURNING_OFF = Configuration.of("a", "b", outgoing=["@0"])
+TURNING_ON = Configuration.of(["@0"], outgoing="abc", demoted="abc")
+
+
+class StoredKeeper:
+    """A keeper with the configuration as entry 1, then these entries. It hears no leader."""
+
+    def __init__(
+        self,
+        log: Sequence[Entry] = (),
+        configuration: Configuration = ONE,
+        *,
+        name: str = "@0",
+        commit: Index = 0,
+        term: Term = 0,
+    ) -> None:
+        self.name = name
+        self.storage = MemoryKeeperStorage()
+        stored = (configured(1, 1, configuration), *log)
+        self.ask(AppendEntries(term or stored[-1].term, 0, 0, commit, stored))
+
+    def ask(self, request: KeeperRequest) -> KeeperReply:
+        reply = Keeper().answer(self.storage, "a", Header("c"), request, 0.0)
+        assert reply is not None
+        return reply
+
+    def compact(self, snapshot: Snapshot, chunk_bytes: int = 1000) -> None:
+        data, term = encode_snapshot(snapshot), self.storage.state.term
+        head = (term, snapshot.index, snapshot.term, len(data), self.name.encode())
+        for offset in range(0, len(data), chunk_bytes):
+            self.ask(InstallSnapshot(*head, offset, data[offset : offset + chunk_bytes]))
+        assert self.storage.state.base_index == snapshot.index
+
+    def replies_to(self, out: Output) -> list[KeeperReply]:
+        requests = [send.message for send in out.sends if self.name in send.to]
+        return [self.ask(request) for request in requests if isinstance(request, KeeperRequest)]
+
+
+def connect(member: Member, *keepers: StoredKeeper) -> Output:
+    return member.step(PeersChanged(frozenset(keeper.name for keeper in keepers)))
+
+
+def exchange(member: Member, keeper: StoredKeeper, out: Output) -> Output:
+    """Let the keeper answer what the member has sent."""
+    return member.receive(keeper.name, *keeper.replies_to(out))
+
+
+def fetch(member: Member, keeper: StoredKeeper) -> Output:
+    """Connect, and exchange messages as long as the member fetches. Return its last output."""
+    out = connect(member, keeper)
+    for _ in range(50):
+        if not sent(out, FetchLog):
+            return out
+        out = exchange(member, keeper, out)
+    raise AssertionError("the member fetches for ever")
+
+
+def elect(member: Member, keeper: StoredKeeper) -> Member:
+    out = fetch(member, keeper)
+    while sent(out, RequestVote):
+        out = exchange(member, keeper, out)
+    assert member.raft.role is Role.LEADER
+    return member
+
+
+# --- keepers --------------------------------------------------------------------------------------
+
+
+def test_a_keeper_votes_once_in_a_term_even_for_the_same_id() -> None:
+    keeper, request = StoredKeeper(), request_vote(Member(configuration=ONE).raft)
+    assert keeper.ask(request) == VoteReply(2, granted=True, pre=False)
+    assert keeper.ask(request) == VoteReply(2, granted=False, pre=False)
+
+
+def test_a_keeper_refuses_a_stale_log_and_keeps_its_term() -> None:
+    keeper = StoredKeeper(entries([2, 2], 2))
+    for last_index, last_term in (2, 2), (9, 1):
+        request = RequestVote(3, last_index, last_term, pre=False)
+        assert keeper.ask(request) == VoteReply(3, granted=False, pre=False)
+    assert keeper.ask(RequestVote(3, 3, 2, pre=False)) == VoteReply(3, granted=True, pre=False)
+
+
+def test_a_keeper_refuses_the_leader_of_an_older_term() -> None:
+    keeper = StoredKeeper(term=3)
+    assert keeper.ask(append(2, 1, 1, [2])) == AppendReply(3, False, 0)
+    assert keeper.storage.state.last_index == 1
+
+
+def test_a_keeper_takes_and_commits_only_what_follows_a_common_entry() -> None:
+    keeper = StoredKeeper(entries([2, 2], 2))
+    assert keeper.ask(append(3, 3, 3, [3], commit=4)) == AppendReply(3, False, 3, 3, 2)
+    assert keeper.ask(append(3, 2, 2, commit=4)) == AppendReply(3, True, 2)
+    assert (keeper.storage.state.last_index, keeper.storage.state.commit_index) == (3, 2)
+
+
+def test_a_leader_has_no_lease_while_keepers_vote() -> None:
+    """They vote for the next member that asks, however lately they have heard this one."""
+    keeper = StoredKeeper()
+    member = elect(Member(configuration=ONE, config=Config(read_lease=0.5)), keeper)
+    for _ in range(3):
+        heartbeat = member.step(after=member.raft.config.heartbeat_interval)
+        exchange(member, keeper, exchange(member, keeper, heartbeat))
+    assert member.raft.applied_index == 2
+    out = member.step(ReadRequested(7))
+    assert not out.reads
+    assert list(exchange(member, keeper, out).reads) == [7]
+
+
+# --- what a member takes --------------------------------------------------------------------------
+
+
+def test_a_voter_keeps_its_entries_if_the_log_of_a_keeper_is_not_ahead() -> None:
+    """It may have acknowledged them. The request is from before it had them."""
+    member = Member([3], configuration=TURNING_ON)
+    keeper = StoredKeeper(entries([2, 2], 2), TURNING_ON)
+    connect(member, keeper)
+    member.receive("@0", keeper.ask(FetchLog(1, 1000)))
+    assert terms(member.raft) == [1, 3]
+
+
+def test_a_member_takes_the_term_of_a_keeper_with_its_entries() -> None:
+    member = Member(configuration=ONE)
+    fetch(member, StoredKeeper(entries([2], 2), term=3))
+    assert (terms(member.raft), member.raft.term) == ([1, 2], 3)
+
+
+def test_a_member_that_knows_of_no_keeper_fetches_the_configuration_and_leads() -> None:
+    before = Configuration.of("b", "a")
+    keeper = StoredKeeper([configured(2, 1, ONE)], before)
+    assert elect(Member(configuration=before), keeper).raft.configuration == ONE
+
+
+def test_a_member_leaves_the_term_of_a_leader_whose_entries_it_drops() -> None:
+    """Figure 8: the leader of term 4 has sent it the entry of term 2, and counts on that."""
+    member = Member([2], configuration=THREE, term=4)
+    fetch(member, StoredKeeper(entries([3], 2), THREE))
+    assert terms(member.raft) == [1, 3]
+    assert member.raft.term == 5
+
+
+def test_a_candidate_that_fetches_counts_no_more_votes() -> None:
+    member = Member(configuration=THREE, term=2)
+    free = [StoredKeeper((), THREE, name=name) for name in ("@0", "@1")]
+    ahead = StoredKeeper(entries([2], 2), THREE, name="@2")
+    out = connect(member, *free, ahead)
+    for _ in "poll", "pre-vote":
+        out = [exchange(member, keeper, out) for keeper in free][-1]
+    assert member.raft.candidacy is not None
+    fetching = exchange(member, ahead, member.wait())
+    exchange(member, ahead, fetching)
+    for keeper in free:
+        exchange(member, keeper, out)
+    assert (member.raft.role, terms(member.raft)) == (Role.FOLLOWER, [1, 2])
+
+
+def test_a_member_commits_only_entries_that_the_keeper_has_too() -> None:
+    member = Member([2, 2], configuration=ONE)
+    keeper = StoredKeeper(entries([3, 3], 2), commit=3)
+    exchange(member, keeper, connect(member, keeper))
+    assert (terms(member.raft), member.raft.commit_index) == ([1, 2, 2], 0)
+
+
+def test_a_clone_does_not_commit_its_old_entries_because_the_original_had_others() -> None:
+    """Nothing needs to detect the clone of a learner before it proposes a command."""
+    member = Member([2], configuration=ONE)
+    member.receive("b", AppendEntries(3, 2, 3, 2, ()))
+    member.receive("b", ForwardReply(3, 2, ()))
+    assert member.raft.commit_index == 0
+
+
+# --- slow links and slow disks --------------------------------------------------------------------
+
+
+def test_a_snapshot_arrives_although_each_chunk_takes_longer_than_an_election_timeout() -> None:
+    """The member polls meanwhile, and the others reply first. Their chunks would start it anew."""
+    member = Member(configuration=THREE)
+    keepers = [StoredKeeper(entries([2], 2), THREE, name=name) for name in THREE.voters]
+    for keeper in keepers:
+        keeper.compact(Snapshot(2, 2, 1, THREE, bytes(300)), chunk_bytes=100)
+    under_way = [connect(member, *keepers)]
+    for _ in range(30):
+        replies = [
+            (keeper.name, reply)
+            for out in under_way
+            for keeper in keepers
+            for reply in keeper.replies_to(out)
+        ]
+        replies.sort(key=lambda item: isinstance(item[1], FetchReply) and bool(item[1].chunk))
+        under_way = [member.wait(), *(member.receive(*reply) for reply in replies)]
+        keepers.append(keepers.pop(0))
+        if member.raft.snapshot is not None:
+            return
+    pytest.fail("the snapshot never arrives")
+
+
+def test_a_member_fetches_from_another_keeper_if_the_first_one_hangs() -> None:
+    member = Member(configuration=THREE)
+    hanging, other = (StoredKeeper(entries([2], 2), THREE, name=name) for name in ("@0", "@1"))
+    exchange(member, hanging, connect(member, hanging, other))
+    for _ in range(10):
+        exchange(member, other, exchange(member, other, member.wait()))
+    assert terms(member.raft) == [1, 2]
+
+
+def test_a_leader_waits_for_a_keeper_that_writes_for_longer_than_an_election_timeout() -> None:
+    """A keeper replies to nothing meanwhile, and the next leader would need a write as well."""
+    member = elect(Member(configuration=ONE), StoredKeeper())
+    config = member.raft.config
+    member.step(after=2 * config.election_timeout)
+    assert member.raft.leadership is not None
+    member.step(after=config.storage_timeout)
+    assert member.raft.leadership is None
+
+
+def test_a_leader_without_a_connection_to_its_keeper_steps_down_as_usual() -> None:
+    member = elect(Member(configuration=ONE), StoredKeeper())
+    member.step(PeersChanged(frozenset()), after=2 * member.raft.config.election_timeout)
+    assert member.raft.leadership is None
+
+
+@pytest.mark.parametrize("idle,timeouts", [(False, 1), (True, 3)])
+def test_a_member_replaces_a_frozen_leader_only_when_the_keeper_misses_it(
+    idle: bool, timeouts: int
+) -> None:
+    member, storage, keeper = Member(configuration=ONE), StoredKeeper().storage, Keeper()
+    keeper.answer(storage, "b", Header("c"), AppendEntries(1, 1, 1, 1, (), idle=idle), 0.0)
+    member.step(PeersChanged(frozenset({"@0"})))
+    for late in False, True:
+        now = timeouts * member.raft.config.election_timeout + (0.1 if late else -0.1)
+        reply = keeper.answer(storage, "a", Header("c"), FetchLog(0), now)
+        assert reply is not None
+        assert bool(sent(member.receive("@0", reply), RequestVote)) == late
+
+
+# --- while members and keepers both vote ----------------------------------------------------------
+
+
+def test_a_voter_that_restarts_keeps_its_promise_of_a_lease() -> None:
+    """The leader may have left the joint configuration, and have a lease."""
+    joint = Configuration.of("abc", outgoing=["@0"])
+    member = Member(configuration=joint, config=Config(read_lease=0.5))
+    keeper = StoredKeeper((), joint)
+    assert not sent(fetch(member, keeper), RequestVote)
+    assert sent(exchange(member, keeper, member.wait()), RequestVote)
+
+
+def test_a_voter_that_cannot_apply_the_log_campaigns_for_a_member_that_can() -> None:
+    """It has an entry that no keeper has, so it would vote for nobody else."""
+    member, keeper = Member([1], configuration=TURNING_OFF), StoredKeeper((), TURNING_OFF)
+    member.step(ApplyFailed(0), PeersChanged(frozenset({"@0", "b"})))
+    outs = [exchange(member, keeper, member.wait()) for _ in range(2)]
+    assert [bool(sent(out, RequestVote)) for out in outs] == [False, True]
+
+
+def test_a_keeper_that_is_left_as_a_learner_can_be_removed() -> None:
+    left = Configuration.of("a", ["b", "@0"])
+    after = apply_change(left, MembersChange(add=("b",), keepers=()), "")
+    assert after == Configuration.of("a", "b")
+
+
+def test_a_keeper_of_the_cluster_before_a_forcing_is_refused() -> None:
+    forced = replace(Configuration.of("a"), tombstones=("@0",))
+    assert "empty copy" in str(why_impossible(forced, MembersChange(keepers=("@0",))))
+
+
+def test_a_recovering_member_campaigns_only_if_its_own_vote_does_not_count() -> None:
+    for configuration, campaigns in (ONE, True), (TURNING_OFF, False):
+        member = Member(configuration=configuration, incarnation=Incarnation(1, recovering=True))
+        member.step()
+        assert bool(sent(fetch(member, StoredKeeper((), configuration)), RequestVote)) == campaigns
+
+
+# --- keepers that were rolled back, and those that only seem so -----------------------------------
+
+
+def test_an_outgoing_keeper_may_lack_what_the_new_voters_have_committed() -> None:
+    member = Member([1], configuration=TURNING_OFF)
+    member.follow(commit=2)
+    member.wait()
+    keeper = StoredKeeper((), TURNING_OFF)
+    assert not exchange(member, keeper, connect(member, keeper)).incompatible
+
+
+def history(*leaders: tuple[Term, bytes, int]) -> list[Entry]:
+    """Return the entries from 2 on, of leaders with a term, a nonce and a number of commands."""
+    log: list[Entry] = []
+    for term, nonce, count in leaders:
+        log += [Entry(len(log) + 2, term, NOOP, nonce), *entries([term] * count, len(log) + 3)]
+    return log
+
+
+def member_with(log: list[Entry], *, compacted: bool = False) -> Member:
+    """Return a member that has applied these entries, and hears no leader."""
+    member = Member(configuration=ONE, config=Config(trailing_entries=0))
+    last = log[-1]
+    member.receive("b", AppendEntries(last.term, 1, 1, last.index, tuple(log)))
+    if compacted:
+        member.step(SnapshotTaken(last.index, b"state"))
+        assert member.raft.log.base_index == last.index
+    member.wait()
+    return member
+
+
+def snapshot_of(log: list[Entry]) -> Snapshot:
+    snapshot = member_with(log, compacted=True).raft.snapshot
+    assert snapshot is not None
+    return snapshot
+
+
+FIRST = history((2, b"common", 2), (3, b"first", 2))
+SECOND = {
+    "the same terms": history((2, b"common", 2), (3, b"second", 6)),
+    "a later term": history((2, b"common", 2), (4, b"second", 6)),
+    "from within a term": history((2, b"common", 2), (3, b"first", 1), (4, b"second", 6)),
+}
+
+
+@pytest.mark.parametrize("compacted", [False, True], ids=["log", "snapshot"])
+@pytest.mark.parametrize("base", [0, 6, 7, 10])
+@pytest.mark.parametrize("name", SECOND)
+def test_a_member_takes_nothing_of_a_second_history_from_a_keeper(
+    name: str, base: Index, compacted: bool
+) -> None:
+    member, keeper = member_with(FIRST, compacted=compacted), StoredKeeper(SECOND[name], commit=11)
+    if base:
+        keeper.compact(snapshot_of(SECOND[name][: base - 1]))
+    with pytest.raises(Diverged, match="@0 has another history"):
+        fetch(member, keeper)
+    assert (member.raft.log.last_index, member.raft.log.last_term) == (7, 3)
+
+
+@pytest.mark.parametrize("compacted", [False, True], ids=["log", "snapshot"])
+@pytest.mark.parametrize("sends", ["entries", "snapshot"])
+@pytest.mark.parametrize("name", SECOND)
+def test_a_member_takes_nothing_of_a_second_history_from_a_leader(
+    name: str, sends: str, compacted: bool
+) -> None:
+    member, log = member_with(FIRST, compacted=compacted), SECOND[name]
+    encoded = prepare_snapshot(snapshot_of(log))
+    head = (5, encoded.index, encoded.term, len(encoded.payload), encoded.digest)
+    message = (
+        InstallSnapshot(*head, 0, encoded.payload)
+        if sends == "snapshot"
+        else AppendEntries(5, 1, 1, 0, tuple(log))
+    )
+    with pytest.raises(Diverged, match="b has another history"):
+        member.receive("b", message)
+    assert (member.raft.log.last_index, member.raft.log.last_term) == (7, 3)
+
+
+@pytest.mark.parametrize("leaders", [1, MAX_TERM_STARTS - 1, MAX_TERM_STARTS, MAX_TERM_STARTS + 1])
+def test_a_member_takes_a_snapshot_of_its_own_history_however_long_it_was_away(
+    leaders: int,
+) -> None:
+    later = [(term, b"%d" % term, 0) for term in range(4, 4 + leaders)]
+    log = history((2, b"common", 2), (3, b"first", 4), *later)
+    member, keeper = member_with(FIRST), StoredKeeper(log)
+    keeper.compact(snapshot_of(log))
+    fetch(member, keeper)
+    assert member.raft.snapshot == snapshot_of(log)
+    assert len(snapshot_of(log).term_starts) <= MAX_TERM_STARTS
