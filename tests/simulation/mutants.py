@@ -25,6 +25,7 @@ from tests.simulation.clone_bugs import CLONE_BUGS
 from tests.simulation.cluster_bugs import CLUSTER_BUGS, RARE_BUGS
 from tests.simulation.election_bugs import ELECTION_BUGS
 from tests.simulation.growth_bugs import GROWTH_BUGS
+from tests.simulation.keeper_bugs import KEEPER_BUGS
 from tests.simulation.known_bugs import Bug, inserted
 from tests.simulation.lease_bugs import LEASE_BUGS
 from tests.simulation.lost_storage_bugs import LOST_STORAGE_BUGS
@@ -58,6 +59,7 @@ ALL_BUGS = (
     *GROWTH_BUGS,
     *QUEUE_BUGS,
     *TIMER_BUGS,
+    *KEEPER_BUGS,
 )
 
 ROOT = Path(__file__).parents[2]

@@ -93,6 +93,19 @@ EXPECTED = {
             *("change: done", "transfer: done"),
         )
     ),
+    "keeper-changes": Expected(
+        ("joint leaders", "keeper lost its disk", "fetched chunks", "one member alone"),
+        {"keeping on: done": 80, "keeping off: done": 15},
+        stuck=2,
+    ),
+    "keepers": Expected(
+        (
+            *("keeper crash", "keeper lost its disk", "slow keeper", "keeping on: done"),
+            *("clones that lead", "recovering leaders", "non-members that lead", "fetched chunks"),
+        ),
+        {"one member alone": 35, "fetched entries": 1000},
+        stuck=2,
+    ),
     "leases": Expected(
         ("read at once", "isolated leader", "slow clock", "crash", "transfer", "change")
     ),

@@ -11,8 +11,8 @@ them on this member. Nor do those of later leaders that it has not heard from. A
 continues the epoch. A member that is detected as a clone starts its epoch in that step.
 
 A member may request pre-votes before its recovery is durable, since a pre-vote has no effect.
-Where keepers vote and it does not, it may campaign and lead. It recovers as a leader with its log in
-memory: the write that says so follows those of the entries.
+Where keepers vote and it does not, it may campaign and lead. It recovers as a leader with its log
+in memory: the write that says so follows those of the entries.
 """
 
 from wraft.core.consensus.configuration import Configuration

@@ -26,6 +26,8 @@ class KeeperSafety(Invariant):
         self._committed = committed
         self._terms: dict[NodeId, Term] = {}
         """By keeper: its term after its last reply."""
+        self._held: dict[NodeId, Index] = {}
+        """By keeper: the last committed entry that it had then."""
         self._clones: set[NodeId] = set()
         """The members that ever ran from a clone."""
 
@@ -40,12 +42,15 @@ class KeeperSafety(Invariant):
             case AppendReply(accepted=True) if reply.match_index > durable.last_index:
                 raise self.fail(f"{keeper} sends {reply}, its log ends at {durable.last_index}")
         committed = self._committed.entries(generation_of(durable.term))
-        index = min(commit_index, len(committed) - 1)
+        index = max(min(commit_index, len(committed) - 1), self._held.get(keeper, 0))
         if not durable.holds(index, committed[index][0]):
             raise self.fail(
-                f"{keeper} has the commit index {commit_index}, but lacks the committed entry "
-                f"{index} of term {committed[index][0]}"
+                f"{keeper} lacks the committed entry {index} of term {committed[index][0]}, "
+                "which it had or takes for committed"
             )
+        while index + 1 < len(committed) and durable.holds(index + 1, committed[index + 1][0]):
+            index += 1
+        self._held[keeper] = index
 
     def cloned(self, durable: Durable) -> None:
         self._clones.add(durable.node_id)

@@ -11,8 +11,8 @@ Members count their starts here, and the simulated transports compare these coun
 
 Raft stays safe only if one of them comes in time. If none does, the simulator tells the clone
 before it receives a message that could make it vote, or follow a leader older than the original's.
-It tells a clone that is the only voter of its configuration at its start. Where only keepers vote, a
-clone may campaign and lead without being told.
+It tells a clone that is the only voter of its configuration at its start. Where only keepers vote,
+a clone may campaign and lead without being told.
 """
 
 from collections.abc import Callable, Mapping

@@ -408,9 +408,7 @@ class SimulatedCluster:
             self.counts["leaders"] += 1
             if raft.configuration.keepers:
                 self.counts["joint leaders"] += raft.configuration.is_joint
-                self.counts["leaders that are new"] += (
-                    raft.node_id not in raft.configuration.members
-                )
+                self.counts["new leaders"] += raft.node_id not in raft.configuration.members
                 self.counts["recovering leaders"] += raft.recovering
                 self.counts["clones that lead"] += self.members[raft.node_id].undetected_clone
         self.counts["steps of idle leaders"] += raft.idle and raft.role is Role.LEADER

@@ -36,6 +36,8 @@ class SimulatedKeeper:
         self.incarnation = 0
         self.slow = False
         """Writes take ``Profile.slow_write_delay``."""
+        self.forgetful = False
+        """It remembers no leader, so it lets every member campaign. Safety must not need that."""
         self._schedule = schedule
         self._profile = profile
         self._rng = rng
@@ -78,6 +80,8 @@ class SimulatedKeeper:
     def answer(self, sender: NodeId, header: Header, request: KeeperRequest) -> KeeperReply | None:
         """Apply a request to the storage at once. The keeper must be running."""
         assert self._rule is not None
+        if self.forgetful:
+            self._rule = Keeper()
         storage, durable = self.storage, self.durable
         before = storage.state
         reply = self._rule.answer(storage, sender, header, request, self._schedule.now)

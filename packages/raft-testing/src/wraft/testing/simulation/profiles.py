@@ -169,6 +169,8 @@ class Profile(Struct, frozen=True, kw_only=True):
     """A member is asked to move the votes to keepers, to other keepers, or back to itself."""
     keeper_fault_every: float = 0.0
     """A keeper crashes, writes slowly, or loses its disk while the others are a quorum."""
+    duel_every: float = 0.0
+    """Members reach only keepers, and these forget who leads. So all members fight for the lead."""
 
     # Clients and operators
     few_sessions: float = 0.4
@@ -612,15 +614,17 @@ _WITH_KEEPERS: Final = (
     Profile(
         name="keepers",
         spare_members=1,
-        kept=1.0,
-        set_keepers_every=4.0,
+        kept=0.85,
+        set_keepers_every=3.0,
+        delay=0.01,
         keeper_fault_every=0.7,
+        duel_every=0.6,
         notice_delay=0.05,
-        crash_every=0.5,
+        crash_every=0.8,
         down_time=1.0,
         shutdown_every=2.0,
         reload_every=2.0,
-        partition_every=0.4,
+        partition_every=1.0,
         partition_length=0.8,
         isolate_leader_every=1.5,
         slow_clock_every=3.0,
@@ -649,6 +653,7 @@ _WITH_KEEPERS: Final = (
         kept=0.4,
         set_keepers_every=0.15,
         keeper_fault_every=1.5,
+        duel_every=1.5,
         notice_delay=0.03,
         crash_every=1.0,
         down_time=0.4,

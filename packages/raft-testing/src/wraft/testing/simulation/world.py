@@ -51,7 +51,7 @@ class SimulatedWorld:
         self.partitions = Partitions(cluster)
         self.clones = Clones(cluster, self.partitions)
         self.updates = Updates(cluster)
-        self.keepers = Keepers(cluster)
+        self.keepers = Keepers(cluster, self.partitions)
 
     def run(self, steps: int) -> None:
         """Take this many steps with faults. Then end all faults, and require progress.

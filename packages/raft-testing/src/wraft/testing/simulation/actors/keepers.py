@@ -1,12 +1,15 @@
 """Keepers that fail, and people who move the votes to keepers, to other keepers, and back."""
 
 from functools import partial
+from itertools import permutations
 from random import Random
 
 from wraft.core.errors import RaftError
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import MembersChange
 from wraft.testing.simulation.actors.base import Actor
+from wraft.testing.simulation.actors.faults import Partitions
+from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.random_events import random_delay
 
 _MAX_KEEPERS = 6
@@ -16,15 +19,20 @@ _MAX_KEEPERS = 6
 class Keepers(Actor):
     """See the description of this module."""
 
+    def __init__(self, cluster: SimulatedCluster, partitions: Partitions) -> None:
+        super().__init__(cluster)
+        self._partitions = partitions
+
     def start(self) -> None:
         profile = self._profile
         self._repeat_at_member("set-keepers", profile.set_keepers_every, self._set_keepers)
         self._events.repeat("keeper-fault", profile.keeper_fault_every, self._fail)
+        self._events.repeat("duel", profile.duel_every, self._duel)
 
     def heal(self) -> None:
         """Start all keepers that have their disks."""
         for name, keeper in self._cluster.keepers.items():
-            keeper.slow = False
+            keeper.slow = keeper.forgetful = False
             self._cluster.start_keeper(name)
 
     def _intact(self) -> list[NodeId]:
@@ -48,6 +56,16 @@ class Keepers(Actor):
     def _record_end(self, request: str, reply: object) -> None:
         outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"
         self._cluster.record(f"{request}: {outcome}")
+
+    def _duel(self, rng: Random) -> None:
+        cluster = self._cluster
+        cluster.record("duel")
+        self._partitions.replace(list(permutations(cluster.members, 2)))
+        self._partitions.end_later(rng)
+        seconds = random_delay(rng, 2 * self._profile.partition_length)
+        for keeper in cluster.keepers.values():
+            keeper.forgetful = True
+            cluster.schedule.after(seconds, setattr, keeper, "forgetful", False)
 
     def _fail(self, rng: Random) -> None:
         cluster, intact = self._cluster, self._intact()
