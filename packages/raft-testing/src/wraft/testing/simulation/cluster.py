@@ -408,7 +408,8 @@ class SimulatedCluster:
             self.counts["leaders"] += 1
             if raft.configuration.keepers:
                 self.counts["joint leaders"] += raft.configuration.is_joint
-                self.counts["new leaders"] += raft.node_id not in raft.configuration.members
+                is_member = raft.node_id in raft.configuration.members
+                self.counts["non-members that lead"] += not is_member
                 self.counts["recovering leaders"] += raft.recovering
                 self.counts["clones that lead"] += self.members[raft.node_id].undetected_clone
         self.counts["steps of idle leaders"] += raft.idle and raft.role is Role.LEADER
