@@ -101,7 +101,7 @@ ELECTION_BUGS = (
     Bug(
         "a leader without a quorum stays leader: no check-quorum",
         "_hears_quorum",
-        "return raft.now - heard_at < raft.config.election_timeout + raft.idle_extension()",
+        "return raft.now - heard_at < timeout",
         "return True",
         (),
     ),

@@ -95,5 +95,6 @@ class RecoveringMembers(Invariant):
 
 def _has_vote(durable: Durable) -> bool:
     """Whether its own vote counts in an election, or no keepers vote."""
-    configuration = durable.configurations()[-1][1] if durable.last_index else Configuration()
+    known = durable.configurations()
+    configuration = known[-1][1] if known else Configuration()
     return durable.node_id in configuration.all_voters or not configuration.keepers
