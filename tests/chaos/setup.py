@@ -17,6 +17,7 @@ from tests.chaos.members.member import Invitation, Member
 from tests.chaos.plan import MemberKind, Setting
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.site import serve_folder
+from wraft.core import PROCESS
 from wraft.web.development.local_cluster import member_hosts
 from wraft.web.page.settings import site_json
 
@@ -31,6 +32,8 @@ async def make_cluster(setting: Setting, site: Path, display: str | None) -> Asy
     """
     # Six and more are mostly learners: they replace voters, and are replaced.
     voters = 5 if len(setting.members) == 5 else 3
+    # Among windows a process acts as one. Otherwise it would vote alone, and could never fail.
+    priority = PROCESS if set(setting.members) == {MemberKind.HEADLESS} else 1
     async with AsyncExitStack() as stack:
         folder = Path(stack.enter_context(TemporaryDirectory(prefix="wraft-chaos-")))
         playwright = await stack.enter_async_context(async_playwright())
@@ -48,7 +51,9 @@ async def make_cluster(setting: Setting, site: Path, display: str | None) -> Asy
             origin = origins[number]
             match kind:
                 case MemberKind.HEADLESS:
-                    return Headless(name, invitation, data, target_size=voters)
+                    return Headless(
+                        name, invitation, data, target_size=voters, voter_priority=priority
+                    )
                 case MemberKind.FIREFOX:
                     return Firefox(name, invitation, origin, data, playwright=playwright)
                 case MemberKind.CHROMIUM:

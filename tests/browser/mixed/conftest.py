@@ -38,7 +38,7 @@ def headless(tmp_path: Path, introducer: IntroducerProcess) -> Iterator[Callable
 
 
 class MixedCluster:
-    """Two headless members and a window, which has joined them by a link."""
+    """Two headless members and a window, which has joined them by a link. All three vote."""
 
     def __init__(self, first: Headless, second: Headless, window: Window) -> None:
         self.first, self.second, self.window = first, second, window
@@ -49,6 +49,10 @@ class MixedCluster:
         self.first.start(self._cluster_key)
         self.first.command("init", "--alone")
         self.second.start(self._cluster_key)
+        self.window.open(f"#{self._cluster_key}/")
+        self.window.wait_for("running")
+        second = self.second.wait_for(role="learner")["node_id"]
+        self.first.command("members", "add", second, self.window.fact("node-id"))
         self.reset()
 
     def reset(self) -> None:

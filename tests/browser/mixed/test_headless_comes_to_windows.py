@@ -24,7 +24,7 @@ pytestmark = pytest.mark.slow
 def member_and_windows(
     headless: Callable[[str], Headless], windows: list[Window]
 ) -> tuple[Headless, list[Window]]:
-    """A window that started the cluster, and a window and a headless member that joined it."""
+    """A window that started the cluster, and a window and a headless member that took the vote."""
     windows = windows[:2]
     one, two = windows
     link = next(link for link in one.start_cluster() if link.startswith(two.origin))
@@ -33,8 +33,8 @@ def member_and_windows(
     member.start(link)
     for window in windows:
         window.wait_for("running")
-        window.expect_fault_tolerance()
-    member.wait_for(settled=True, fault_tolerance=1)
+        expect(window.by_id("keeper")).to_contain_text("is here and keeps this list")
+    member.wait_for(role="leader", settled=True)
     return member, windows
 
 
@@ -64,17 +64,20 @@ def test_the_command_of_the_invitation_starts_a_member_that_keeps_the_list(
         process.wait()
 
 
-def test_a_headless_member_can_be_the_leader_of_two_windows(
-    member_and_windows: tuple[Headless, list[Window]],
+def test_a_newcomer_reads_and_writes_after_two_windows_have_crashed_together(
+    member_and_windows: tuple[Headless, list[Window]], windows: list[Window]
 ) -> None:
     member, (one, two) = member_and_windows
-    one.add("from the first window")
-    member.command("transfer", member.status["node_id"])
-    member.wait_for(role="leader")
-    two.add("to the headless leader")
-    member.add(1, "from it")
-    for window in (one, two):
-        window.expect_titles("from the first window", "to the headless leader", "from it")
+    newcomer, fragment = windows[2], one.fragment
+    one.add("from a window")
+    member.add(1, "from the process")
+    two.expect_titles("from a window", "from the process")
+    assert member.status["voters"] == [member.status["node_id"]]
+    one.kill()
+    two.kill()
+    newcomer.open(fragment)
+    newcomer.add("from the newcomer")
+    newcomer.expect_titles("from a window", "from the process", "from the newcomer")
 
 
 def test_a_headless_member_keeps_the_list_while_all_windows_are_closed(
@@ -85,7 +88,6 @@ def test_a_headless_member_keeps_the_list_while_all_windows_are_closed(
     fragment = one.fragment
     one.close()
     member.add(1, "while one is closed")
-    member.wait_for(voters=[member.status["node_id"]])
     two.close()
     member.add(2, "while all are closed")
     for window in (one, two):

@@ -46,12 +46,19 @@ class Headless(Member):
     kind = MemberKind.HEADLESS
 
     def __init__(
-        self, name: str, invitation: Invitation, folder: Path, *, target_size: int
+        self,
+        name: str,
+        invitation: Invitation,
+        folder: Path,
+        *,
+        target_size: int,
+        voter_priority: int,
     ) -> None:
         super().__init__(name, invitation)
         self._folder = folder
         self._log = folder.with_suffix(".log")
         self._target_size = target_size
+        self._voter_priority = str(voter_priority)
         self._process: subprocess.Popen[bytes] | None = None
         self._throttle: Throttle | None = None
         self._blocked = NOTHING_BLOCKED
@@ -85,7 +92,11 @@ class Headless(Member):
                 stdout=log,
                 stderr=log,
                 cwd=ROOT,
-                env={**os.environ, "WRAFT_KEY": self._invitation.key},
+                env={
+                    **os.environ,
+                    "WRAFT_KEY": self._invitation.key,
+                    "VOTER_PRIORITY": self._voter_priority,
+                },
                 start_new_session=True,  # Ctrl-C is for the program that started it
             )
 

@@ -16,6 +16,11 @@ FIVE = ("a", "b", "c", "d", "e")
     [
         ({}, Level.SAFE, "3 of 3 members here: any one may fail."),
         (
+            {"voters": ("a",), "fault_tolerance": 0, "voter_priorities": {"a": 2, "b": 1, "c": 0}},
+            Level.FRAGILE,
+            "Only processes vote, and 1 of 3 is here.",
+        ),
+        (
             {"connected": ("b",), "fault_tolerance": 0},
             Level.FRAGILE,
             "2 of 3 members here: if one more fails, writes wait.",

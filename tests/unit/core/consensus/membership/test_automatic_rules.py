@@ -13,8 +13,8 @@ from wraft.core.consensus.faults.lost_storage import next_replacement
 from wraft.core.consensus.membership.automatic import (
     next_exchange,
     next_growth,
-    next_reduction,
     next_substitution,
+    next_without_windows,
 )
 from wraft.core.consensus.quorum import fault_tolerance
 
@@ -179,27 +179,27 @@ def test_learners_substitute_for_lost_voters_which_become_learners(
 
 
 @pytest.mark.parametrize(
-    "configuration, present, processes, after",
+    "configuration, processes, after",
     [
-        (of("abx", "w"), "ax", "x", of("x", "abw")),
-        (of("abcxy"), "axy", "xy", None),  # Two would need each other.
-        (of("abcdx"), "abcx", "x", None),  # One more may still fail.
-        (of("abc"), "ab", "", None),
-        (of("axy"), "xy", "xy", None),
-        (of("abx", "", "ab"), "ax", "x", None),
-        (replace(of("abx"), chosen=("a",)), "ax", "x", None),
+        (of("abc", "wx"), "x", of("x", "abcw")),
+        (of("abx", "y"), "xy", of("x", "aby")),  # Two would need each other.
+        (of("abx", "yz"), "xyz", of("xyz", "ab")),
+        (of("abx", "", "ab"), "x", None),
+        (replace(of("abx"), chosen=("x",)), "x", of("x", "ab")),
+        (replace(of("abx"), chosen=("a",)), "x", None),
+        (replace(of("axy"), chosen=("x", "y")), "xy", None),
     ],
 )
-def test_processes_continue_alone_before_a_window_could_stop_the_cluster(
-    configuration: Configuration, present: str, processes: str, after: Configuration | None
+def test_an_odd_number_of_processes_take_all_votes(
+    configuration: Configuration, processes: str, after: Configuration | None
 ) -> None:
-    changed = next_reduction(configuration, present=present, processes=processes)
+    changed = next_without_windows(configuration, processes)
     if after is None:
         assert changed is None
     else:
         assert changed is not None
         assert changed.outgoing == configuration.voters
-        assert changed.leave_joint() == after
+        assert replace(changed.leave_joint(), chosen=()) == after
 
 
 PRIORITIES = {"a": 1, "b": 1, "c": 1, "p": 0, "w": 1, "x": 2, "y": 2}

@@ -2,6 +2,8 @@
 
 from collections.abc import Iterable
 
+from msgspec.structs import replace
+
 from tests.unit.core.changes import (
     HEARTBEAT,
     change,
@@ -19,7 +21,8 @@ from wraft.core.types import NodeId, Role
 from wraft.core.wire.messages import AppendReply, Header
 
 CONFIG = Config(replacement_timeout=5.0, learner_timeout=1000.0, voter_priority=1)
-WINDOW, PROCESS = Header(voter_priority=1), Header(voter_priority=2)
+AS_PROCESS = replace(CONFIG, voter_priority=2)
+PHONE, WINDOW, PROCESS = (Header(voter_priority=priority) for priority in range(3))
 
 
 def windows(configuration: Configuration) -> Member:
@@ -44,7 +47,7 @@ def run(member: Member, seconds: float, heard: Iterable[NodeId]) -> Configuratio
 
 def test_the_cluster_grows_by_the_members_with_the_highest_priority() -> None:
     member = single_voter("bcdef", CONFIG)
-    priorities = {"b": 0, "c": 1, "d": 1, "e": 2, "f": 0}
+    priorities = {"b": 0, "c": 1, "d": 0, "e": 1, "f": 0}
     member.step(
         *(HeaderReceived(peer, Header(voter_priority=priorities[peer])) for peer in "bcdef")
     )
@@ -60,15 +63,15 @@ def test_of_these_the_ones_become_voters_that_have_been_there_longest() -> None:
     assert run(member, 1.0, "bcde").voters == ("a", "d", "e")
 
 
-def test_a_process_that_is_gone_is_replaced_until_it_returns() -> None:
-    member = windows(of("abc", "de"))
-    member.step(HeaderReceived("c", PROCESS))
+def test_a_process_that_is_gone_is_replaced_unless_it_returns_soon() -> None:
+    member = settled(of("abc", "de"), AS_PROCESS)
+    connect(member, "bcde")
     connect(member, "bde")
     assert run(member, 4.8, "bde") == of("abc", "de"), "it may restart"
     assert run(member, 0.5, "bde") == of("abd", "ce")
     assert not member.raft.tombstones
     connect(member, "bcde")
-    assert run(member, 20.0, "bcde") == of("abc", "de")
+    assert run(member, 20.0, "bcde") == of("abd", "ce"), "it returns as a learner"
 
 
 def test_windows_can_be_closed_one_after_the_other() -> None:
@@ -96,53 +99,78 @@ def test_without_a_learner_that_is_here_a_voter_keeps_its_place() -> None:
     assert run(member, 20.0, "b") == of("abc", "d")
 
 
-def test_a_process_votes_alone_while_too_few_windows_are_open() -> None:
+def test_the_windows_give_up_their_votes_once_a_process_has_been_here_for_a_while() -> None:
     member = windows(of("abc"))
-    member.step(HeaderReceived("b", PROCESS))
-    connect(member, "b")
-    assert run(member, 3 * HEARTBEAT, "b") == of("b", "ac")
-
-
-def test_a_process_does_not_vote_alone_while_a_window_more_may_leave() -> None:
-    member = windows(of("abcde"))
-    member.step(HeaderReceived("b", PROCESS))
-    connect(member, "bcd")
-    assert run(member, 20.0, "bcd") == of("abcde")
-
-
-def test_a_process_takes_the_place_of_the_newest_window_once_it_has_been_here_for_a_while() -> None:
-    member = windows(of("abc"))
-    connect(member, "c")
-    member.step(after=HEARTBEAT)
     member.step(HeaderReceived("x", PROCESS))
     connect(member, "bcx")
     assert run(member, 4.8, "bcx") == of("abc", "x")
     connect(member, "bc")
     connect(member, "bcx")
     assert run(member, 4.8, "bcx") == of("abc", "x"), "it was gone meanwhile"
-    assert run(member, 0.5, "bcx") == of("acx", "b")
+    assert run(member, 0.5, "bcx") == of("x", "abc")
 
 
-def with_process() -> Member:
-    """Return the leader of two windows and "b". A process has been connected for long enough."""
+def test_they_do_so_also_while_one_of_them_is_closed() -> None:
     member = windows(of("abc"))
-    member.step(HeaderReceived("b", PROCESS), HeaderReceived("x", PROCESS))
-    connect(member, "cx")
-    assert run(member, 4.8, "cx") == of("abc", "x")
+    member.step(HeaderReceived("x", PROCESS))
+    connect(member, "bx")
+    assert run(member, 1.0, "bx") == of("x", "abc")
+
+
+def test_the_votes_go_only_to_a_process_that_answers() -> None:
+    member = windows(of("abc"))
+    run(member, 2.0, "c")
+    member.step(HeaderReceived("b", PROCESS))
+    assert run(member, 20.0, "c") == of("abc")
+    assert run(member, 0.5, "bc") == of("b", "ac")
+
+
+def test_a_voter_that_was_never_heard_does_not_count_as_a_process() -> None:
+    member = settled(of("abc", "d"), CONFIG)
+    member.step(HeaderReceived("b", WINDOW), HeaderReceived("d", WINDOW))
+    connect(member, "bd")
+    assert run(member, 6.0, "bd") == of("abd", "c")
+
+
+def test_a_cluster_of_a_process_grows_only_by_processes() -> None:
+    member = single_voter("bcx", AS_PROCESS)
+    member.step(HeaderReceived("b", WINDOW), HeaderReceived("c", WINDOW))
+    assert run(member, 20.0, "bcx") == of("a", "bcx")
+    connect(member, "bcxy")
+    assert run(member, 1.0, "bcxy") == of("axy", "bc")
     connect(member, "bcx")
+    assert run(member, 20.0, "bcx") == of("axy", "bc"), "no window takes the place of a process"
+
+
+def test_windows_vote_beside_a_process_if_a_client_chooses_so() -> None:
+    member = single_voter("bc", AS_PROCESS)
+    member.step(HeaderReceived("b", WINDOW), HeaderReceived("c", WINDOW))
+    run(member, 1.0, "bc")
+    change(member, promote="b")
+    assert run(member, 20.0, "bc") == of("abc")
+    change(member, target_size=0, name="me.2", after="me.1")
+    assert run(member, 1.0, "bc") == of("a", "bc")
+
+
+def with_phone() -> Member:
+    """Return the leader of "b" and the phone "c". A window has been connected for long enough."""
+    member = windows(of("abc"))
+    member.step(HeaderReceived("c", PHONE), HeaderReceived("x", WINDOW))
+    connect(member, "bcx")
+    assert run(member, 4.8, "cx") == of("abc", "x")
     return member
 
 
 def test_a_voter_gives_its_place_when_all_voters_are_connected() -> None:
-    assert run(with_process(), 0.5, "bcx") == of("abx", "c")
+    assert run(with_phone(), 0.5, "bcx") == of("abx", "c")
 
 
 def test_a_voter_gives_its_place_only_while_all_voters_reply() -> None:
-    assert run(with_process(), 20.0, "cx") == of("abc", "x")
+    assert run(with_phone(), 20.0, "cx") == of("abc", "x")
 
 
 def test_a_voter_gives_its_place_only_while_no_voter_recovers() -> None:
-    member = with_process()
+    member = with_phone()
     for _ in range(20):
         reply = AppendReply(member.raft.term, True, 1, memory_epoch=1, recovering=True)
         member.receive("b", reply)
@@ -161,4 +189,4 @@ def test_the_leader_keeps_the_roles_that_a_client_has_chosen() -> None:
     change(member, learn="x")
     assert run(member, 20.0, "bcx") == of("abc", "x")
     change(member, target_size=0, name="me.2", after="me.1")
-    assert run(member, 1.0, "bcx") == of("abx", "c")
+    assert run(member, 1.0, "bcx") == of("x", "abc")

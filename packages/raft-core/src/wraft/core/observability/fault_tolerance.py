@@ -5,6 +5,8 @@ from __future__ import annotations
 from enum import StrEnum
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from wraft.core.config import PROCESS
+
 if TYPE_CHECKING:
     from wraft.core.observability.status import Status
 
@@ -69,7 +71,14 @@ def _of_a_kept_cluster(status: Status) -> FaultTolerance:
 def _of_a_growing_cluster(status: Status) -> str:
     """A new member counts as soon as it is connected. Then it gets the data, and a vote."""
     strangers = status.other_clusters.keys() | status.incompatible.keys() | set(status.tombstones)
-    present = len({status.node_id, *status.connected} - strangers)
+    members = {status.node_id, *status.connected} - strangers
+    windows = {one for one in members if status.voter_priorities.get(one, PROCESS) < PROCESS}
+    if windows and windows != members:
+        return (
+            f"Only processes vote, and {len(members - windows)} of {status.target_size} "
+            f"{'is' if len(members - windows) == 1 else 'are'} here."
+        )
+    present = len(members)
     here = f"{min(present, status.target_size)} of {status.target_size} members here"
     if present < status.target_size:
         return f"{here}: waiting for {_count(status.target_size - present)} more."

@@ -4,6 +4,7 @@ from collections import Counter
 from collections.abc import Callable, Collection
 from random import Random
 
+from wraft.core.config import PROCESS
 from wraft.core.interfaces import TimedState
 from wraft.core.types import Role
 from wraft.testing.invariants import InvariantViolated
@@ -189,7 +190,8 @@ class SimulatedWorld:
 def has_converged(cluster: SimulatedCluster) -> bool:
     """Whether there is one leader, with enough voters, and all members have applied its log.
 
-    Removed members must know of their removal, and recovering ones must have recovered.
+    Removed members must know of their removal, and recovering ones must have recovered. No
+    window may vote beside a process, unless a client has chosen voters.
     """
     rafts = [member.raft for name, member in cluster.members.items() if name not in cluster.retired]
     started = [raft for raft in rafts if raft is not None]
@@ -203,7 +205,14 @@ def has_converged(cluster: SimulatedCluster) -> bool:
     # A voter that lost its storage stays if a user has made voters of all who could replace it.
     has_successor = len(configuration.learners) > len(chosen)
     irreplaceable = set() if has_successor else cluster.retired.intersection(configuration.voters)
-    target = min(configuration.target_size or cluster.config.target_size, len(expected - chosen))
+    processes = {raft.node_id for raft in started if raft.config.voter_priority >= PROCESS}
+    chosen_voters = set(configuration.voters).intersection(configuration.chosen)
+    eligible = expected - chosen
+    if eligible & processes and chosen_voters <= processes:
+        eligible &= processes
+        if not chosen_voters and (expected - processes).intersection(configuration.voters):
+            return False
+    target = min(configuration.target_size or cluster.config.target_size, len(eligible))
     last = leader.log.last_index
     return (
         len(started) == len(rafts)

@@ -2,6 +2,9 @@
 
 A few members vote, up to the target size. All others are learners. The leader chooses so:
 
+- If a process is a member, only processes vote: windows close and crash, often several at once. The
+  windows give up their votes when a process has been connected for ``Config.replacement_timeout``,
+  or has become a voter. Of two processes one votes, because two would need each other.
 - The cluster grows by the learners with the highest ``Config.voter_priority``; of these, by the
   ones that it has been connected to for the longest time.
 - A voter that is gone for ``Config.replacement_timeout`` gives its place to such a learner. It is a
@@ -12,12 +15,10 @@ A few members vote, up to the target size. All others are learners. The leader c
   cluster needs a majority of the old and of the new ones, and so tolerates as many failures as
   before. A single voter gives way only to a process, because it could not continue alone any more.
 - Nobody replaces a voter for being there longer: each change costs a little.
-- If a voter is gone without a successor, and one more failure would stop the cluster, the processes
-  among the voters continue without the windows. So a process keeps the cluster available while the
-  windows are closed one after the other. The windows vote again when enough of them are back.
 
 A person's choice has priority: a member that ``Admin.change_members`` has made a voter or a learner
 stays that, until the change sets a target size. Only if such a voter is gone, it is replaced.
+While a window votes by a person's choice, other windows may vote beside processes, too.
 
 A member that has lost its storage takes its old place: see ``faults.lost_storage``.
 """
@@ -55,6 +56,11 @@ def next_configuration(
     # A learner that has just disconnected must not become a voter: its vote may be needed soon.
     # One that cannot apply the log could not lead.
     ready = raft.connected.intersection(caught_up) - outdated_members(raft)
+    target_size = configuration.target_size or config.target_size
+    if _only_processes_vote(raft, ready):
+        ready = frozenset(learner for learner in ready if _priority(raft, learner) >= PROCESS)
+        if (changed := _next_without_windows(raft, leadership, ready, target_size)) is not None:
+            return changed
     disconnected = configuration.all_voters - raft.connected - {raft.node_id}
     lost = [
         voter
@@ -64,21 +70,13 @@ def next_configuration(
     gone = [voter for voter in disconnected if voter in lost or _is_closed(raft, voter)]
     if gone:
         successors = with_own_names(raft, ready)
-        present = set(configuration.voters) - disconnected
-        changed = (
-            next_replacement(configuration, caught_up=successors, lost=lost)
-            or next_substitution(
-                configuration, caught_up=_candidates(raft, leadership, ready), lost=gone
-            )
-            or next_reduction(
-                configuration,
-                present=present,
-                processes=[one for one in present if _priority(raft, one) >= PROCESS],
-            )
+        changed = next_replacement(
+            configuration, caught_up=successors, lost=lost
+        ) or next_substitution(
+            configuration, caught_up=_candidates(raft, leadership, ready), lost=gone
         )
         if changed is not None:
             return changed
-    target_size = configuration.target_size or config.target_size
     may_vote = ready if len(configuration.voters) < target_size else ()
     new, own = raft.connected - configuration.members, own_header(raft)
     return next_growth(
@@ -111,19 +109,50 @@ def next_learners(raft: RaftState, leadership: Leadership) -> Configuration | No
     )
 
 
+def _only_processes_vote(raft: RaftState, ready: Iterable[NodeId]) -> bool:
+    """Whether a process votes or could vote, and no client has made a window a voter."""
+    configuration = raft.configuration
+    if any(
+        _priority(raft, one) < PROCESS
+        for one in configuration.chosen
+        if one in configuration.voters
+    ):
+        return False
+    learners = [learner for learner in ready if _may_change(configuration, learner)]
+    return any(_is_process(raft, member) for member in (*configuration.voters, *learners))
+
+
+def _next_without_windows(
+    raft: RaftState, leadership: Leadership, ready: Iterable[NodeId], target_size: int
+) -> Configuration | None:
+    """Return the configuration in which the windows have given up their votes, or None.
+
+    :param ready: the processes that can become voters
+    """
+    configuration = raft.configuration
+    if all(_priority(raft, voter) >= PROCESS for voter in configuration.voters):
+        return None
+    voters = [
+        voter
+        for voter in _best_first(raft, set(configuration.voters) - outdated_members(raft))
+        if _is_process(raft, voter) and _is_here(raft, leadership, voter)
+    ]
+    learners = [
+        one for one in _candidates(raft, leadership, ready) if _may_change(configuration, one)
+    ]
+    if not voters and not any(_has_stayed(raft, learner) for learner in learners):
+        return None
+    return next_without_windows(configuration, [*voters, *learners][:target_size])
+
+
 def _next_exchange(
     raft: RaftState, leadership: Leadership, ready: Iterable[NodeId]
 ) -> Configuration | None:
     """Return the configuration with a more suitable voter, or None."""
     voters = raft.configuration.voters
     lowest = min(_priority(raft, voter) for voter in voters)
-    limit = raft.now - raft.config.replacement_timeout
-    better = [
-        learner
-        for learner in ready
-        if _priority(raft, learner) > lowest and raft.connected_since[learner] <= limit
-    ]
-    if not better or not _all_are_here(raft, leadership):
+    better = [one for one in ready if _priority(raft, one) > lowest and _has_stayed(raft, one)]
+    if not better or not all(_is_here(raft, leadership, voter) for voter in voters):
         return None
     stable = [*_best_first(raft, voters), *_candidates(raft, leadership, better)]
     priorities = {member: _priority(raft, member) for member in stable}
@@ -139,16 +168,18 @@ def _is_closed(raft: RaftState, voter: NodeId) -> bool:
     return _priority(raft, voter) < PROCESS and voter not in raft.configuration.chosen
 
 
-def _all_are_here(raft: RaftState, leadership: Leadership) -> bool:
-    """Whether each voter could vote now: it was heard lately, and does not recover."""
-    others = set(raft.configuration.voters) - {raft.node_id}
-    return (
-        others <= raft.connected
-        and not others.intersection(raft.amnesia.recovering_members)
-        and not any(
-            _is_silent(raft, leadership, voter, raft.config.election_timeout) for voter in others
-        )
+def _is_here(raft: RaftState, leadership: Leadership, voter: NodeId) -> bool:
+    """Whether a voter could vote now: it was heard lately, and does not recover."""
+    return voter == raft.node_id or (
+        voter in raft.connected
+        and voter not in raft.amnesia.recovering_members
+        and not _is_silent(raft, leadership, voter, raft.config.election_timeout)
     )
+
+
+def _has_stayed(raft: RaftState, learner: NodeId) -> bool:
+    """Whether a connected learner is not one that comes and goes."""
+    return raft.connected_since[learner] <= raft.now - raft.config.replacement_timeout
 
 
 def _candidates(raft: RaftState, leadership: Leadership, ready: Iterable[NodeId]) -> list[NodeId]:
@@ -170,6 +201,12 @@ def _priority(raft: RaftState, member: NodeId) -> int:
     if member == raft.node_id:
         return raft.config.voter_priority
     return raft.headers.get(member, NO_HEADER).voter_priority
+
+
+def _is_process(raft: RaftState, member: NodeId) -> bool:
+    """Whether a member has said so. One that this leader has never heard may be a window."""
+    is_known = member == raft.node_id or member in raft.headers
+    return is_known and _priority(raft, member) >= PROCESS
 
 
 def _is_silent(raft: RaftState, leadership: Leadership, member: NodeId, seconds: float) -> bool:
@@ -205,27 +242,20 @@ def next_substitution(
     return _exchange(configuration, dict(zip(gone, ready, strict=False)))
 
 
-def next_reduction(
-    configuration: Configuration, *, present: Collection[NodeId], processes: Collection[NodeId]
+def next_without_windows(
+    configuration: Configuration, processes: Sequence[NodeId]
 ) -> Configuration | None:
-    """Return the configuration in which only processes vote, or None. Call it if a voter is gone.
+    """Return the configuration in which an odd number of these processes vote alone, or None.
 
-    It tolerates as many failures as the present one, which is none, and any failure of a window.
+    All other voters become learners, unless a client has chosen one of them.
 
-    :param present: the connected voters, with this leader
-    :param processes: those of them that are processes
+    :param processes: at least one, the best first. All must be able to vote now
     """
-    voters = set(configuration.voters)
-    if (
-        configuration.is_joint
-        or len(present) != len(voters) // 2 + 1
-        or len(processes) % 2 == 0
-        or len(processes) == len(present)
-        or voters.difference(processes).intersection(configuration.chosen)
-    ):
+    voters = processes if len(processes) % 2 else processes[:-1]
+    demoted = set(configuration.voters).difference(voters)
+    if configuration.is_joint or demoted.intersection(configuration.chosen):
         return None
-    target = configuration.with_members(processes, configuration.members.difference(processes))
-    return configuration.first_step_to(target)
+    return configuration.first_step_to(configuration.with_members(voters, configuration.members))
 
 
 def next_exchange(
