@@ -18,7 +18,14 @@ from wraft.core.state_machine.sessions import MAX_CLIENTS, SessionCommands, enco
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId, Role
 from wraft.core.wire.codec import decode_any_message, encode_header, encode_message
-from wraft.core.wire.messages import AnyMessage, AppendReply, Datagrams, Header, Message, VoteReply
+from wraft.core.wire.messages import (
+    AnyMessage,
+    AppendReply,
+    DriverMessage,
+    Header,
+    Message,
+    VoteReply,
+)
 from wraft.core.wire.records import Incarnation
 
 Done = Callable[[Exception | None], None]
@@ -117,7 +124,7 @@ class Rig:
             return False
         self.payloads.append(payload)
         message = decode_any_message(payload)
-        if not isinstance(message, Datagrams):
+        if not isinstance(message, DriverMessage):
             self.sent.append((peer, message))
         self.on_send()
         return True

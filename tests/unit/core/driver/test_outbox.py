@@ -75,5 +75,5 @@ def test_datagrams_leave_at_once() -> None:
         return False
 
     outbox = Outbox(send, print, DroppedMessages(), max_waiting=2)
-    outbox.transmit_datagrams("b", Datagrams((Datagram(b"x"),)))
+    outbox.transmit_direct("b", Datagrams((Datagram(b"x"),)))
     assert decode_any_message(payloads[0]) == Datagrams((Datagram(b"x"),))

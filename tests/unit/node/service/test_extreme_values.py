@@ -256,6 +256,8 @@ def messages_of(cluster: Cluster, raft: Raft) -> list[Any]:
         m.Greeting(3, commit),
         m.FetchLog(commit),
         m.FetchReply(term, last, last_term, commit, m.FetchLog(last), last_term),
+        m.StateRequest(1, 0, 0),
+        m.StateChunk(1, commit, 0, 5, 0, b"chunk"),
         m.Datagrams((m.Datagram(b"data", raft.node_id, MEMBERS[0]),)),
     ]
 

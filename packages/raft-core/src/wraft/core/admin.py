@@ -2,7 +2,8 @@
 
 import asyncio
 from collections.abc import Callable, Collection, Mapping
-from secrets import token_hex
+from secrets import randbits, token_hex
+from typing import Any
 
 from wraft.core.checks import check_names, check_node_id, check_number, check_type
 from wraft.core.config import Config
@@ -11,8 +12,10 @@ from wraft.core.consensus.membership import bootstrap
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.operations import OperationDone
 from wraft.core.errors import OperationRefused, RaftError, StateFailed, Stopped
+from wraft.core.interfaces import State
+from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId
-from wraft.core.wire.messages import MembersChange
+from wraft.core.wire.messages import MembersChange, StateChunk, StateRequest
 
 
 class Admin:
@@ -256,6 +259,57 @@ class Admin:
         :raises Stopped: this node was never started
         """
         self._started().survey_logs()
+
+    async def fetch_state(
+        self,
+        peer: NodeId,
+        into: State[Any, Any],
+        *,
+        newer_than: Index = 0,
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> Index:
+        """Fill ``into`` with a copy of a connected peer's state. This member stays as it is.
+
+        It needs no leader and no majority. This member may be in no cluster yet, or in another one.
+        The copy has only committed commands, but **may lack the newest**. Returns the index of its
+        last entry; 0 if the peer has no state to give, and then ``into`` is unchanged.
+
+        :param into: a new, empty state. Never that of a node
+        :param newer_than: the peer gives its state only if it has applied entries after this one
+        :param timeout: in seconds, for each chunk; the default is ``Config.propose_timeout``
+        :raises OperationRefused: the peer did not answer in time
+        :raises UnsupportedVersion: this program cannot read the copy; do not use ``into``
+        :raises InvalidState: ``into`` is not a state
+        :raises InvalidConfig: another argument has the wrong type
+        :raises Stopped: this member does not run
+        """
+        check_node_id(peer, "peer")
+        check_number("newer_than", newer_than, whole=True, may_be_zero=True)
+        seconds = self._config.propose_timeout if timeout is None else timeout
+        machine = StateMachine(into)
+        number, data = randbits(47), bytearray()
+        while True:
+            request = StateRequest(number, newer_than, len(data))
+            chunk = await self._fetch_chunk(peer, request, seconds)
+            data += chunk.data
+            if len(data) >= chunk.size or not chunk.data:
+                break
+        if chunk.index:
+            machine.restore(bytes(data), chunk.state_version)
+        return chunk.index
+
+    async def _fetch_chunk(self, peer: NodeId, request: StateRequest, seconds: float) -> StateChunk:
+        driver = self._started()
+        driver.require_running()
+        answered: asyncio.Future[StateChunk] = self._running_loop().create_future()
+        try:
+            driver.state_copies.ask(peer, request, answered.set_result)
+            await asyncio.wait([answered], timeout=seconds)  # It never cancels the future.
+        finally:
+            driver.state_copies.forget(request)
+        if not answered.done():
+            raise OperationRefused(f"{peer} has not sent its state within {seconds:g} s: try again")
+        return answered.result()
 
     async def _operate(self, start: Callable[[OperationDone], str]) -> Index | NodeId:
         """Start an operation and wait for its result."""

@@ -49,6 +49,7 @@ from wraft.core.driver.proposals import Done, Proposals
 from wraft.core.driver.quota import QuotaAlarm
 from wraft.core.driver.reads import PendingRead, PendingReads, ReadDone
 from wraft.core.driver.remote_clients import RemoteClient, RemoteClients
+from wraft.core.driver.state_copies import StateCopies
 from wraft.core.driver.state_timers import StateTimers
 from wraft.core.errors import (
     InvariantBroken,
@@ -76,6 +77,8 @@ from wraft.core.wire.messages import (
     Forward,
     LogSurvey,
     MembersChange,
+    StateChunk,
+    StateRequest,
 )
 
 _log = logging.getLogger("wraft.core")
@@ -144,7 +147,8 @@ class Driver:
         self._outbox = Outbox(send, self._enqueue, self.dropped, config.max_inbox)
         self.peer_headers = PeerHeaders(raft, self.dropped, self._enqueue, self._outbox.transmit)
         self._outbox.header = self.peer_headers.encoded
-        self.datagrams = DatagramRouter(raft, self.dropped, self._outbox.transmit_datagrams)
+        self.datagrams = DatagramRouter(raft, self.dropped, self._outbox.transmit_direct)
+        self.state_copies = StateCopies(raft, machine, self._outbox.transmit_direct)
         self._pumped = pumped
         self._now = 0.0
         """The time of the current step. Asking the clock costs as much as adding a proposal."""
@@ -382,6 +386,10 @@ class Driver:
             self.datagrams.on_datagrams(peer, message, self.clock())
             self._pump()
             return
+        if type(message) is StateRequest or type(message) is StateChunk:
+            self.state_copies.on_message(peer, message)
+            self._pump()
+            return
         if len(self._inbox) >= self._config.max_inbox:
             self.dropped.count += 1
             return
@@ -435,6 +443,7 @@ class Driver:
                 self.dropped.peers_changed(item.connected)
                 self.peer_headers.peers_changed(item.connected)
                 self.datagrams.peers_changed(item.connected)
+                self.state_copies.peers_changed(item.connected)
             self._inbox.append(item)
             self._pump()
 

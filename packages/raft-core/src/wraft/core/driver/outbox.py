@@ -7,7 +7,7 @@ from wraft.core.consensus.effects import Send, Unreachable
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.types import NodeId, WriteId
 from wraft.core.wire.codec import EMPTY_HEADER, encode_message
-from wraft.core.wire.messages import AppendEntries, Datagrams, InstallSnapshot
+from wraft.core.wire.messages import AppendEntries, DriverMessage, InstallSnapshot
 
 
 class Outbox:
@@ -71,6 +71,6 @@ class Outbox:
             if not sent and isinstance(message, InstallSnapshot) and message.data:
                 self._on_unreachable(Unreachable(peer, offset=message.offset))
 
-    def transmit_datagrams(self, peer: NodeId, message: Datagrams) -> None:
-        """Send datagrams now. They may get lost."""
+    def transmit_direct(self, peer: NodeId, message: DriverMessage) -> None:
+        """Send a message that is not the algorithm's now. It may get lost."""
         self._send(peer, encode_message(message, self.header))

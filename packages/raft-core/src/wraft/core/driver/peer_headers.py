@@ -21,7 +21,15 @@ from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.errors import MalformedMessage
 from wraft.core.types import Index, NodeId, Term, generation_of, is_keeper
 from wraft.core.wire.codec import decode_any_message, decode_header, encode_header, header_size
-from wraft.core.wire.messages import NO_HEADER, AnyMessage, Greeting, Header, Removal
+from wraft.core.wire.messages import (
+    NO_HEADER,
+    AnyMessage,
+    Greeting,
+    Header,
+    Removal,
+    StateChunk,
+    StateRequest,
+)
 
 
 class OtherCluster(Struct, frozen=True):
@@ -118,7 +126,9 @@ class PeerHeaders:
         if header != known:
             self._put(HeaderReceived(peer, header))
         if are_separate(own, header):
-            return self._is_removal(peer, header, decode_any_message(payload))
+            message = decode_any_message(payload)
+            is_copy = isinstance(message, StateRequest | StateChunk)
+            return is_copy or self._is_removal(peer, header, message)
         self.other_clusters.pop(peer, None)
         refusal = None if is_keeper(peer) else why_refused(own, header)
         if refusal is not None:
@@ -129,7 +139,7 @@ class PeerHeaders:
         return True
 
     def _is_removal(self, peer: NodeId, header: Header, message: AnyMessage) -> bool:
-        """Answer a member of another cluster. Only one of its messages counts: a removal.
+        """Answer a member of another cluster. For the algorithm only a removal counts.
 
         It does if the other cluster replaces this one (``consensus.membership.other_clusters``).
         """

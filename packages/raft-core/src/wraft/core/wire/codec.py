@@ -23,7 +23,7 @@ from wraft.core.wire.messages import (
     AnswerStatus,
     AnyMessage,
     AppendEntries,
-    Datagrams,
+    DriverMessage,
     ForwardReply,
     Header,
     Message,
@@ -65,8 +65,8 @@ def decode_message(payload: bytes) -> Message:
     :raises UnsupportedVersion: see ``decode_any_message``
     """
     message = decode_any_message(payload)
-    if type(message) is Datagrams:
-        raise MalformedMessage("datagrams are not a message of the algorithm")
+    if isinstance(message, DriverMessage):
+        raise MalformedMessage(f"{type(message).__name__} is not a message of the algorithm")
     return message
 
 

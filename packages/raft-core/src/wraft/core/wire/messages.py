@@ -453,6 +453,33 @@ class Datagrams(Struct, frozen=True, array_like=True, tag=21):
     datagrams: tuple[Datagram, ...]
 
 
+# --- copies of the state, to look at (``driver.state_copies``) ------------------------------------
+
+
+@final
+class StateRequest(Struct, frozen=True, array_like=True, tag=40, gc=False):
+    """Asks for the receiver's state from ``offset`` on, if it has applied more than ``newer_than``.
+
+    ``request`` is the same number for all chunks of one copy.
+    """
+
+    request: Count
+    newer_than: Index
+    offset: Count
+
+
+@final
+class StateChunk(Struct, frozen=True, array_like=True, tag=41, gc=False):
+    """A part of the ``size`` bytes of the sender's state at ``index``; index 0: it has none."""
+
+    request: Count
+    index: Index
+    state_version: Count
+    size: Count
+    offset: Count
+    data: bytes
+
+
 # --- all messages ---------------------------------------------------------------------------------
 
 
@@ -489,7 +516,10 @@ WithoutTerm: TypeAlias = (
 Message: TypeAlias = WithTerm | WithoutTerm
 """Messages of the algorithm."""
 
-AnyMessage: TypeAlias = Message | Datagrams
+DriverMessage: TypeAlias = Datagrams | StateRequest | StateChunk
+"""Messages that the algorithm never sees."""
+
+AnyMessage: TypeAlias = Message | DriverMessage
 """All that members send each other."""
 
 

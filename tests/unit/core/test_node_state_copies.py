@@ -1,0 +1,69 @@
+"""A node fetches a copy of a peer's state: without a majority, and without any effect."""
+
+import anyio
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.cluster import QUICK, A, B, C, eventually, items, member, three
+from wraft.core.errors import OperationRefused
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.state_machine.keyvalue import KeyValue, Put
+
+pytestmark = pytest.mark.anyio
+
+NEW = "d" * 16
+
+
+async def test_a_newcomer_gets_what_is_committed_from_a_member_without_a_majority() -> None:
+    network, storage = MemoryNetwork(), MemoryStorage()
+    async with three([storage, MemoryStorage(), MemoryStorage()], network) as members:
+        await members[0].admin.transfer_leadership(A)
+        await members[0].propose(Put("x", "committed"))
+        network.disconnect(A, B)
+        network.disconnect(A, C)
+        members[0].submit(Put("x", "only in its log"), lambda _: None)
+        await eventually(lambda: members[0].status().leader is None)
+    network = MemoryNetwork()
+    async with (
+        member(A, storage=storage, network=network) as one,
+        member(NEW, network=network) as new,
+    ):
+        await eventually(lambda: new.status().peers_in_cluster == (A,))
+        before, copy = new.status(), KeyValue()
+        index = await new.admin.fetch_state(A, copy)
+        assert copy.items == {"x": "committed"}
+        assert index == one.status().commit_index < one.status().last_log_index
+        assert (new.status(), items(new)) == (before, {})
+
+
+async def test_a_member_of_another_cluster_sends_its_state_in_chunks() -> None:
+    network, config = MemoryNetwork(), replace(QUICK, snapshot_chunk_bytes=16)
+    network.disconnect(A, B)
+    async with (
+        member(A, network=network, bootstrap=True) as one,
+        member(B, network=network, bootstrap=True, config=config) as other,
+    ):
+        await one.propose(Put("x", "one"))
+        await other.propose(Put("x", "other" * 200))
+        network.connect(A, B)
+        await eventually(lambda: B in one.status().other_clusters)
+        copy = KeyValue()
+        async with anyio.create_task_group() as tasks:
+            tasks.start_soon(one.admin.fetch_state, B, copy)
+            await eventually(lambda: bool(other._started().state_copies._sending))
+            await other.propose(Put("x", "later" * 200))
+        assert (copy.items, items(one)) == ({"x": "other" * 200}, {"x": "one"})
+
+
+async def test_a_peer_without_a_newer_state_sends_none() -> None:
+    async with three() as (one, other, _):
+        await other.propose(Put("x", "1"))
+        copy = KeyValue()
+        assert await one.admin.fetch_state(B, copy, newer_than=1000) == 0
+        assert copy.items == {}
+
+
+async def test_a_peer_that_does_not_answer_is_named() -> None:
+    async with member(A, bootstrap=True) as one:
+        with pytest.raises(OperationRefused, match=f"{B} has not sent its state"):
+            await one.admin.fetch_state(B, KeyValue(), timeout=0.01)
