@@ -27,6 +27,6 @@ def test_a_running_cluster_has_no_accessibility_problems(cluster: Cluster) -> No
     second.close()
     third.close()
     first.type("waiting for the others")
-    expect(first.by_id("saving")).to_contain_text("Nobody else is here")
+    expect(first.by_id("saving")).to_contain_text("Nobody else is connected")
     found |= {f"alone {shape}": violations(first.page, *shape) for shape in SHAPES}
     assert {state: problems for state, problems in found.items() if problems} == {}

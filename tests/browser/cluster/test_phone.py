@@ -51,7 +51,7 @@ def test_a_phone_keeps_its_changes_while_its_network_comes_and_goes(windows: lis
     titles = []
     for turn in ("once", "twice"):
         phone.page.evaluate("setOnline(false)")
-        expect(phone.by_id("saving")).to_contain_text("Nobody else is here")
+        expect(phone.by_id("saving")).to_contain_text("Nobody else is connected")
         assert phone.page.evaluate("document.documentElement.scrollWidth") <= 360
         phone.type(f"from the phone {turn}")
         expect(phone.pending).to_have_count(1)

@@ -21,6 +21,7 @@ def continue_alone(window: Window, fragment: str, title: str) -> None:
     """Open a window while all others are gone, continue with its data, and add an item."""
     window.open(fragment)
     window.by_id("panel-toggle").click()
+    window.by_id("new-cluster-title").click()
     window.by_id("force-new-cluster").click()
     window.by_id("confirm").click()
     expect(window.by_id("fault-tolerance")).to_contain_text("waiting for two more")
@@ -48,15 +49,22 @@ def test_the_user_chooses_one_part_of_a_split_cluster(
     for window in (one, other):
         expect(window.by_id("split")).to_contain_text("There are two versions of this list")
     one.by_id("parts-options").click()
-    expect(one.by_id("parts").locator("li")).to_have_count(2)
+    items = one.by_id("parts").locator(".items")
+    expect(items).to_have_text(["here", "there"])
     for width, scheme in ((1200, "light"), (360, "dark")):
         assert violations(one.page, width, scheme) == []
+    one.by_id("choose-part").click()
+    expect(one.by_id("question-text")).to_contain_text("It lacks “there”.")
+    one.by_id("cancel").click()
+    one.by_id("add-items").click()
+    one.expect_titles("before", "here", "there")
+    expect(items).to_have_text(["here"])
     one.by_id("choose-part").click()
     assert violations(one.page, 360, "dark") == []
     one.by_id("confirm").click()
     expect(one.by_id("message")).to_contain_text("The other devices join it now")
 
-    other.expect_titles("before", "here")
+    other.expect_titles("before", "here", "there")
     expect(one.by_id("split")).to_be_hidden()
     with other.page.expect_download() as download:
         other.by_id("save-replaced-data").click()
@@ -66,5 +74,5 @@ def test_the_user_chooses_one_part_of_a_split_cluster(
     other.by_id("delete-replaced-data").click()
     expect(other.by_id("replaced-data")).to_be_hidden()
     other.reload()
-    other.expect_titles("before", "here")
+    other.expect_titles("before", "here", "there")
     expect(other.by_id("replaced-data")).to_be_hidden()

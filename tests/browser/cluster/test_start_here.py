@@ -21,6 +21,8 @@ def test_start_in_two_windows_at_once_gives_one_cluster(windows: list[Window]) -
         window.open(fragment)
     for window in windows:
         expect(window.by_id("opening")).to_contain_text("2 more devices wait")
+        expect(window.by_id("start-here")).to_be_hidden()
+        window.by_id("gone-for-good").click()
         expect(window.by_id("start-here")).to_be_visible()
     assert violations(windows[2].page, 360, "light") == []
     for window in windows[:2]:

@@ -63,7 +63,7 @@ def test_changes_without_a_majority_wait_over_a_reload_and_are_applied_once(
     for window in others:
         window.close()
     expect(first.by_id("fault-tolerance")).to_contain_text("writes wait")
-    expect(first.by_id("saving")).to_contain_text("Nobody else is here")
+    expect(first.by_id("saving")).to_contain_text("Nobody else is connected")
     first.type("before the reload")
     expect(first.pending).to_have_count(1)
 

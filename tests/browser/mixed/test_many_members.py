@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from tests.browser.mixed.headless import Headless
     from tests.browser.site import Site
 
-SAFE = "Saved on 3 devices. Any one can be closed."
+SAFE = "Saved on 3 servers. You can close this page."
 
 
 def wait_for_voters(member: Headless, names: set[str]) -> list[str]:
@@ -53,7 +53,7 @@ def test_twelve_members_share_a_list_and_replace_a_voter_that_dies(
     titles = [f"from window {number}" for number in range(4)]
     for window, title in zip(windows, titles, strict=True):
         window.add(title)
-    # They stay longer than windows, so the leader prefers them.
+    # They stay longer than windows, so only they vote.
     voters = wait_for_voters(processes["process-0"], {*processes})
     processes.pop(voters[0]).kill()
     windows[3].add("without one of the voters")

@@ -78,3 +78,18 @@ def test_an_empty_text_adds_no_slot(plan: Plan) -> None:
 def test_a_snapshot_has_the_whole_plan(plan: Plan) -> None:
     plan.apply(Take(1, "a", "Ada"))
     assert msgspec.msgpack.decode(msgspec.msgpack.encode(plan), type=Plan) == plan
+
+
+def test_slots_and_bookings_of_another_version_can_be_taken_over_unless_they_conflict(
+    plan: Plan,
+) -> None:
+    other = Plan(slots={**plan.slots}, last=plan.last)
+    for command in (Add("Saw"), Take(1, "b", "Bo"), Take(2, "b", "Bo")):
+        other.apply(command)
+    plan.apply(Take(1, "a", "Ada"))
+    assert plan.lacks(other) == [
+        ("Ladder: Bo", None),
+        ("Drill: Bo", Take(2, "b", "Bo")),
+        ("Saw", Add("Saw")),
+    ]
+    assert other.lacks(other) == []

@@ -25,6 +25,9 @@ class BookingPage:
             return ""
         return f"{result.name} was faster: {result.label} is taken."
 
+    def missing_items(self, state: Plan, other: Plan) -> list[tuple[str, Command | None]]:
+        return state.lacks(other)
+
     def mount(self, member: Member, root: JsElement) -> None:
         self._member = member
         self._mine: set[str] | None = None

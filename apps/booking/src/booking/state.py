@@ -87,3 +87,16 @@ class Plan(Struct):
             return self.slots.pop(command.slot)
         self.slots[command.slot] = slot
         return slot
+
+    def lacks(self, other: "Plan") -> list[tuple[str, Command | None]]:
+        """Return the slots and bookings that only `other` has, with the commands that add them."""
+        numbers = {slot.label: number for number, slot in self.slots.items()}
+        found: list[tuple[str, Command | None]] = []
+        for slot in other.slots.values():
+            text = f"{slot.label}: {slot.name}" if slot.holder else slot.label
+            if (number := numbers.get(slot.label)) is None:
+                found.append((text, Add(slot.label)))
+            elif slot.holder and slot not in self.slots.values():
+                is_free = not self.slots[number].holder
+                found.append((text, Take(number, slot.holder, slot.name) if is_free else None))
+        return found

@@ -22,9 +22,9 @@ from todo.footer import Filter, Footer, credits_
 from todo.header import Entry, Heading, Notice
 from todo.rows import Rows
 from todo.sorting import Sorting
-from todo.state import Command, Result, SetAllCompleted, TodoState
+from todo.state import Command, Restore, Result, SetAllCompleted, TodoState
 from todo.undo import Undo
-from todo.writes import Writes, refusal
+from todo.writes import Writes, new_id, refusal
 from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
@@ -54,6 +54,15 @@ class TodoPage:
     def refusal(self, command: Command, result: Result) -> str:
         """Refused texts stay in their rows: see `wraft.web.app.RefusalPage`."""
         return refusal(command, result)
+
+    def missing_items(self, state: TodoState, other: TodoState) -> list[tuple[str, Command]]:
+        """See `wraft.web.app.VersionsPage`. Titles count: an id may have another one here."""
+        titles = {todo.title for todo in state.todos.values()}
+        return [
+            (todo.title, Restore(new_id(), todo.title, todo.completed, None))
+            for todo in other.todos.values()
+            if todo.title not in titles
+        ]
 
     def mount(self, member: Member, root: JsElement) -> None:
         """Draw into `root`, and focus the input for new items."""

@@ -5,7 +5,7 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core import Status
 from wraft.web.administration.lost_majority import (
-    ASK_ALONE_AFTER,
+    ASK_AFTER,
     OFFER_AFTER,
     SURVEY_INTERVAL,
     MajorityWatch,
@@ -60,12 +60,12 @@ def test_a_new_cluster_is_offered_after_a_while_and_withdrawn_at_once(alone: Sta
 @pytest.mark.parametrize(
     "changes, seconds",
     [
-        ({"connected": ()}, ASK_ALONE_AFTER),  # The others have probably closed the page.
-        ({"connected": ("x",)}, OFFER_AFTER),  # Somebody new waits, too.
+        ({"connected": ()}, ASK_AFTER),  # The others have probably closed the page.
+        ({"connected": ("x",)}, ASK_AFTER),  # Somebody new can read meanwhile.
         ({"recovering_members": ("a", "b")}, OFFER_AFTER),  # Waiting may not help.
     ],
 )
-def test_a_device_that_is_alone_asks_later(changes: dict[str, object], seconds: float) -> None:
+def test_a_device_asks_late_if_waiting_can_help(changes: dict[str, object], seconds: float) -> None:
     watch, status = MajorityWatch(lambda: None), make_status(**{"leader": None, **changes})
     asked = []
     for now in (100.0, 99.9 + seconds, 100.0 + seconds):

@@ -14,14 +14,14 @@ from tests.unit.statuses import make_status
 from tests.unit.web.shell.browser import Browser
 from wraft.core import Status
 from wraft.core.driver.peer_headers import OtherCluster
-from wraft.web.administration.lost_majority import ASK_ALONE_AFTER, OFFER_AFTER
+from wraft.web.administration.lost_majority import ASK_AFTER, OFFER_AFTER
 from wraft.web.administration.panel import (
     BRIEF,
     STORAGE_INTERVAL,
     AdministrationPanel,
     AfterStop,
 )
-from wraft.web.administration.split_cluster import CHOSEN
+from wraft.web.administration.split_cluster import CHOSEN, Difference
 
 X_LEARNS = {"connected": ("b", "x"), "learners": ("x",)}
 
@@ -67,6 +67,8 @@ class Window:
         self.restarts: list[AfterStop] = []
         self.persistence_requests = 0
         self.names: dict[str, str] = {}
+        self.differences: dict[str, Difference] = {}
+        self.proposed: list[str] = []
         self.messages = browser.services.messages
         self.dialog = browser.services.dialog
         self.storage_manager = browser.services.storage_manager
@@ -81,6 +83,8 @@ class Window:
             restart=self.restarts.append,
             local_space=lambda: local_space,
             with_names=lambda text: self.names.get(text, text),
+            compare=self.differences.get,
+            propose=self.proposed.append,
             clock=lambda: self.now,
         )
 
@@ -131,7 +135,7 @@ def alone() -> Window:
 
 def test_a_new_cluster_is_offered_and_needs_a_confirmation(alone: Window) -> None:
     assert (alone.is_shown("new-cluster"), alone.is_shown("lost")) == (True, False)
-    alone.wait(ASK_ALONE_AFTER)
+    alone.wait(ASK_AFTER)
     alone.drop_tasks()
     assert alone.is_shown("lost")
     assert alone.page.find("field", "logs").textContent.startswith("This devicechanges")
@@ -185,6 +189,14 @@ async def test_the_user_chooses_one_part_of_a_split_cluster() -> None:
     await window.run_tasks()
     assert window.node.replaced == ["c2", "c3"]
     assert window.texts == [CHOSEN]
+
+
+def test_the_items_of_the_other_version_can_be_taken_over() -> None:
+    window = Window(make_status(other_clusters={"x": OtherCluster("c2", 1, 5)}))
+    window.differences["c2"] = Difference([("tea", "add tea")], [("jam", "add jam"), ("ham", None)])
+    window.panel.draw(window.node.current)
+    window.click("add-items")
+    assert window.proposed == ["add jam"]
 
 
 def test_a_member_has_its_persons_name_as_soon_as_it_is_known() -> None:

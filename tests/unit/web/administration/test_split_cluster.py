@@ -9,7 +9,7 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core import Admin, errors
 from wraft.core.driver.peer_headers import OtherCluster
-from wraft.web.administration.split_cluster import choice_question, choose_part, parts
+from wraft.web.administration.split_cluster import Difference, choice_question, choose_part, parts
 
 SPLIT = make_status(
     cluster="c1",
@@ -18,18 +18,25 @@ SPLIT = make_status(
 )
 
 
-def test_each_part_is_shown_with_its_data_and_windows() -> None:
-    assert parts(make_status()) == []
-    assert parts(SPLIT) == [
-        ("c1", "The version of this device", "7 saved changes; a (this device), b"),
-        ("c2", "The other version", "51 saved changes; x, y"),
+def test_each_part_is_shown_with_the_items_that_only_it_has() -> None:
+    assert parts(make_status(), pytest.fail) == []
+    assert parts(SPLIT, lambda _: Difference([], [("jam", "add jam"), ("ham", None)])) == [
+        ("The version of this device", "It has no item that the other one lacks.", (), ""),
+        ("The other version", "Only this one has:", ("jam", "ham"), "c2"),
     ]
+    assert not parts(SPLIT, lambda _: Difference([], [("ham", None)]))[1].adds_from
 
 
-def test_the_question_names_the_windows_that_lose_their_data() -> None:
-    question = choice_question(SPLIT)
-    assert "instead of their own: x, y." in question.lines[0]
-    assert "offers its old version as a file" in question.lines[1]
+def test_without_items_each_part_is_shown_with_the_number_of_its_changes() -> None:
+    facts = [part.facts for part in parts(SPLIT, lambda _: None)]
+    assert facts == ["7 saved changes", "51 saved changes"]
+
+
+def test_the_question_names_the_items_that_get_lost() -> None:
+    difference = Difference([("here", None)], [(letter, None) for letter in "abcdefg"])
+    lines = choice_question(parts(SPLIT, lambda _: difference)).lines
+    assert "It lacks “a”, “b”, “c”, “d”, “e” and 2 more." in lines
+    assert "lacks" not in str(choice_question(parts(SPLIT, lambda _: None)))
 
 
 @pytest.mark.parametrize(

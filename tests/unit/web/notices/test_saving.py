@@ -1,84 +1,141 @@
 """The status bar's sentence."""
 
+from itertools import product
+from typing import Any
+
 import pytest
 
 from tests.unit.statuses import make_status
 from wraft.core.errors import Superseded
-from wraft.web.notices.saving import describe_saving, stopped_notice
+from wraft.core.observability.status import PeerStatus
+from wraft.web.notices.saving import SENTENCES, _facts, describe_saving, stopped_notice
 
-ALONE = {"voters": ("a",), "connected": (), "fault_tolerance": 0}
+ALONE: dict[str, Any] = {"voters": ("a",), "connected": (), "fault_tolerance": 0}
+COUPLE = {**ALONE, "learners": ("b",), "connected": ("b",)}
+GUEST = {**COUPLE, "node_id": "b", "connected": ("a",)}
+SERVER = {**GUEST, "voter_priorities": {"a": 2, "b": 1}}
+LEARNER: dict[str, Any] = {"node_id": "d", "learners": ("d",), "connected": ("a", "b", "c")}
+SERVERS = {**LEARNER, "voter_priorities": dict.fromkeys("abc", 2)}
+NOBODY: dict[str, Any] = {"connected": (), "leader": None}
+
+EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
+    # A partner who has left may have a copy, and this device does not know.
+    (ALONE, "fragile", "Saved on this device. Nobody else is connected."),
+    (
+        {**COUPLE, "configuration_index": 7, "progress": {"b": PeerStatus(0, 7, 0, "probe")}},
+        "fragile",
+        "Saved on this device.",
+    ),
+    (COUPLE, "fragile", "Saved on 2 devices. Changes need this one."),
+    (GUEST, "fragile", "Saved on 2 devices. Changes need the other."),
+    ({**GUEST, "learners": ("b", "c"), "connected": ("a", "c")}, "fragile", "Saved on 3 devices."),
+    ({**GUEST, **NOBODY}, "fragile", "Changes wait here. Nobody else is connected."),
+    ({}, "safe", "Saved on 3 devices. Any one can be closed."),
+    (LEARNER, "safe", "Saved on 3 devices. Any one can be closed."),
+    (
+        {"connected": ("b",), "fault_tolerance": 0},
+        "fragile",
+        "Saved on 2 devices. Changes need both.",
+    ),
+    (
+        {"voters": tuple("abcde"), "fault_tolerance": 0},
+        "fragile",
+        "Saved on 3 devices. Changes need all of them.",
+    ),
+    (
+        {"lagging_members": ("c",), "fault_tolerance": 0},
+        "fragile",
+        "Saved on 2 devices. Changes need both.",
+    ),
+    (
+        {"lagging_members": ("b", "c"), "fault_tolerance": 0},
+        "fragile",
+        "Saving is slow. A device is behind.",
+    ),
+    ({**LEARNER, "connected": ("a",)}, "fragile", "Saved on 2 devices or more."),
+    (SERVER, "safe", "Saved on a server. You can close this page."),
+    (SERVERS, "safe", "Saved on 3 servers. You can close this page."),
+    ({**SERVER, **NOBODY}, "halted", "Changes wait here. The server is not connected."),
+    ({**SERVERS, **NOBODY}, "halted", "Changes wait here. Too few servers answer."),
+    (NOBODY, "fragile", "Changes wait here. Nobody else is connected."),
+    ({"connected": ()}, "fragile", "Changes wait here. Nobody else is connected."),
+    ({**NOBODY, "connected": ("new",)}, "halted", "Changes wait here. A device must come back."),
+    (
+        {**NOBODY, "voters": ("a",), "outgoing": ("a", "b", "c"), "connected": ("new",)},
+        "halted",
+        "Changes wait here. A device must come back.",
+    ),
+    (
+        {**NOBODY, "voters": tuple("abcdefg"), "connected": ("b",)},
+        "halted",
+        "Changes wait here. 2 devices must come back.",
+    ),
+    ({"leader": None}, "fragile", "Connecting…"),
+    ({"recovering": True}, "fragile", "Getting the newest changes…"),
+    ({**LEARNER, "learners": ()}, "fragile", "Getting the newest changes…"),
+    (
+        {"leader": None, "recovering_members": ("a", "b")},
+        "halted",
+        "Changes may be missing. Open the other devices.",
+    ),
+    ({"state_problem": "It is too new."}, "halted", "This page is out of date. Reload it."),
+    ({"problem": "No disk."}, "halted", "This device has stopped. It saves no more changes."),
+    ({"removed": True}, "halted", "This device was removed. It gets no more changes."),
+]
 
 
-@pytest.mark.parametrize(
-    "changes, level, sentence",
-    [
-        (ALONE, "fragile", "Only on this device. Invite two more to keep it safe."),
-        (
-            {**ALONE, "learners": ("b",), "connected": ("b",)},
-            "fragile",
-            "On 2 devices. Invite one more to keep it safe.",
-        ),
-        (
-            {**ALONE, "learners": ("b", "c"), "connected": ("b", "c")},
-            "fragile",
-            "Saving on 3 devices…",
-        ),
-        ({**ALONE, "target_size": 1}, "fragile", "Saved on one device only."),
-        ({}, "safe", "Saved on 3 devices. Any one can be closed."),
-        (
-            {"node_id": "d", "learners": ("d",), "connected": ("a", "b", "c")},
-            "safe",
-            "Saved on 3 devices. Any one can be closed.",
-        ),
-        (
-            {"connected": ("b",), "fault_tolerance": 0},
-            "fragile",
-            "Saved on 2 of 3 devices. If one closes, new changes wait for it.",
-        ),
-        (
-            {"lagging_members": ("c",), "fault_tolerance": 0},
-            "fragile",
-            "Saved on 2 of 3 devices. If one closes, new changes wait for it.",
-        ),
-        (  # Only its leader can be reached from here, and the leader reaches the others.
-            {"node_id": "d", "learners": ("d",), "connected": ("a",), "leader": "a"},
-            "fragile",
-            "Saved on 2 devices or more.",
-        ),
-        (
-            {"connected": (), "leader": None},
-            "fragile",
-            "Nobody else is here. Your changes are kept, and sent later.",
-        ),
-        (
-            {"voters": tuple("abcde"), "connected": ("b",), "leader": None},
-            "halted",
-            "Waiting for one more device. Your changes are kept here.",
-        ),
-        (
-            {"voters": tuple("abcdefg"), "connected": ("b",), "leader": None},
-            "halted",
-            "Waiting for two more devices. Your changes are kept here.",
-        ),
-        ({"leader": None}, "fragile", "Connecting…"),
-        ({"recovering": True}, "fragile", "This device is getting the newest changes."),
-        (
-            {"leader": None, "recovering_members": ("a", "b")},
-            "halted",
-            "The newest changes may be missing here. Open the other devices.",
-        ),
-        (
-            {"problem": "The disk is full."},
-            "halted",
-            "This device has stopped. The others continue without it.",
-        ),
-        ({"removed": True}, "halted", "This device takes no part any more."),
-    ],
-)
-def test_the_sentence_says_on_how_many_devices_the_data_is(
-    changes: dict[str, object], level: str, sentence: str
-) -> None:
-    assert describe_saving(make_status(**changes)) == (level, sentence)
+@pytest.mark.parametrize("changes, level, text", EXAMPLES)
+def test_each_state_has_its_sentence(changes: dict[str, Any], level: str, text: str) -> None:
+    saving = describe_saving(make_status(**changes))
+    assert (saving.level, f"{saving.sentence} {saving.advice}".strip()) == (level, text)
+    assert max(len(saving.sentence), len(saving.advice)) <= 28, "it must fit a phone"
+
+
+def test_the_state_of_another_device_is_marked() -> None:
+    saving = describe_saving(make_status(voters=(), leader=None), is_borrowed=True)
+    assert saving == ("fragile", "Possibly not the newest.", "Changes wait here.")
+
+
+def test_each_row_of_the_table_has_an_example() -> None:
+    facts = [_facts(make_status(**changes), is_borrowed=False) for changes, _, _ in EXAMPLES]
+    facts.append(_facts(make_status(), is_borrowed=True))
+    used = {next(row.state for row in SENTENCES if row.applies(one)) for one in facts}
+    assert used == {row.state for row in SENTENCES}
+
+
+def test_no_sentence_claims_more_than_the_status_says() -> None:
+    groups = ("", "b", "c", "bc", "bd", "bcd", "x")
+    for voters, outgoing, connected, lagging, leader, priority in product(
+        ("a", "b", "abc", "bcd", "abcde"), ("", "a", "abc"), groups, groups, "ab-", (1, 2)
+    ):
+        if leader == "b" and "b" not in connected:
+            continue
+        status = make_status(
+            voters=tuple(voters),
+            outgoing=tuple(outgoing),
+            learners=tuple({*"abcd"} - {*voters, *outgoing}),
+            connected=tuple(connected),
+            lagging_members=tuple(lagging),
+            leader=None if leader == "-" else leader,
+            fault_tolerance=0,
+            voter_priorities={"a": 1, **dict.fromkeys("bcde", priority)},
+        )
+        text = " ".join(describe_saving(status)[1:])
+        has_majority = all(
+            2 * len({*group} & {"a", *connected}) > len(group)
+            for group in (voters, outgoing)
+            if group
+        )
+        if "Saved" in text:
+            assert leader == "b" or (leader == "a" and has_majority), (text, status)
+        if "wait" in text:
+            assert not has_majority, (text, status)
+        if "Nobody else" in text:
+            assert not connected, (text, status)
+        if "server" in text or "You can close" in text:
+            assert priority == 2, (text, status)
+            assert "a" not in voters + outgoing, (text, status)
+        assert not any(f"{number} {noun}" in text for number in "01" for noun in ("dev", "serv"))
 
 
 def test_a_device_that_has_stopped_says_why_and_what_to_do() -> None:

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser
+from wraft.core import Stopped
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc import NotAuthenticated
 from wraft.web.presence.profile import Profile
@@ -71,7 +72,7 @@ async def test_the_app_is_told_a_new_name_of_its_person_once(window: Browser) ->
 async def test_the_status_bar_shows_the_status(window: Browser) -> None:
     await window.shows("role", "leader")
     await window.shows("members", "1 voter")
-    assert window.page.text("saving") == "Saved on one device only."
+    assert window.page.text("saving") == "Saved on this device. Nobody else is connected."
     assert window.page.shell.is_shown("bar")
 
 
@@ -151,7 +152,7 @@ async def test_new_data_can_be_changed_at_once_which_asks_the_browser_to_keep_it
     for total in (1, 2):
         assert await browser.app.member.propose(Add(1)) == total
     assert asked == ["asked"]
-    await browser.shows("saving", "Only on this device.")
+    await browser.shows("saving", "Saved on this device.")
     browser.runner._stop.set()
     assert await task is False
 
@@ -168,6 +169,38 @@ async def test_another_device_shows_the_data_as_soon_as_it_has_it(window: Browse
     assert last_bookmark(other.area, "counter") is not None
     other.runner._stop.set()
     await task
+
+
+@pytest.mark.slow
+async def test_a_newcomer_shows_the_state_of_a_device_without_a_majority() -> None:
+    first, second, third, newcomer = browsers = [Browser(target_size=3) for _ in range(4)]
+    for other in browsers[1:]:
+        other.key, other.network = first.key, first.network
+        other.open()
+    tasks = {one: await one.run(bootstrap=one is first) for one in browsers[:3]}
+    for one in tasks:
+        await one.shows("saving", "Any one can be closed.")
+    await first.app.member.propose(Add(7))
+    for one in (second, third):  # at once, so that neither hands anything over
+        one.runner._node.halt(Stopped("it has crashed"))
+    await first.until(lambda: first.app.member.status.leader is None)
+    tasks[newcomer] = await newcomer.run(bootstrap=False)
+    await newcomer.shows("saving", "Possibly not the newest.")
+    assert newcomer.app_text == "/ 7"
+    assert newcomer.app.member.status.last_log_index == 0
+    waiting = newcomer.app.member.propose(Add(1))
+    await newcomer.until(lambda: newcomer.app_text == "/ 8")
+
+    second.runner.stop()
+    await tasks[second]
+    second.open()
+    tasks[second] = await second.run(bootstrap=False)
+    await newcomer.shows("saving", "Saved on")
+    assert await waiting == 8
+    assert newcomer.app.member.state is newcomer.runner._node.state
+    for one, task in tasks.items():
+        one.runner.stop()
+        await task
 
 
 async def test_a_stored_document_is_known_by_the_title_that_the_app_gives(window: Browser) -> None:

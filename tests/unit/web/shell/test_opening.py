@@ -35,7 +35,7 @@ def test_a_member_has_the_data_when_it_has_applied_the_entry_that_added_it() -> 
         (
             {"connected": ("b",), "peers_in_cluster": ("b",)},
             {"peers": ["connected"], "is_stuck": True},
-            "too few of the devices that keep it are open",
+            "Getting the list from another device…",
             False,
         ),
         ({}, {"is_stuck": True}, "Nobody who has this list is here.", True),

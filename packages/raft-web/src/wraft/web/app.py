@@ -112,7 +112,10 @@ class Member(Protocol):
 
     @property
     def state(self) -> Any:
-        """The local replica. It may lag behind. Only `propose` may change it."""
+        """The local replica. It may lag behind. Only `propose` may change it.
+
+        Until a majority has added a new device, it is the state of another device.
+        """
 
     @property
     def optimistic_state(self) -> Any:
@@ -254,6 +257,22 @@ class RefusalPage(Protocol):
         """Return why the result of `apply` means that `command` was refused, or "".
 
         `Change.error` is then a `CommandFailed` with this text.
+        """
+
+
+@runtime_checkable
+class VersionsPage(Protocol):
+    """A `Page` that can compare two versions of its state.
+
+    If devices went on without each other, the user chooses one version. The shell then shows the
+    items that only one of them has, and offers to take over those of the other.
+    """
+
+    def missing_items(self, state: Any, other: Any) -> Iterable[tuple[str, Any]]:
+        """Return what `other` has and `state` lacks. Change neither.
+
+        Each item is a text for the user, and the command that adds it to `state`, or None if it
+        cannot be added.
         """
 
 

@@ -23,9 +23,9 @@ if TYPE_CHECKING:
 OFFER_AFTER: Final = 5.0
 """Seconds without a majority before the user may force a new cluster. A reload takes less."""
 
-ASK_ALONE_AFTER: Final = 600.0
-"""Seconds until a device that is alone asks whether the others are gone. Mostly they have only
-closed the page. The panel has the offer before."""
+ASK_AFTER: Final = 600.0
+"""Seconds until a device asks whether the others are gone, if waiting for them can help. Mostly
+they have only closed the page, and going on would make two versions. The panel offers it before."""
 
 SURVEY_INTERVAL: Final = 2.0
 """Seconds between two log surveys while there is no leader."""
@@ -62,8 +62,8 @@ class MajorityWatch:
         elif self._lost_since is None:
             self._lost_since = now
         lost_for = 0.0 if self._lost_since is None else now - self._lost_since
-        is_alone = not (status.connected or status.recovering_members or status.stuck_entry)
-        self.asks = lost_for >= (ASK_ALONE_AFTER if is_alone else OFFER_AFTER)
+        waiting_helps = not (status.recovering_members or status.stuck_entry)
+        self.asks = lost_for >= (ASK_AFTER if waiting_helps else OFFER_AFTER)
         return lost_for >= OFFER_AFTER
 
 
@@ -208,6 +208,8 @@ def _why(status: Status) -> str:
             "notice or an older copy was used. Too few others are here to make up for it."
         )
     voters = len(status.voters)
+    if voters == 1:
+        return "One device decides about changes, and it is not here. Changes wait for it."
     present = len({*status.voters} & {status.node_id, *status.connected})
     here = "1 is" if present == 1 else f"{present} are"
     return (

@@ -19,7 +19,12 @@ from wraft.web.administration.membership import (
     member_actions,
     member_question,
 )
-from wraft.web.administration.split_cluster import choice_question, choose_part, parts
+from wraft.web.administration.split_cluster import (
+    choice_question,
+    choose_part,
+    other_clusters,
+    parts,
+)
 from wraft.web.notices.recovering_members import CatchUpNotices
 from wraft.web.notices.status_panel import member_rows, storage_rows, storage_warning
 from wraft.web.page.messages import Message
@@ -27,7 +32,7 @@ from wraft.web.page.messages import Message
 if TYPE_CHECKING:
     from wraft.core import Node, Status
     from wraft.web.administration.lost_majority import MemberLog
-    from wraft.web.administration.split_cluster import Part
+    from wraft.web.administration.split_cluster import Difference, Part
     from wraft.web.dom import JsElement
     from wraft.web.notices.status_panel import MemberRow, Row
     from wraft.web.page.document import ShellDocument
@@ -54,6 +59,8 @@ class AdministrationPanel:
     :param restart: stops the member, does this, and starts it again
     :param local_space: see `storage_warning`
     :param with_names: replaces members' ids in a text by people's names
+    :param compare: see `parts`
+    :param propose: proposes a command of the app
     :param clock: returns seconds, and never goes back
     """
 
@@ -66,6 +73,8 @@ class AdministrationPanel:
         restart: Callable[[AfterStop], None],
         local_space: Callable[[], int | None],
         with_names: Callable[[str], str],
+        compare: Callable[[str], Difference | None],
+        propose: Callable[[Any], object],
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._node = node
@@ -77,6 +86,8 @@ class AdministrationPanel:
         self._restart = restart
         self._measure_local_space = local_space
         self._with_names = with_names
+        self._compare = compare
+        self._propose = propose
         self._clock = clock
         self._members = _MemberList(services.document)
         self._majority = MajorityWatch(node.admin.survey_logs)
@@ -126,7 +137,7 @@ class AdministrationPanel:
         rows = [row.with_name(self._with_names(row.node_id)) for row in member_rows(status)]
         self._members.show(rows, member_actions(status), self._under_way)
         self._draw_offer(status)
-        self._draw_parts(parts(status))
+        self._draw_parts(parts(status, self._compare))
         document.show_part("removed", shown=status.removed)
         warning = storage_warning(estimate, local_space=self._local_space)
         document.show_text("storage-warning", warning)
@@ -158,7 +169,20 @@ class AdministrationPanel:
         document = self._document
         document.show_part("split", shown=bool(found))
         document.show_part("parts", shown=bool(found))
-        document.fill("parts", found, lambda: [self._item(one.title, one.facts) for one in found])
+        document.fill("parts", found, lambda: [self._part(one) for one in found])
+
+    def _part(self, part: Part) -> JsElement:
+        make = self._document.make
+        more = []
+        if part.items:
+            more.append(make("ul", "items", *(make("li", "", text) for text in part.items)))
+        if part.adds_from:
+            data = {"data_action": "add-items", "data_cluster": part.adds_from}
+            label = "Add these to this device's version"
+            more.append(
+                make("button", "primary", label, type="button", data_testid="add-items", **data)
+            )
+        return self._item(part.title, part.facts, *more)
 
     def _item(self, title: str, facts: str, *more: JsElement) -> JsElement:
         make = self._document.make
@@ -175,7 +199,10 @@ class AdministrationPanel:
         match action:
             case "new-cluster" | "parts":
                 self._document.expand("panel", expanded=True)
+                self._document.find("part", "new-cluster").open = action == "new-cluster"
                 self._document.find("field", f"{action}-title").focus()
+            case "add-items":
+                self._add_items(data("cluster"))
             case "force-new-cluster":
                 self._ask(new_cluster_question(self._node.status()), self._force_new_cluster)
             case "choose-part":
@@ -203,15 +230,24 @@ class AdministrationPanel:
         else:
             self._note("Enough devices are back: nothing was changed.")
 
+    def _add_items(self, cluster: str) -> None:
+        difference = self._compare(cluster)
+        for _, command in () if difference is None else difference.only_there:
+            if command is not None:
+                self._propose(command)
+        self._document.find("field", "parts-title").focus()  # The button goes away.
+        self._redraw()
+
     def _ask_to_choose_part(self) -> None:
         status = self._node.status()
         # The question is about these, also if their windows are closed before the answer.
-        clusters = sorted({other.cluster for other in status.other_clusters.values()})
+        clusters = other_clusters(status)
 
         async def choose() -> None:
             self._report(await choose_part(self._node.admin, clusters))
 
-        self._ask(choice_question(status), lambda: self._services.spawn(choose()))
+        question = choice_question(parts(status, self._compare))
+        self._services.dialog.ask(question, lambda: self._services.spawn(choose()))
 
     def _ask_to_change(self, action: MemberAction) -> None:
         if self._under_way is not None:

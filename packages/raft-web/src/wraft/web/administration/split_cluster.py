@@ -6,8 +6,8 @@ Two windows may each have forced a new cluster, or somebody bootstrapped twice.
 
 from __future__ import annotations
 
-from collections.abc import Collection
-from typing import TYPE_CHECKING, Final, NamedTuple
+from collections.abc import Callable, Collection, Sequence
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
 from wraft.core import errors
 from wraft.web.page.messages import Message, Question, error_text
@@ -18,50 +18,71 @@ if TYPE_CHECKING:
 CHOSEN: Final = "This version stays. The other devices join it now."
 
 
+MAX_LISTED: Final = 5
+"""How many items a question names."""
+
+
+class Difference(NamedTuple):
+    """The items that only one of two versions has: see `wraft.web.app.VersionsPage`."""
+
+    only_here: Sequence[tuple[str, Any]]
+    only_there: Sequence[tuple[str, Any]]
+
+
 class Part(NamedTuple):
     """One part of the cluster, and the data it has."""
 
-    cluster: str
     title: str
     facts: str
+    items: tuple[str, ...] = ()  # that only this part has
+    adds_from: str = ""  # its cluster, if items of it can be added to this window's
 
 
-def parts(status: Status) -> list[Part]:
-    """Return the parts of the cluster, this window's first. Empty if it has not split."""
+def parts(status: Status, compare: Callable[[str], Difference | None]) -> list[Part]:
+    """Return the parts of the cluster, this window's first. Empty if it has not split.
+
+    :param compare: compares this window's version with that of a cluster; None if it cannot
+    """
     others = status.other_clusters
-    if not others:
+    differences = {cluster: compare(cluster) for cluster in other_clusters(status)}
+    if not differences:
         return []
-    found = [
-        Part(
-            status.cluster,
-            "The version of this device",
-            _facts(status.commit_index, _own_windows(status)),
-        )
-    ]
-    for cluster in sorted({other.cluster for other in others.values()}):
-        windows = [peer for peer, other in others.items() if other.cluster == cluster]
-        entries = max(others[peer].commit_index for peer in windows)
-        found.append(Part(cluster, "The other version", _facts(entries, windows)))
+    known = [one for one in differences.values() if one is not None]
+    only_here = [text for one in known for text, _ in one.only_here] if known else None
+    found = [_part("The version of this device", status.commit_index, only_here)]
+    for cluster, difference in differences.items():
+        entries = max(other.commit_index for other in others.values() if other.cluster == cluster)
+        if difference is None:
+            found.append(_part("The other version", entries, None))
+        else:
+            part = _part("The other version", entries, [text for text, _ in difference.only_there])
+            can_add = any(command is not None for _, command in difference.only_there)
+            found.append(part._replace(adds_from=cluster if can_add else ""))
     return found
 
 
-def _own_windows(status: Status) -> list[str]:
-    members = {*status.voters, *status.learners} & {*status.connected} - {*status.other_clusters}
-    return [f"{status.node_id} (this device)", *sorted(members - {status.node_id})]
+def other_clusters(status: Status) -> list[str]:
+    """Return the ids of the other parts."""
+    return sorted({other.cluster for other in status.other_clusters.values()})
 
 
-def _facts(entries: int, windows: Collection[str]) -> str:
-    return f"{entries} saved change{'' if entries == 1 else 's'}; {', '.join(windows)}"
+def _part(title: str, entries: int, items: Sequence[str] | None) -> Part:
+    if items is None:
+        return Part(title, f"{entries} saved change{'' if entries == 1 else 's'}")
+    facts = "Only this one has:" if items else "It has no item that the other one lacks."
+    return Part(title, facts, tuple(dict.fromkeys(items)))
 
 
-def choice_question(status: Status) -> Question:
-    """The dialog that tells what the choice means for the other windows."""
-    windows = ", ".join(sorted(status.other_clusters))
+def choice_question(found: Sequence[Part]) -> Question:
+    """The dialog that tells what the choice of the first of these parts means."""
+    lost = [f"“{item}”" for part in found[1:] for item in part.items]
+    more = f" and {len(lost) - MAX_LISTED} more" if len(lost) > MAX_LISTED else ""
     return Question(
         "Keep the version of this device?",
         (
-            f"These devices get this version instead of their own: {windows}.",
-            "The two are not merged. Each of those devices offers its old version as a file.",
+            "The other devices get this version instead of their own.",
+            *([f"It lacks {', '.join(lost[:MAX_LISTED])}{more}."] if lost else []),
+            "Each of those devices offers its old version as a file.",
             "To keep the other version instead, choose it on one of those devices.",
         ),
         confirm="Keep this version",

@@ -27,9 +27,10 @@ OFFLINE: Final = "You are offline."
 """Short, because it stays above the app, and on a phone there is little space."""
 
 UNREACHABLE: Final = (
-    "Another device is here, but a network between you blocks the connection. Try another network, "
-    "such as a phone's hotspot. The owner of this site can set up a relay (a TURN server)."
+    "Another device has opened this link, but does not answer. It may be asleep: show this page "
+    "there. Or a network blocks the connection: try another one, such as a phone's hotspot."
 )
+"""From here, a frozen page and a blocked connection look the same."""
 
 INCOMPATIBLE: Final = (
     "Another device shows another version of this page, and the two do not understand each other. "

@@ -1,17 +1,19 @@
-"""The status bar's sentence: on how many devices the data is saved, and what the user can do."""
+"""The status bar's sentence: where the data is saved, and what the user can do.
+
+`SENTENCES` is the table of all states. A sentence says only what this device knows. For example, it
+cannot know who else has a copy, or who has the page open without a connection.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from wraft.core import Superseded
+from wraft.core import PROCESS, Superseded
 from wraft.core.observability.fault_tolerance import Level
 
 if TYPE_CHECKING:
     from wraft.core import Status
-
-SAFE_SIZE: Final = 3
-"""The devices that are needed before one may fail."""
 
 _PLAIN_REASONS: Final = {
     str(Superseded()): "a copy of it was started later in another place",
@@ -22,37 +24,205 @@ _WORDS: Final = ("no", "one", "two", "three", "four")
 
 
 class Saving(NamedTuple):
-    """A sentence, and how serious it is."""
+    """What the bar says, and how serious it is. A phone shows `advice` below `sentence`."""
 
     level: Level
     sentence: str
+    advice: str = ""
 
 
-def describe_saving(status: Status) -> Saving:
-    """Return the sentence for this status."""
-    if status.removed:
-        return Saving(Level.HALTED, "This device takes no part any more.")
-    if status.problem is not None:
-        others = " The others continue without it." if len(status.voters) > 1 else ""
-        return Saving(Level.HALTED, f"This device has stopped.{others}")
-    here = {status.node_id, *status.connected}
-    voters = {*status.voters}
-    majority = len(voters) // 2 + 1
-    if voters and len(voters & here) < majority:
-        return _without_majority(status, majority, majority - len(voters & here))
-    if status.leader is None:
-        return _without_leader(status)
-    if status.recovering:
-        return Saving(Level.FRAGILE, "This device is getting the newest changes.")
-    if len(voters) == 1:
-        return _of_one_voter(status, len(here & {*voters, *status.learners}))
-    present = len((voters & here).difference(status.lagging_members))
-    if status.fault_tolerance > 0:
-        may_close = f"Any {_count(status.fault_tolerance)} can be closed."
-        return Saving(Level.SAFE, f"Saved on {present} devices. {may_close}")
-    saved = f"{present} of {len(voters)}" if present < len(voters) else f"{present}"
-    sentence = f"Saved on {saved} devices. If one closes, new changes wait for it."
-    return Saving(Level.FRAGILE, sentence)
+class Facts(NamedTuple):
+    """What the sentences depend on. Their texts can name these fields."""
+
+    status: Status
+    is_borrowed: bool
+    """The page shows the state of another device, because this one is no member yet."""
+    on_servers: bool
+    """All voters are processes."""
+    majority: int
+    missing: int
+    """How many more voters this device would have to reach for a majority."""
+    waits: bool
+    """Neither this device nor its leader reaches a majority."""
+    voters_here: int
+    """The connected voters that keep up, with this device if it is one."""
+    copies: int
+    """The connected members that have got the data, with this device."""
+
+
+class Row(NamedTuple):
+    """A state, and what the bar says in it."""
+
+    state: str
+    applies: Callable[[Facts], bool]
+    saving: Saving
+
+
+_WAIT: Final = "Changes wait here."
+_ALONE: Final = "Nobody else is connected."
+_MAY_CLOSE: Final = "You can close this page."
+
+SENTENCES: Final = (
+    Row(
+        "removed",
+        lambda now: now.status.removed,
+        Saving(Level.HALTED, "This device was removed.", "It gets no more changes."),
+    ),
+    Row(
+        "stopped",
+        lambda now: now.status.problem is not None,
+        Saving(Level.HALTED, "This device has stopped.", "It saves no more changes."),
+    ),
+    Row(
+        "cannot apply the log",
+        lambda now: now.status.state_problem is not None,
+        Saving(Level.HALTED, "This page is out of date.", "Reload it."),
+    ),
+    Row(
+        "newcomer with the state of another device",
+        lambda now: now.is_borrowed,
+        Saving(Level.FRAGILE, "Possibly not the newest.", _WAIT),
+    ),
+    # --- without a majority ---
+    Row(
+        "without its server",
+        lambda now: now.waits and now.on_servers and now.majority == 1,
+        Saving(Level.HALTED, _WAIT, "The server is not connected."),
+    ),
+    Row(
+        "without enough servers",
+        lambda now: now.waits and now.on_servers,
+        Saving(Level.HALTED, _WAIT, "Too few servers answer."),
+    ),
+    Row(
+        "without anybody",  # as often with a list of few people: this is no alarm
+        lambda now: now.waits and not now.status.connected,
+        Saving(Level.FRAGILE, _WAIT, _ALONE),
+    ),
+    Row(
+        "without one voter",
+        lambda now: now.waits and now.missing == 1,
+        Saving(Level.HALTED, _WAIT, "A device must come back."),
+    ),
+    Row(
+        "without several voters",
+        lambda now: now.waits,
+        Saving(Level.HALTED, _WAIT, "{missing} devices must come back."),
+    ),
+    Row(
+        "without a leader, after amnesia",
+        lambda now: now.status.leader is None and bool(now.status.recovering_members),
+        Saving(Level.HALTED, "Changes may be missing.", "Open the other devices."),
+    ),
+    Row(
+        "without a leader",
+        lambda now: now.status.leader is None,
+        Saving(Level.FRAGILE, "Connecting…"),
+    ),
+    # --- with a leader ---
+    Row(
+        "catching up",
+        lambda now: now.status.recovering or now.status.node_id not in _members(now.status),
+        Saving(Level.FRAGILE, "Getting the newest changes…"),
+    ),
+    Row(
+        "reaches the majority only through its leader",
+        lambda now: now.missing > 0,
+        Saving(Level.FRAGILE, "Saved on {majority} devices or more."),
+    ),
+    Row(
+        "too few voters keep up",
+        lambda now: now.voters_here < now.majority,
+        Saving(Level.FRAGILE, "Saving is slow.", "A device is behind."),
+    ),
+    Row(
+        "on a server",
+        lambda now: now.on_servers and now.voters_here == 1,
+        Saving(Level.SAFE, "Saved on a server.", _MAY_CLOSE),
+    ),
+    Row(
+        "on servers",
+        lambda now: now.on_servers,
+        Saving(Level.SAFE, "Saved on {voters_here} servers.", _MAY_CLOSE),
+    ),
+    Row(
+        "a voter may fail",
+        lambda now: now.status.fault_tolerance > 0,
+        Saving(Level.SAFE, "Saved on {voters_here} devices.", "Any {may_close} can be closed."),
+    ),
+    Row(
+        "no voter may fail",
+        lambda now: now.voters_here > 1,
+        Saving(Level.FRAGILE, "Saved on {voters_here} devices.", "Changes need {all}."),
+    ),
+    # --- with a single voter ---
+    Row(
+        "alone",
+        lambda now: not now.status.connected,
+        Saving(Level.FRAGILE, "Saved on this device.", _ALONE),
+    ),
+    Row(
+        "the others have no copy yet",
+        lambda now: now.copies == 1,
+        Saving(Level.FRAGILE, "Saved on this device."),
+    ),
+    Row(
+        "the only voter",
+        lambda now: now.status.node_id in now.status.voters,
+        Saving(Level.FRAGILE, "Saved on {copies} devices.", "Changes need this one."),
+    ),
+    Row(
+        "the only learner",
+        lambda now: now.copies == 2,
+        Saving(Level.FRAGILE, "Saved on 2 devices.", "Changes need the other."),
+    ),
+    Row(
+        "one of several learners",
+        lambda _: True,
+        Saving(Level.FRAGILE, "Saved on {copies} devices."),
+    ),
+)
+"""The first row that applies counts. To fit a phone, each text has at most 28 characters."""
+
+
+def describe_saving(status: Status, *, is_borrowed: bool = False) -> Saving:
+    """Return what the bar says. For `is_borrowed` see `Facts`."""
+    facts = _facts(status, is_borrowed=is_borrowed)
+    level, sentence, advice = next(row.saving for row in SENTENCES if row.applies(facts))
+    words = {
+        **facts._asdict(),
+        "may_close": _count(status.fault_tolerance),
+        "all": "both" if facts.voters_here == 2 else "all of them",
+    }
+    return Saving(level, sentence.format_map(words), advice.format_map(words))
+
+
+def _facts(status: Status, *, is_borrowed: bool) -> Facts:
+    here = {status.node_id, *status.connected} - {*status.other_clusters}
+    electorates = [{*status.voters}, *([{*status.outgoing}] if status.outgoing else [])]
+    voters = {*status.voters, *status.outgoing}
+    missing = max(len(one) // 2 + 1 - len(one & here) for one in electorates)
+    behind = {*status.lagging_members, *status.recovering_members}
+    joining = {
+        peer
+        for peer, progress in status.progress.items()
+        if progress.match_index < status.configuration_index
+    }
+    priorities = status.voter_priorities
+    return Facts(
+        status,
+        is_borrowed=is_borrowed,
+        on_servers=bool(voters) and all(priorities.get(one, 0) >= PROCESS for one in voters),
+        majority=max(len(one) // 2 + 1 for one in electorates),
+        missing=missing,
+        waits=missing > 0 and status.leader not in status.connected,
+        voters_here=len(voters & here - behind),
+        copies=len(_members(status) & here - joining),
+    )
+
+
+def _members(status: Status) -> set[str]:
+    return {*status.voters, *status.outgoing, *status.learners}
 
 
 def stopped_notice(status: Status) -> str:
@@ -78,36 +248,6 @@ def outdated_notice(status: Status) -> str:
         "This is an older version of this page, which does not understand the newest changes. "
         "What you see is out of date. Reload the page. Nothing is lost."
     )
-
-
-def _without_majority(status: Status, majority: int, missing: int) -> Saving:
-    """This device is not connected to a majority, but its leader may be."""
-    if status.leader in status.connected:
-        return Saving(Level.FRAGILE, f"Saved on {majority} devices or more.")
-    if not status.connected:  # as often with a list of few people: this is no alarm
-        sentence = "Nobody else is here. Your changes are kept, and sent later."
-        return Saving(Level.FRAGILE, sentence)
-    noun = "device" if missing == 1 else "devices"
-    sentence = f"Waiting for {_count(missing)} more {noun}. Your changes are kept here."
-    return Saving(Level.HALTED, sentence)
-
-
-def _without_leader(status: Status) -> Saving:
-    if status.recovering_members:
-        sentence = "The newest changes may be missing here. Open the other devices."
-        return Saving(Level.HALTED, sentence)
-    return Saving(Level.FRAGILE, "Connecting…")
-
-
-def _of_one_voter(status: Status, copies: int) -> Saving:
-    """Any others still get their copy, or wait until there are enough of them."""
-    if status.target_size == 1:
-        return Saving(Level.FRAGILE, "Saved on one device only.")
-    if copies == 1:
-        return Saving(Level.FRAGILE, "Only on this device. Invite two more to keep it safe.")
-    if copies < SAFE_SIZE:
-        return Saving(Level.FRAGILE, f"On {copies} devices. Invite one more to keep it safe.")
-    return Saving(Level.FRAGILE, f"Saving on {copies} devices…")
 
 
 def _count(number: int) -> str:

@@ -82,6 +82,7 @@ class Invitation:
         """Say why nobody can join now, and who keeps the data; "" if it does not apply."""
         self._document.show_text("invite-problem", connection_problem)
         self._document.show_text("keeper", keeper)
+        self._document.show_part("together", shown=not keeper)
 
 
 def keep_command(settings: Settings, key: str, introducers: Iterable[str]) -> str:

@@ -7,11 +7,10 @@ import logging
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
-from wraft.core.observability.fault_tolerance import Level
 from wraft.transport.common.cluster_key import Durability
 from wraft.web.app import NamePage
 from wraft.web.notices.connection import OFFLINE, VersionNotices
-from wraft.web.notices.saving import describe_saving, outdated_notice, stopped_notice
+from wraft.web.notices.saving import Saving, describe_saving, outdated_notice, stopped_notice
 from wraft.web.notices.status_panel import members_text, status_rows
 from wraft.web.page.messages import error_text
 from wraft.web.shell.invitation import keeper_text
@@ -78,7 +77,7 @@ class MemberDisplay:
         self._scheduler = DrawScheduler(
             self._draw, services.document.is_hidden, asyncio.get_running_loop()
         )
-        self._level: Level | None = None
+        self._saving: Saving | None = None
         self._closed = False
         self._frame_changed = True
         """The status bar or the opening screen must be drawn."""
@@ -86,7 +85,7 @@ class MemberDisplay:
         self._has_proposed = False
         """`_draw_waiting` will be called."""
         # Its own copy is shown at once, whoever else is here.
-        self._has_data = is_new or member.status.last_log_index > 0
+        self.has_own_data = is_new or member.status.last_log_index > 0
         self._name = ""
         """The name of this window's person, as the app knows it."""
         self.app_shown = False
@@ -96,11 +95,14 @@ class MemberDisplay:
         self._closed = True
 
     def choose_screen(self) -> None:
-        """Show the opening screen until this device has the data; then show the app for good."""
+        """Show the opening screen until there is data to show; then show the app for good."""
         if self._closed:
             return
+        if self.has_own_data or has_data(self._member.status):
+            self.has_own_data = True
+            self._member.borrowed = None
         if not self.app_shown:
-            if self._has_data or has_data(self._member.status):
+            if self.has_own_data or self._member.borrowed is not None:
                 self._mount()
             elif self._document.screen != "opening":
                 self._document.show_screen("opening")
@@ -132,7 +134,7 @@ class MemberDisplay:
 
     def on_state(self) -> None:
         """Draw the app soon: commands were applied."""
-        if self.app_shown:
+        if self.app_shown and self.has_own_data:
             self._app_changed = True
             self._scheduler.request()
         else:
@@ -157,7 +159,7 @@ class MemberDisplay:
 
     def on_status(self) -> None:
         """Draw everything soon, or choose the screen again."""
-        if self.app_shown:
+        if self.app_shown and self.has_own_data:
             self.on_change()
         else:
             self.on_state()
@@ -169,11 +171,12 @@ class MemberDisplay:
 
     def poll(self) -> None:
         """Update what no event reports. Call it now and then, also while the window is hidden."""
-        if not self.app_shown:
+        if not (self.app_shown and self.has_own_data):
             self.choose_screen()
         if not self._document.is_hidden():
-            self._panel.poll(self._member.status)
-            if self._document.is_shown("panel"):
+            status = self._member.status
+            self._panel.poll(status)
+            if self._document.is_shown("panel") or self._describe_saving(status) != self._saving:
                 self.redraw_frame()
         self._scheduler.flush()
 
@@ -219,11 +222,12 @@ class MemberDisplay:
         :param introducer: an `IntroducerState`, the best of all introducers
         :param connection_problem: it matters while changes wait
         """
-        level, sentence = describe_saving(status)
-        self._document.set_text("saving", sentence)
-        if self._level is not level:
-            self._level = level
-            self._document.find("field", "lamp").className = f"lamp {level}"
+        saving = self._describe_saving(status)
+        if self._saving != saving:
+            self._saving = saving
+            self._document.set_text("saving-sentence", saving.sentence)
+            self._document.set_text("saving-advice", saving.advice)
+            self._document.find("field", "lamp").className = f"lamp {saving.level}"
         waits = status.leader is None and status.problem is None and not status.removed
         self._document.show_text("problem", stopped_notice(status) or outdated_notice(status))
         self._document.show_text("connection-problem", connection_problem if waits else "")
@@ -241,6 +245,9 @@ class MemberDisplay:
         self._draw_facts("storage", [row for row in rows if row.name in _STORAGE])
         self._draw_facts("facts", [row for row in rows if row.name not in _STORAGE])
         self._document.set_text("members", members_text(status))
+
+    def _describe_saving(self, status: Status) -> Saving:
+        return describe_saving(status, is_borrowed=self._member.borrowed is not None)
 
     def _draw_facts(self, field: str, rows: Sequence[Row]) -> None:
         make = self._document.make

@@ -14,7 +14,9 @@ from wraft.core.journal.forcing import force_new_cluster
 from wraft.storage.localstorage import free_space, lock_member
 from wraft.transport.common import new_member_id
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
-from wraft.web.app import RefusalPage
+from wraft.web.administration.peer_states import PeerStates
+from wraft.web.administration.split_cluster import Difference
+from wraft.web.app import RefusalPage, VersionsPage
 from wraft.web.notices.connection import (
     ConnectionProblems,
     event_notice,
@@ -79,6 +81,8 @@ class MemberRunner:
         self._member: WindowMember
         self._panel: AdministrationPanel
         self._people_bar: PeopleBar
+        self._peer_states: PeerStates
+        self._versions_page = page if isinstance(page, VersionsPage) else None
         self._display: MemberDisplay | None = None  # while the member runs
         self._connection = ConnectionProblems()
         self._names = MemberNames(store)
@@ -186,6 +190,12 @@ class MemberRunner:
         node.observe_status(people.on_status)
 
     def _make_display(self, transport: BrowserTransport, *, is_new: bool) -> MemberDisplay:
+        self._peer_states = PeerStates(
+            self._node.admin,
+            self._page.make_state,
+            spawn=self._services.spawn,
+            changed=self._on_peer_state,
+        )
         self._panel = AdministrationPanel(
             self._node,
             self._services,
@@ -193,6 +203,8 @@ class MemberRunner:
             restart=self._restart,
             local_space=self._local_space,
             with_names=self._names.put_into,
+            compare=self._compare,
+            propose=self._member.propose,
         )
         return MemberDisplay(
             self._services,
@@ -269,6 +281,11 @@ class MemberRunner:
         """Update what no event reports. Call it now and then."""
         if self._display is not None:
             self._display.poll()
+            self._peer_states.poll(
+                self._node.status(),
+                is_newcomer=not self._display.has_own_data,
+                compares=self._versions_page is not None,
+            )
             self._keep_title()
 
     # --- the bookmark ---------------------------------------------------------------------------
@@ -309,6 +326,19 @@ class MemberRunner:
         self._panel.on_status(status)
         if self._display is not None:
             self._display.on_status()
+
+    def _on_peer_state(self) -> None:
+        if self._display is not None:
+            if not self._display.has_own_data:
+                self._member.borrowed = self._peer_states.borrowed
+            self._display.choose_screen()
+
+    def _compare(self, cluster: str) -> Difference | None:
+        page, other = self._versions_page, self._peer_states.of_cluster(cluster)
+        if page is None or other is None:
+            return None
+        own = self._member.optimistic_state
+        return Difference([*page.missing_items(other, own)], [*page.missing_items(own, other)])
 
     def _on_event(self, event: TransportEvent) -> None:
         self._connection.on_event(event)

@@ -88,14 +88,8 @@ def describe_opening(
     :param problem: see `notices.connection`
     :param is_stuck: this has lasted for a while
     """
-    if status.voters or status.peers_in_cluster:
-        if is_stuck:
-            return Opening(
-                f"This {noun} is here, but too few of the devices that keep it are open. It "
-                "appears as soon as one more of them opens it.",
-                may_last=True,
-            )
-        return Opening(f"Getting the {noun} from another device…")
+    if status.peers_in_cluster or (status.voters and status.connected):
+        return Opening(f"Getting the {noun} from another device…", may_last=is_stuck)
     if problem and not status.connected:
         return Opening(problem, may_last=True)
     if introducer != "joined":

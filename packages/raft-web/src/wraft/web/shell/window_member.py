@@ -36,6 +36,9 @@ class WindowMember:
     presence: People
     """Set this before the app is mounted."""
 
+    borrowed: Any = None
+    """The state of another device, while this one has none of its own."""
+
     def __init__(
         self,
         node: Node[Any, Any],
@@ -64,15 +67,15 @@ class WindowMember:
     @property
     def state(self) -> Any:
         """The local replica."""
-        return self._node.state
+        return self._node.state if self.borrowed is None else self.borrowed
 
     @property
     def optimistic_state(self) -> Any:
         """The local replica with the changes that wait."""
         waiting = [change.command for change in self._node.queued if change.error is None]
         if not waiting:
-            return self._node.state
-        state = deepcopy(self._node.state)
+            return self.state
+        state = deepcopy(self.state)
         for command in waiting:
             with suppress(Exception):  # `apply` may refuse a command by an exception
                 state.apply(command)
