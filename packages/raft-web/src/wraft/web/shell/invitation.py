@@ -8,7 +8,7 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Iterable
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import PROCESS
 from wraft.transport.common.cluster_key import cluster_name
@@ -63,7 +63,9 @@ class Invitation:
         if title := self._document.data_title:
             short = title if len(title) <= _MAX_TITLE else f"{title[: _MAX_TITLE - 1].rstrip()}…"
             self._document.set_text("invite-title", f"Invite to “{short}”", kind="field")
-        self._document.find("part", "invite").showModal()
+        dialog: Any = self._document.find("part", "invite")
+        dialog.showModal()
+        dialog.scrollTop = 0  # What to know before sending the link is at the top.
         if not self._has_code:
             self._has_code = True
             self._call_later(_CODE_DELAY, self._draw_code)
