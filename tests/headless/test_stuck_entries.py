@@ -74,8 +74,12 @@ def finish(members: list[MemberProcess], survivor: MemberProcess, entry: str) ->
     """Skip the entry, start all members, write, and return the words that all of them have."""
     token = skip_at(survivor, entry)
     assert "just start it" in survivor.call("skip-entry", entry, "--survivor", token).error
+    name, term, index, checksum = token.split(":")
+    longer = f"{name}:{term}:{index}0:{checksum}"
     for member in members:
         if member is not survivor:
+            for wrong in (entry, "--survivor", longer), (f"{entry}0", "--survivor", token):
+                assert "has printed this --survivor" in member.call("skip-entry", *wrong).error
             member.run("skip-entry", entry, "--survivor", token)
         member.program = members[-1].program
         member.start_without_waiting()
@@ -134,3 +138,25 @@ def test_a_command_that_recurses_is_skipped_after_restarts(
     entry = named_entry(members[1])
     new_cluster.kill()
     assert finish(members, members[1], entry) == ["before", "after"]
+
+
+def test_two_survivors_take_no_write_until_one_of_them_is_chosen(
+    new_cluster: Cluster, members: list[MemberProcess]
+) -> None:
+    first, second, third = members
+    first.run("propose", "1")
+    entry = named_entry(second)
+    named_entry(third)
+    new_cluster.kill()
+    skip_at(second, entry)
+    third.run("skip-entry", entry, "--survivor", skip_at(first, entry))
+    first.start()
+    second.start()
+    third.start()
+    wait_until(lambda: bool(first.status["other_clusters"]))
+    for survivor in first, second:
+        assert survivor.call("propose", '"lost"', "--timeout", "0.5").code != 0
+    first.run("replace-cluster", second.status["cluster"])
+    first.run("propose", '"after"', "--timeout", "60")
+    second.run("wait")
+    assert json.loads(second.run("state"))["words"] == ["before", "after"]

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from wraft.cli import main
-from wraft.core import Config
+from wraft.core import Config, NoLeader
 from wraft.core.memory import MemoryNetwork
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.node.data_directory import DataDirectory, read_identity
@@ -64,7 +64,7 @@ def test_after_the_confirmation_the_survivor_is_the_only_voter(
     survivor: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr("sys.stdin", Terminal("force\n"))
-    assert main(["force-new-cluster", "--data", str(survivor)]) == ExitCode.DONE
+    assert main(["force-new-cluster", "--data", str(survivor), "--alone"]) == ExitCode.DONE
     output = capsys.readouterr().err
     for text in (
         f"Member {node_id(survivor)} has",
@@ -83,6 +83,29 @@ def test_after_the_confirmation_the_survivor_is_the_only_voter(
         async with Member(KeyValue(), KEY, transport=transport, data_directory=survivor) as member:
             assert await member.node.propose(Put("k", "w")) == "v"
             assert member.node.status().generation == 1
+
+    asyncio.run(write())
+
+
+def test_a_survivor_takes_no_write_until_others_vote(
+    survivor: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    for _ in range(2):  # The second time, its cluster has one voter.
+        assert main(["force-new-cluster", "--data", str(survivor), "--yes"]) == ExitCode.DONE
+        assert "Writes wait until two more members vote" in capsys.readouterr().err
+    network = MemoryNetwork()
+
+    def make(directory: Path | None = None) -> Member[Any, Any]:
+        transport = network.transport()
+        return Member(KeyValue(), KEY, transport=transport, data_directory=directory, config=FAST)
+
+    async def write() -> None:
+        async with make(survivor) as member, make():
+            assert await member.node.read(lambda state: state.items) == {"k": "v"}
+            with pytest.raises(NoLeader):
+                await member.node.propose(Put("k", "refused"), timeout=0.1)
+            async with make():
+                assert await member.node.propose(Put("k", "w"), timeout=60) == "v"
 
     asyncio.run(write())
 

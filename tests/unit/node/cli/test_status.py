@@ -41,6 +41,7 @@ def test_a_complete_cluster_has_its_size_and_a_leader_and_is_reachable(
         ({"connected": (), "fault_tolerance": 0}, ExitCode.NO_LEADER),
         ({"leader": None, "target_size": 5}, ExitCode.NO_LEADER),
         ({"leader": None, "voters": ()}, ExitCode.NO_LEADER),
+        ({"voters": ("a",), "awaits_voters": True}, ExitCode.NO_LEADER),
         ({"problem": "a bug"}, ExitCode.FAILED),
         ({"problem": "it was removed", "removed": True}, ExitCode.REMOVED),
     ],

@@ -33,6 +33,7 @@ def report(**changes: Any) -> Report:
         ({"connected": ("b",), "fault_tolerance": 0}, "Start c again"),
         ({"voters": ("a",), "connected": (), "fault_tolerance": 0}, "Start the other members"),
         ({"connected": (), "leader": None}, "Start b, c again. Only if their disks are lost"),
+        ({"voters": ("a",), "awaits_voters": True}, "Start the other members. To go on with one"),
         ({"lagging_members": ("c",)}, "Check the disk and the load of c"),
         (
             {"voters": (), "leader": None, "term": 0, "peers_in_cluster": ("b",)},

@@ -5,7 +5,7 @@ from collections.abc import Callable, Collection, Mapping
 from secrets import randbits, token_hex
 from typing import Any
 
-from wraft.core.checks import check_names, check_node_id, check_number, check_type
+from wraft.core.checks import check_flag, check_names, check_node_id, check_number, check_type
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Bootstrap
 from wraft.core.consensus.membership import bootstrap
@@ -34,20 +34,23 @@ class Admin:
         self._started = started
         self._running_loop = running_loop
 
-    def bootstrap(self) -> None:
+    def bootstrap(self, *, await_voters: bool = False) -> None:
         """Start a new cluster with this member as its only voter. Its leader adds the others.
 
         Call this once for a cluster, because a person asks for it. Never call it at each start of a
         program: after the loss of its storage, that would start a second cluster.
 
+        :param await_voters: commands wait until other members vote, so that none is acknowledged
+            while only this member has it. ``change_members(target_size=1)`` ends the wait
         :raises OperationRefused: this member is in a cluster, or knows of one
         :raises Stopped: this member does not run
         """
+        check_flag("await_voters", await_voters)
         driver = self._started()
         driver.require_running()
         if (reason := bootstrap.why_refused(driver.raft)) is not None:
             raise OperationRefused(reason)
-        driver.put(Bootstrap(token_hex(8)))
+        driver.put(Bootstrap(token_hex(8), await_voters))
 
     async def change_members(
         self,

@@ -58,6 +58,8 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     leader does not change that by itself (``consensus.membership.automatic``).
     ``forced_at`` is when this generation began (``interfaces.ForcedState``).
     ``quota_bytes`` is the quota of the state for the commands after this configuration.
+    ``awaits_voters``: the cluster has begun with one voter, and expects others
+    (``membership.bootstrap``).
     """
 
     voters: tuple[NodeId, ...] = ()
@@ -76,6 +78,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     chosen: tuple[NodeId, ...] = ()
     forced_at: Count = 0
     quota_bytes: Count = DEFAULT_QUOTA
+    awaits_voters: bool = False
 
     @classmethod
     def of(
@@ -171,7 +174,8 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
 
     def leave_joint(self) -> "Configuration":
         """Return the configuration after a joint one, without the old voters."""
-        return self.with_members(self.voters, {*self.learners, *self.demoted})
+        after = self.with_members(self.voters, {*self.learners, *self.demoted})
+        return replace(after, awaits_voters=False) if len(self.voters) > 1 else after
 
 
 _encode = msgspec.msgpack.Encoder().encode

@@ -112,6 +112,7 @@ class Bootstrap(Struct, frozen=True):
     """Start a cluster with this id, unless one is known (``consensus.membership.bootstrap``)."""
 
     cluster: str
+    awaits_voters: bool = False
 
 
 class StepDown(Struct, frozen=True):

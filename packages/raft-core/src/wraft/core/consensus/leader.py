@@ -9,7 +9,7 @@ from wraft.core.consensus.effects import Applied, Proposed
 from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.faults.state_versions import refuse_too_new
 from wraft.core.consensus.leadership import Leadership
-from wraft.core.consensus.membership import changes, other_clusters, removal
+from wraft.core.consensus.membership import bootstrap, changes, other_clusters, removal
 from wraft.core.consensus.progress import REPLICATE
 from wraft.core.consensus.quorum import is_quorum, quorum_reached
 from wraft.core.consensus.state import RaftState
@@ -122,10 +122,10 @@ def on_proposals(
 
     Refuses those that exceed the limit of uncommitted bytes, those that are too large for a
     message, since the proposer's own limit may be higher, and those that some members cannot apply.
-    Refuses all during a leadership transfer, because the successor could never catch up. Ignores a
-    repetition of a proposal that is in the log.
+    Refuses all during a leadership transfer, because the successor could never catch up, and
+    while a new cluster awaits its voters. Ignores a repetition of a proposal that is in the log.
     """
-    if leadership.transfer is not None:
+    if leadership.transfer is not None or bootstrap.awaits_voters(raft):
         raft.answer(origin, [Answer(proposal.request, NOT_LEADER) for proposal in proposals])
         return
     limit = raft.config.max_uncommitted_bytes

@@ -35,6 +35,7 @@ from wraft.core.consensus.effects import (
 from wraft.core.consensus.faults.amnesia import own_incarnation
 from wraft.core.consensus.faults.state_versions import outdated_members, refuse_too_new
 from wraft.core.consensus.log import Restored
+from wraft.core.consensus.membership.bootstrap import awaits_voters
 from wraft.core.consensus.membership.needed_peers import NeededPeers, needed_peers
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.raft import Raft
@@ -270,7 +271,9 @@ class Driver:
             raise kind(f"this member takes no proposals: {self.problem}")
 
     def add_advice(self, error: RaftError) -> RaftError:
-        """Return this error. If the member is in no cluster, the message says what it waits for."""
+        """Return this error. If the cluster has yet to begin, the message says what it needs."""
+        if isinstance(error, NoLeader) and awaits_voters(self.raft):
+            return NoLeader(f"{error}; this cluster takes no commands until more members vote")
         if not isinstance(error, NoLeader) or self.raft.configuration.members:
             return error
         return NoLeader(

@@ -37,6 +37,8 @@ class NewCluster(Struct, frozen=True):
     last_index: Index
     not_known_committed: int
     """How many of the entries may never have been committed before. They are now."""
+    awaits_voters: bool = False
+    """Whether commands wait until other members vote."""
 
 
 class Survivor(Struct, frozen=True):
@@ -134,6 +136,7 @@ async def force_new_cluster(
     others_are_gone_for_ever: bool,
     skip: Collection[Index] = (),
     now: float | None = None,
+    await_voters: bool = False,
 ) -> NewCluster:
     """Make the member that owns this journal the only voter of a new cluster with its data.
 
@@ -162,6 +165,7 @@ async def force_new_cluster(
         apart. The default is this machine's clock
     :param skip: entries that no member can apply (``Status.stuck_entry``). All their commands fail
         with ``CommandFailed``, also if they are proposed again. Later entries are applied
+    :param await_voters: as for ``Admin.bootstrap``, unless the old cluster was one of one voter
     :raises OperationRefused: not confirmed, there is nothing to recover, or an entry cannot be
         skipped; nothing was changed
     :raises StorageError: the journal is damaged, belongs to another member, or cannot be written
@@ -174,7 +178,9 @@ async def force_new_cluster(
         )
     try:
         restored = restore(await storage.load(), node_id)
-        record, recovery = _plan(restored, skip, time.time() if now is None else now)
+        record, recovery = _plan(
+            restored, skip, time.time() if now is None else now, await_voters=await_voters
+        )
         if restored.torn and isinstance(storage, TearingStorage):
             storage.drop_last()
         await append_and_wait(storage, record)
@@ -196,7 +202,9 @@ def _warn(recovery: NewCluster) -> None:
     )
 
 
-def _plan(restored: Restored, skip: Collection[Index], now: float) -> tuple[bytes, NewCluster]:
+def _plan(
+    restored: Restored, skip: Collection[Index], now: float, *, await_voters: bool
+) -> tuple[bytes, NewCluster]:
     """Return the record to write: what the leader of a new term with all votes would write."""
     node_id = restored.node_id
     before = _recoverable_configuration(restored)
@@ -212,11 +220,13 @@ def _plan(restored: Restored, skip: Collection[Index], now: float) -> tuple[byte
         # Each restore of one backup has the same leader and terms, but other entries.
         survivor=f"{forced_at:x}/{node_id[: MAX_NAME // 2]}",
         forced_at=forced_at,
+        awaits_voters=await_voters and (before.awaits_voters or len(before.all_voters) > 1),
     )
     last = restored.base_index + len(restored.entries)
     entry = Entry(last + 1, term, CONFIGURATION, encode_configuration(configuration))
     record = _record(restored, term, (*_without(restored, skip), entry))
-    return record, NewCluster(node_id, generation, gone, last, last - restored.commit_index)
+    unknown = last - restored.commit_index
+    return record, NewCluster(node_id, generation, gone, last, unknown, configuration.awaits_voters)
 
 
 def _without(restored: Restored, skip: Collection[Index]) -> list[Entry]:

@@ -47,6 +47,9 @@ def describe_fault_tolerance(status: Status) -> FaultTolerance:
         return _of_a_recovering_member(status)
     if voters == 0:
         return FaultTolerance(Level.FRAGILE, "Not in a cluster yet: waiting for a leader.")
+    if status.awaits_voters:
+        sentence = f"{_of_a_growing_cluster(status)} Writes wait until the others vote."
+        return FaultTolerance(Level.HALTED, sentence)
     if status.lagging_members and status.leader is not None:
         return _with_lagging_members(status)
     if voters < status.target_size:

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from wraft.core.consensus.faults.amnesia import known_recovering
 from wraft.core.consensus.faults.state_versions import members_versions, outdated_members
 from wraft.core.consensus.lagging import lagging_members
-from wraft.core.consensus.membership.bootstrap import peers_in_cluster
+from wraft.core.consensus.membership.bootstrap import awaits_voters, peers_in_cluster
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.quorum import fault_tolerance
 from wraft.core.consensus.raft import Raft
@@ -135,6 +135,8 @@ class Status(Struct, frozen=True, kw_only=True):
     """How large the state is, and how large it may become."""
     compaction_problem: str | None = None
     """Why this member could not take its latest snapshot. Its log grows until it can."""
+    awaits_voters: bool = False
+    """The cluster is new or forced, and commands wait until it has more than one voter."""
 
     @property
     def keepers(self) -> tuple[NodeId, ...]:
@@ -191,6 +193,7 @@ def status_of(raft: Raft, problem: str | None) -> Status:
         replaced_by=raft.replaced_by,
         generation=generation_of(raft.term),
         cluster=own_header(raft).cluster_id,
+        awaits_voters=awaits_voters(raft),
         peers_in_cluster=peers_in_cluster(raft),
         log_terms=tuple(raft.log.terms()),
         state_version=configuration.state_version,

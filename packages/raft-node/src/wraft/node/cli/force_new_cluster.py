@@ -30,10 +30,20 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `force-new-cluster`."""
     add_data_option(parser)
     add_json_option(parser)
+    add_alone_option(parser)
     parser.add_argument(
         "--yes",
         action="store_true",
         help="do not ask: the other members are lost, and will never start again",
+    )
+
+
+def add_alone_option(parser: argparse.ArgumentParser) -> None:
+    """Add `--alone` to a command that forces a new cluster."""
+    parser.add_argument(
+        "--alone",
+        action="store_true",
+        help="take writes before other members vote. Until they do, each write is on one disk",
     )
 
 
@@ -46,7 +56,12 @@ def run(options: argparse.Namespace) -> ExitCode:
         if not options.yes:
             confirm("force")
         recovery = asyncio.run(
-            force_new_cluster(member.storage(), node_id, others_are_gone_for_ever=True)
+            force_new_cluster(
+                member.storage(),
+                node_id,
+                others_are_gone_for_ever=True,
+                await_voters=not options.alone,
+            )
         )
     if options.json:
         write_json(recovery)
@@ -57,6 +72,8 @@ def run(options: argparse.Namespace) -> ExitCode:
         f"Start it with: wraft run --data {member.directory.path} ... Start new members in "
         "new directories."
     )
+    if recovery.awaits_voters:
+        tell("Writes wait until two more members vote, or until you run `wraft members target 1`.")
     return ExitCode.DONE
 
 

@@ -146,6 +146,8 @@ def check_cluster(report: Report) -> Finding:
     lost = sorted({*status.voters} - {status.node_id, *status.connected})
     if advice := advice_without_majority(status):
         pass
+    elif status.awaits_voters:
+        advice = "Start the other members. To go on with one voter, run `wraft members target 1`."
     elif status.lagging_members:
         advice = f"Check the disk and the load of {', '.join(status.lagging_members)}."
     elif lost:

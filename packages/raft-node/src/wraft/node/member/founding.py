@@ -33,7 +33,7 @@ async def found_cluster(
     clock = asyncio.get_running_loop().time
     end = clock() + seconds
     await _look_for_cluster(node, transport, 1 if alone else node.config.target_size, end)
-    node.admin.bootstrap()
+    node.admin.bootstrap(await_voters=not alone)
     status = node.status()
     voters = 1 if alone else status.target_size
     while not (status.settled and len(status.voters) >= voters):

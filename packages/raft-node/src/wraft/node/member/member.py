@@ -180,7 +180,8 @@ class Member(Generic[Command, Result]):
         """Found the cluster, as `wraft init` does, and return its id when all members vote.
 
         It first waits until `Config.target_size` members are connected. Call it once, because a
-        person asks for it, and never at each start of the program.
+        person asks for it, and never at each start of the program. Commands wait until the others
+        vote, so none is acknowledged while only this member has it.
 
         :param alone: do not wait for the other members. If they have a cluster already and are out
             of reach, this makes a second one

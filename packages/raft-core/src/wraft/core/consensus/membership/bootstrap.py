@@ -4,6 +4,11 @@ A member with an empty journal cannot know whether its cluster has yet to begin,
 was lost and the others are out of reach. No number of other empty members changes that. So only a
 person starts a cluster, once. The member becomes its only voter, and adds the others as any leader
 does.
+
+Until they vote, a committed entry is on one disk. So a cluster that expects others can begin with
+``Configuration.awaits_voters``, also a forced one: its leader then takes no commands. That is in
+the log, so it outlasts a restart. It ends with the first configuration of several voters that is
+not joint: a joint one still needs the first voter to elect a leader.
 """
 
 from wraft.core.consensus.configuration import Configuration, encode_configuration
@@ -33,12 +38,25 @@ def why_refused(raft: RaftState) -> str | None:
     return None
 
 
+def awaits_voters(raft: RaftState) -> bool:
+    """Whether the cluster takes no commands yet. Below a target size of three it would not grow."""
+    configuration = raft.configuration
+    return (
+        configuration.awaits_voters and (configuration.target_size or raft.config.target_size) > 2
+    )
+
+
 def on_bootstrap(raft: RaftState, item: Bootstrap) -> None:
     """Append the first configuration, and campaign at once: there can be no other leader."""
     if why_refused(raft) is not None:
         return
     version = min(version_of(raft, member) for member in (raft.node_id, *raft.connected))
-    first = Configuration((raft.node_id,), cluster=item.cluster, state_version=version)
+    first = Configuration(
+        (raft.node_id,),
+        cluster=item.cluster,
+        state_version=version,
+        awaits_voters=item.awaits_voters,
+    )
     raft.become_follower(1, None)
     raft.append((Entry(1, raft.term, CONFIGURATION, encode_configuration(first)),))
     raft.election_deadline = raft.now

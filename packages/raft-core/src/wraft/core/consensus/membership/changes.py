@@ -313,6 +313,7 @@ def apply_change(configuration: Configuration, change: MembersChange, name: str)
         chosen=_chosen(configuration, change),
         replaced_clusters=configuration.replaced_clusters_with(change.replace_clusters),
         precedence=max(configuration.precedence, change.precedence),
+        awaits_voters=configuration.awaits_voters and change.target_size != 1,
     )
 
 
