@@ -59,3 +59,18 @@ def test_a_leader_whose_disk_hangs_is_replaced_and_counts_nowhere(new_cluster: C
     wait_until(lambda: broken.call("status").code == ExitCode.DONE)
     assert get(ports[broken], "/readyz") == (200, "ok\n")
     assert broken.run("get", "colour", "--local") == "red\n"
+
+
+def test_a_snapshot_waits_for_the_disk_and_sigterm_does_not(new_cluster: Cluster) -> None:
+    member = new_cluster.member("a", "--storage-timeout", "0.5", state=STATE)
+    member.program = ROOT
+    member.start_alone()
+    member.run("put", "colour", "red")
+    (member.directory / "hangs").touch()
+    assert "no snapshot was stored" in member.call("snapshot", "--timeout", "0.3").error
+    assert member.stop() == ExitCode.FAILED
+    assert member.events("StopTimedOut")
+
+    (member.directory / "hangs").unlink()
+    member.start()
+    assert member.run("get", "colour") == "red\n"

@@ -101,8 +101,7 @@ def test_a_command_that_only_the_leader_knows_is_skipped_and_later_writes_stay(
     leader.run("propose", '"later"')
     leader.run("snapshot")
     assert "stop it first" in complete.call("skip-entry", entry, "--yes").error
-    complete.kill()
-    leader.stop()  # SIGKILL could come before its snapshot is on the disk.
+    new_cluster.kill()
     assert "applied in the snapshot" in leader.call("skip-entry", entry, "--yes").error
     assert "give --yes" in behind.call("skip-entry", entry).error
 

@@ -146,3 +146,10 @@ async def test_two_tasks_cannot_share_a_block(kind: str, *, is_entered: bool) ->
         end.set()
         await first
         await use()
+
+
+async def test_a_ttl_that_is_shorter_than_a_write_is_an_error() -> None:
+    async with member() as node:
+        with pytest.raises(NoLeader, match="Give a longer ttl"):
+            await asyncio.wait_for(Cluster(node, ttl=1e-9).lock("job").acquire(), 60)
+        assert await asyncio.wait_for(Cluster(node).lock("job").acquire(), 60)

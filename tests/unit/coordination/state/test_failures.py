@@ -61,10 +61,14 @@ def test_holders_that_get_a_semaphore_together_have_different_tokens() -> None:
     assert not state.do(Revoke(second), Transaction((Holds("s", lost),)))
 
 
+EXTREMES = (-(2**63), 2**64 - 1)
+"""MessagePack has no integers beyond these."""
+
+
 def random_command(rng: Random, revision: int) -> Command:
-    name, claim = rng.choice("ab"), rng.randint(1, 2)
-    number = rng.choice([0, -1, 2**64 - 1, *range(max(revision - 6, 1), revision + 1)])
-    ttl = rng.choice([1.0, 1.0, 1.0, 0.0, float("nan"), float("inf")])
+    name, claim = rng.choice("ab"), rng.choice([1, *EXTREMES])
+    number = rng.choice([0, -1, *EXTREMES, *range(max(revision - 6, 1), revision + 1)])
+    ttl = rng.choice([1.0, 5e-324, 1e308, 0.0, float("nan"), float("inf")])
     value = rng.choice(["1", "x", str(2**64 - 1), "9" * 30])
     puts = (Put(name, value), Put(name, value, lease=number), Put(rng.choice("ab"), value, ttl=ttl))
     operations = (*puts, Delete(name), Check(name, number), Holds(name, number))
@@ -72,12 +76,12 @@ def random_command(rng: Random, revision: int) -> Command:
         *puts,
         Delete(name),
         Transaction(tuple(rng.sample(operations, 3))),
-        Add(name, rng.choice([1, -(2**63), 2**64 - 1])),
+        Add(name, rng.choice([1, *EXTREMES])),
         Grant(ttl),
         Renew(number),
         Revoke(number),
-        Expire(number, 0),
-        Acquire(name, number, claim, rng.randint(0, 2)),
+        Expire(number, rng.choice([0, *EXTREMES])),
+        Acquire(name, number, claim, rng.choice([0, 1, 2, *EXTREMES])),
         Release(name, number, claim),
         Push(name, value),
         Take(name, number, claim),
@@ -97,3 +101,6 @@ def test_any_command_either_has_a_result_or_changes_nothing() -> None:
                 assert state.snapshot() == before, (seed, command)
             else:
                 msgspec.msgpack.encode(result)
+        restored = State()
+        restored.restore(state.snapshot())
+        assert restored.snapshot() == state.snapshot()

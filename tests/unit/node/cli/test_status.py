@@ -1,12 +1,18 @@
 """When `wraft wait` considers a cluster complete, and what `wraft status` exits with."""
 
+import socket
+import threading
+from math import inf
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from tests.unit.statuses import make_status
+from wraft.cli import main
 from wraft.node.cli.status import exit_code_of_status, is_complete
 from wraft.node.errors import ExitCode
+from wraft.node.service.control_socket import socket_address
 
 
 @pytest.mark.parametrize(
@@ -48,3 +54,18 @@ def test_a_complete_cluster_has_its_size_and_a_leader_and_is_reachable(
 )
 def test_the_exit_code_says_how_the_cluster_is(changes: dict[str, Any], code: ExitCode) -> None:
     assert exit_code_of_status(make_status(**changes)) is code
+
+
+def test_wait_ends_with_its_timeout_at_a_frozen_member(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setattr("wraft.node.client.command_connection._EXTRA_TIMEOUT", inf)
+    monkeypatch.setattr("wraft.node.cli.status._SHORTEST_CHECK", 0.05)
+    with socket.socket(socket.AF_UNIX) as frozen, socket_address(tmp_path) as address:
+        frozen.bind(address)
+        frozen.listen()
+        reset = threading.Timer(60, frozen.close)  # Ends a command that would wait for ever.
+        reset.start()
+        code = main(["wait", "--data", str(tmp_path), "--timeout", "0.05"])
+        reset.cancel()
+    assert (code, "is frozen" in capsys.readouterr().err) == (ExitCode.NOT_RUNNING, True)

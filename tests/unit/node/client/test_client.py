@@ -15,7 +15,15 @@ from tests.unit.node.client.memory_links import MemoryConnector
 from tests.unit.transport.tcp.authority import Authority
 from tests.unit.transport.tcp.ports import free_ports
 from wraft.coordination import BlockingCluster, Cluster, Coordination, Entry, NamedStates
-from wraft.core import CommandFailed, NoLeader, StateFailed, Stopped, TooLarge, WrongThread
+from wraft.core import (
+    CommandFailed,
+    NoLeader,
+    Overloaded,
+    StateFailed,
+    Stopped,
+    TooLarge,
+    WrongThread,
+)
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import MAX_CLIENTS
 from wraft.node import Client, ClientRefused, Member, NotConnected
@@ -247,6 +255,17 @@ async def test_a_query_that_is_too_large_fails_alone() -> None:
             await asyncio.wait_for(anext(outside.watch("k" * 20_000_000)), 5)
         await outside.put("k" * 262_000, "the longest key")
         assert await outside.get("k" * 262_000) == "the longest key"
+
+
+async def test_too_many_waiting_queries_are_overload(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(client_server, "_MAX_QUERIES", 1)
+    async with cluster() as members, members.client() as client:
+        watches = [Cluster(client).watch(after=0) for _ in range(2)]
+        waiting, surplus = (asyncio.ensure_future(anext(watch)) for watch in watches)
+        with pytest.raises(Overloaded, match=r"^too many queries are pending, the limit is 1: try"):
+            await asyncio.wait_for(surplus, 60)
+        await Cluster(client).put("colour", "red")
+        assert (await waiting).value == "red"
 
 
 async def test_a_call_in_another_event_loop_is_refused_and_changes_nothing() -> None:

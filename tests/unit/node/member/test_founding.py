@@ -17,6 +17,7 @@ def listen_briefly(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("wraft.node.member.founding.LISTEN_SECONDS", (0.0, 0.0))
 
 
+@pytest.mark.slow
 async def test_a_write_that_waits_for_init_survives_the_loss_of_the_founder() -> None:
     network = MemoryNetwork()
     async with AsyncExitStack() as stack:

@@ -54,5 +54,6 @@ def test_libraries_log_only_warnings() -> None:
     stream = io.StringIO()
     log.configure("debug", "text", stream)
     logging.getLogger("aioice.ice").info("not logged")
+    logging.getLogger("filelock").debug("not logged")
     logging.getLogger("aiortc").warning("logged")
     assert [line.split()[-1] for line in stream.getvalue().splitlines()] == ["logged"]

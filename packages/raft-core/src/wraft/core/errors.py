@@ -60,10 +60,14 @@ class TooLarge(RaftError, ValueError):
 
 
 class Overloaded(RaftError):
-    """Too much is pending, so nothing was done. Try again after earlier requests have ended."""
+    """Too much is pending, so nothing was done. Try again after earlier requests have ended.
 
-    def __init__(self, what: str, limit: int) -> None:
-        super().__init__(f"too many {what} are pending, the limit is {limit}: try again later")
+    :param what: what is pending; without a ``limit``, the whole message
+    """
+
+    def __init__(self, what: str, limit: int | None = None) -> None:
+        message = f"too many {what} are pending, the limit is {limit}: try again later"
+        super().__init__(what if limit is None else message)
 
 
 class CommandFailed(RaftError):

@@ -5,15 +5,19 @@ from __future__ import annotations
 import asyncio
 from abc import ABC, abstractmethod
 from types import TracebackType
-from typing import Generic, Self, TypeVar
+from typing import Final, Generic, Self, TypeVar
 
 from wraft.coordination.client.leases import GuardedBlock, RenewedLease, SharedLease, SingleStart
 from wraft.coordination.errors import LockLost
 from wraft.coordination.state.commands import LEASE_GONE, Acquire, Finish, Push, Release, Take
 from wraft.coordination.state.queries import GetItem, GetToken, Query
 from wraft.coordination.state.queues import Item
+from wraft.core import NoLeader
 
 T = TypeVar("T")
+
+_MAX_SHORT_LEASES: Final = 5
+"""A claim gives up after so many leases in a row that have ended before their first renewal."""
 
 
 class Claim(ABC, Generic[T]):
@@ -54,13 +58,15 @@ class Claim(ABC, Generic[T]):
         """Wait until this claim has what it wants.
 
         :raises TimeoutError: others have it, and this claim does not wait
+        :raises NoLeader: also if writes are too slow for the time of the lease
         """
         with self._start.alone(is_held=self._lease is not None):
             return await self._claim()
 
     async def _claim(self) -> T:
         connection = self._shared.connection
-        while True:
+        short_leases = 0
+        while short_leases < _MAX_SHORT_LEASES:
             lease = await self._shared.get()
             number = next(lease.claims)
             lease.add_user(self, self._block.cancel)
@@ -77,11 +83,16 @@ class Claim(ABC, Generic[T]):
                 has_it = bool(answer) and lease.is_alive
             finally:
                 if not has_it:
+                    short_leases = 0 if lease.was_renewed else short_leases + 1
                     lease.remove_user(self)
                     lease.finish(self._end(lease.number, number, done=False))
             if has_it:
                 self._lease, self._number = lease, number
                 return answer
+        raise NoLeader(
+            f"the leader answers too slowly for a ttl of {self._shared.ttl:g} s: "
+            f"{short_leases} leases have ended before they could be renewed. Give a longer ttl"
+        )
 
     async def _release(self, *, done: bool = True) -> bool:
         """Give it back. Return whether the cluster has confirmed that.

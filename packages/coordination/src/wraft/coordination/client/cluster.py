@@ -39,8 +39,8 @@ class Cluster:
 
     :param node: the member, or any other `MemberConnection`
     :param name: that of the `Coordination`, if the member has `NamedStates`
-    :param ttl: seconds without a renewal after which this program loses its locks. It gets none
-        while a write takes longer than that
+    :param ttl: seconds without a renewal after which this program loses its locks. It must be
+        longer than three writes take; otherwise a wait for a lock can end with `NoLeader`
     """
 
     def __init__(

@@ -100,6 +100,7 @@ class RenewedLease:
         self.number = number
         self.claims = count(1)
         """The numbers of its claims."""
+        self.was_renewed = False
         self._connection = connection
         self._ttl = ttl
         self._end = end
@@ -185,6 +186,7 @@ class RenewedLease:
                         pause = self._ttl / 10
                         continue
                     pause = self._ttl / _RENEWALS
+                    self.was_renewed = True
                     self._end = started + self._ttl
                     limit.reschedule(self._end)
         except TimeoutError:
@@ -203,7 +205,7 @@ class SharedLease:
 
     def __init__(self, connection: MemberConnection, ttl: float) -> None:
         self.connection = connection
-        self._ttl = ttl
+        self.ttl = ttl
         self._lease: RenewedLease | None = None
         self._granting: defaultdict[int, asyncio.Lock] = defaultdict(asyncio.Lock)
         """One for each process: a forked one has another event loop."""
@@ -212,7 +214,7 @@ class SharedLease:
         """Return a living lease."""
         async with self._granting[os.getpid()]:
             if self._lease is None or not self._lease.is_alive:
-                self._lease = await RenewedLease.grant(self.connection, self._ttl)
+                self._lease = await RenewedLease.grant(self.connection, self.ttl)
             return self._lease
 
 

@@ -156,6 +156,8 @@ class Driver:
         self._unreported_write: WriteId = 0
         """A durable write that has no effect: the next step reports it."""
         self._snapshot_requested = False
+        self.durable_snapshot_index = self._compaction.snapshot_index
+        """The last entry in the latest snapshot that the storage has confirmed."""
         self._last_leader: tuple[object, object] = (None, 0)
         self._needed_peers: NeededPeers | None = None
         self._on_needed_peers: Callable[[NeededPeers], None] | None = None
@@ -624,7 +626,8 @@ class Driver:
         self._outbox.send_when_durable(out.sends)
         write = out.write
         if write is not None:
-            self._journal.write(write, partial(self._on_written, write.id))
+            snapshot_index = write.snapshot.index if isinstance(write, Checkpoint) else 0
+            self._journal.write(write, partial(self._on_written, write.id, snapshot_index))
             if self.problem is not None:
                 return
         if out.apply or out.install is not None:
@@ -674,7 +677,9 @@ class Driver:
             reason = f"no member can apply the log, so this command may be applied later: {problem}"
             self._proposals.fail_all(lambda: StateFailed(reason))
 
-    def _on_written(self, write_id: WriteId, error: Exception | None) -> None:
+    def _on_written(
+        self, write_id: WriteId, snapshot_index: Index, error: Exception | None
+    ) -> None:
         """The storage has stored this write, or refused it."""
         if self.problem is not None:
             return
@@ -682,6 +687,8 @@ class Driver:
             _log.error("member %s stops: a write was refused: %s", self.raft.node_id, error)
             self.halt(StorageFailed(f"the storage refused a write: {error}"))
             return
+        if snapshot_index:
+            self.durable_snapshot_index = snapshot_index
         self._outbox.durable_write = write_id
         if self._outbox.waiting_for_disk:
             self._outbox.send_waiting()

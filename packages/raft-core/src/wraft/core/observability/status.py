@@ -135,6 +135,8 @@ class Status(Struct, frozen=True, kw_only=True):
     """How large the state is, and how large it may become."""
     compaction_problem: str | None = None
     """Why this member could not take its latest snapshot. Its log grows until it can."""
+    durable_snapshot_index: Index = 0
+    """``snapshot_index``, as soon as that snapshot is durable."""
     awaits_voters: bool = False
     """The cluster is new or forced, and commands wait until it has more than one voter."""
 
@@ -156,6 +158,7 @@ def status_of_member(driver: Driver) -> Status:
         storage_failed=driver.storage_failed,
         quota=driver.quota.usage(),
         compaction_problem=driver.compaction_problem,
+        durable_snapshot_index=driver.durable_snapshot_index,
     )
 
 

@@ -32,6 +32,8 @@ from wraft.node.stuck_entry import describe_unfinished, skip_advice, unfinished_
 REFRESH_INTERVAL: Final = 0.5
 """Seconds between two updates of a live status."""
 _POLL_INTERVAL: Final = 0.1
+_SHORTEST_CHECK: Final = 2.0
+"""Seconds that a member has for its answer to `wait`, also when the timeout is nearly over."""
 
 
 def add_status_arguments(parser: argparse.ArgumentParser) -> None:
@@ -106,7 +108,7 @@ def wait(options: argparse.Namespace) -> ExitCode:
     :raises RequestFailed: the cluster was not complete in time
     """
     end = time.monotonic() + options.timeout
-    while (failure := _check(options)) is not None:
+    while (failure := _check(options, end - time.monotonic())) is not None:
         if time.monotonic() >= end:
             raise failure
         # Polls, because a member that is starting has no socket yet.
@@ -116,13 +118,14 @@ def wait(options: argparse.Namespace) -> ExitCode:
     return ExitCode.DONE
 
 
-def _check(options: argparse.Namespace) -> RequestFailed | None:
+def _check(options: argparse.Namespace, seconds: float) -> RequestFailed | None:
     """Return why the cluster is not complete yet, or None if it is.
 
     :raises RequestFailed: it cannot become complete, because the member has stopped
     """
     try:
-        report = call_member(find_member(options), GetStatus(), Report)
+        seconds = max(seconds, _SHORTEST_CHECK)
+        report = call_member(find_member(options), GetStatus(), Report, seconds=seconds)
     except RequestFailed as error:
         return error
     if report.status.problem is not None and not report.status.replaced_by:

@@ -8,9 +8,8 @@ from contextlib import suppress
 
 import msgspec
 
-from wraft.coordination import Cluster
-from wraft.coordination.state.queries import GetEntry, GetRevision
-from wraft.coordination.state.store import Entry
+from wraft.coordination import Cluster, Entry
+from wraft.coordination.remote import GetEntry, GetRevision
 from wraft.core import NoLeader
 from wraft.node.cli.options import (
     REQUEST_TIMEOUT,

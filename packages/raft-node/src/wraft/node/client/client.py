@@ -20,8 +20,7 @@ from typing import Any, Final, Self, TypeVar, get_type_hints
 from msgspec import DecodeError
 from msgspec.structs import replace
 
-from wraft.coordination.state.commands import Command
-from wraft.coordination.state.queries import Query
+from wraft.coordination.remote import Command, Query
 from wraft.core import (
     MsgpackDecoder,
     NoLeader,
@@ -409,6 +408,7 @@ def connector(
 
 _ERRORS: Final[dict[str, Callable[[str], Exception]]] = {
     "NoLeader": errors.NoLeader,
+    "Overloaded": errors.Overloaded,
     "ValueError": ValueError,
 }
 
@@ -440,6 +440,7 @@ class PendingQueries:
 
         :param on_page: called when a part of a large answer has come
         :raises NoLeader: the member has found no leader for a while
+        :raises Overloaded: too many queries wait
         :raises TooLarge: no command can have so long a key
         """
         number = next(self._numbers)

@@ -25,14 +25,22 @@ T = TypeVar("T")
 
 _EXTRA_TIMEOUT: Final = 10.0
 """Seconds to wait for a response beyond the timeout of the request."""
+_SILENT: Final = "no response in time, the member is frozen or overloaded"
 
 
-def call_member(connector: Connector, request: Request, kind: type[T]) -> T:
-    """Connect, send one request, and return its result. Raises what `CommandConnection` raises."""
+def call_member(
+    connector: Connector, request: Request, kind: type[T], *, seconds: float | None = None
+) -> T:
+    """Connect, send one request, and return its result. Raises what `CommandConnection` raises.
+
+    :param seconds: how long all of that may take at most
+    """
 
     async def call() -> T:
-        async with CommandConnection(connector) as member:
-            return await member.call(request, kind)
+        with suppress(TimeoutError):
+            async with asyncio.timeout(seconds), CommandConnection(connector) as member:
+                return await member.call(request, kind)
+        raise _no_response(request, _SILENT)
 
     return asyncio.run(call())
 
@@ -91,7 +99,7 @@ class CommandConnection:
                         case Refused(_, error, text, exit_code):
                             raise RequestFailed(exit_code, error, text)
                 raise _no_response(request, str(data))
-        raise _no_response(request, "no response in time, the member is frozen or overloaded")
+        raise _no_response(request, _SILENT)
 
     def _on_ended(self, reason: str) -> None:
         self._received.put_nowait(ConnectionError(reason))

@@ -18,7 +18,7 @@ from wraft.transport.webrtc.signalling import RETRY_SOON
 
 Format = Literal["text", "json"]
 
-_NOISY: Final = ("aiortc", "aioice", "websockets", "asyncio")
+_NOISY: Final = ("aiortc", "aioice", "websockets", "asyncio", "filelock")
 """Libraries of which only warnings are logged."""
 
 

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import os
 import resource
 import signal
 from contextlib import AsyncExitStack, suppress
 from enum import Enum, auto
+from math import inf
 from pathlib import Path
 from typing import Any, Final
 
@@ -64,7 +66,8 @@ async def run_member(settings: Settings) -> ExitCode:
     if identity is not None and identity.replaced:
         DataDirectory.open(settings.data_directory, create=False).close()  # sets the rest aside
     shutdown = Shutdown()
-    shutdown.handle_signals()
+    config = settings.config  # The hand-over, a snapshot that is being written, and the responses.
+    shutdown.handle_signals(config.election_timeout + 3 * config.storage_timeout + REQUEST_GRACE)
     while True:
         await _run_until_shutdown(settings, shutdown)
         reason = shutdown.restart()
@@ -197,11 +200,14 @@ class Shutdown:
         self._superseded = False
         self._stuck_entry = 0
 
-    def handle_signals(self) -> None:
-        """Let the first SIGTERM or SIGINT request a shutdown, and the second end the process."""
+    def handle_signals(self, patience: float = inf) -> None:
+        """Let the first SIGTERM or SIGINT request a shutdown, and the second end the process.
+
+        :param patience: seconds after the first one at which the process ends in any case
+        """
         loop = asyncio.get_running_loop()
         for number in _SIGNALS:
-            loop.add_signal_handler(number, self._on_signal, number)
+            loop.add_signal_handler(number, self._on_signal, number, patience)
 
     async def wait_for(self, task: asyncio.Task[Any]) -> bool:
         """Wait for the task. If a shutdown is requested first, cancel it and return False."""
@@ -225,7 +231,7 @@ class Shutdown:
         self.requested.clear()
         return reason
 
-    def _on_signal(self, received: signal.Signals) -> None:
+    def _on_signal(self, received: signal.Signals, patience: float) -> None:
         self._is_signalled = True
         _log.info(
             "%s: stopping. A second signal stops this process at once",
@@ -236,6 +242,7 @@ class Shutdown:
         for number in _SIGNALS:
             loop.remove_signal_handler(number)
             signal.signal(number, signal.SIG_DFL)
+        loop.call_later(patience, _exit_at_once, patience)
         self.requested.set()
 
     def on_event(self, event: Event) -> None:
@@ -264,6 +271,17 @@ class Shutdown:
                 elif status.storage_failed:
                     self._restart = Restart.STORAGE_FAILED
             self.requested.set()
+
+
+def _exit_at_once(seconds: float) -> None:
+    """No thread that waits for a disk can be cancelled, and a normal exit would wait for it."""
+    _log.error(
+        "the member has not stopped within %g s: check its disk. The process ends now, which "
+        "loses no acknowledged write",
+        seconds,
+        extra={"fields": {"event": "StopTimedOut"}},
+    )
+    os._exit(ExitCode.FAILED)
 
 
 # --- open files -----------------------------------------------------------------------------------

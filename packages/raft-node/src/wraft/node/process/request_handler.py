@@ -8,12 +8,11 @@ import os
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Protocol, runtime_checkable
+from typing import TYPE_CHECKING, Any, Final, Protocol, runtime_checkable
 
 import msgspec
 
 from wraft.core import OperationRefused, OutcomeUnknown, Removed, Stopped
-from wraft.core.observability.events import Event, Halted, SnapshotStored
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.data_directory import JOURNAL
 from wraft.node.errors import NodeError
@@ -43,6 +42,8 @@ from wraft.transport.webrtc import CodeFault, CodeRefused, CodeText, find_code
 if TYPE_CHECKING:
     from wraft.core import Transport
     from wraft.transport.webrtc.connection_codes import CodeExchange
+
+_POLL_INTERVAL: Final = 0.01
 
 _log = logging.getLogger("wraft.node")
 _encode = msgspec.json.Encoder().encode
@@ -159,28 +160,18 @@ class RequestHandler:
     async def _take_snapshot(self, seconds: float) -> int:
         node = self._member.node
         wanted = node.status().applied_index
-        changed = asyncio.Event()
-
-        def on_event(event: Event) -> None:
-            if isinstance(event, SnapshotStored | Halted):
-                changed.set()
-
-        stop_observing = node.observe_events(on_event)
+        node.admin.take_snapshot()
         try:
-            node.admin.take_snapshot()
             async with asyncio.timeout(seconds):
-                while (status := node.status()).snapshot_index < wanted:
+                while (status := node.status()).durable_snapshot_index < wanted:
                     if status.problem is not None:
                         raise Stopped(status.problem)
-                    changed.clear()
-                    await changed.wait()
+                    await asyncio.sleep(_POLL_INTERVAL)
         except TimeoutError:
             raise NodeError(
                 f"no snapshot was stored within {seconds:g} s: see the member's log"
             ) from None
-        finally:
-            stop_observing()
-        return status.snapshot_index
+        return status.durable_snapshot_index
 
 
 def _state_json(state: Any) -> bytes:

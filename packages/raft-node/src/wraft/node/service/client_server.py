@@ -8,8 +8,7 @@ from typing import Any, Final, Protocol, runtime_checkable
 
 import msgspec
 
-from wraft.coordination.client.connection import NodeConnection
-from wraft.coordination.state.queries import AnyQuery
+from wraft.coordination.remote import AnyQuery, NodeConnection
 from wraft.core import MsgpackDecoder, Node, Overloaded, RaftError, StateFailed, Status, Stopped
 from wraft.core.clients import EXPIRED, Answer, ClientPort, Outcome, RequestId
 from wraft.node.errors import ExitCode, NodeError, RequestFailed, exit_code_of, name_of_error
