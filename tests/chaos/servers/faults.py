@@ -37,6 +37,7 @@ class Servers:
         return [
             self.kill,
             self.kill_all,
+            self.strand_leader,
             self.freeze,
             self.lose_disk,
             self.slow_down_all_disks,
@@ -80,6 +81,19 @@ class Servers:
         self.cluster.kill()
         for member in self.members:
             member.start_without_waiting()
+
+    def strand_leader(self, _: MemberProcess) -> None:
+        """Only the leader gets the latest writes, and then the others go on without it."""
+        leader = self.cluster.leader()
+        followers = [member for member in self.members if member is not leader]
+        for member in followers:
+            member.kill()
+        wait_until(lambda: leader.status["leader"] is None)
+        leader.kill()
+        for member in followers:
+            member.start_without_waiting()
+        self.wait_for_answers()
+        leader.start_without_waiting()
 
     def freeze(self, member: MemberProcess) -> None:
         member.signal(signal.SIGSTOP)
