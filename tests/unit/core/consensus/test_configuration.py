@@ -1,5 +1,6 @@
 """Configurations, and the joint one between two of them."""
 
+from collections.abc import Iterable
 from itertools import combinations
 
 import pytest
@@ -103,3 +104,13 @@ def test_invalid_data_breaks_an_invariant(data: bytes) -> None:
     assert not is_configuration(data)
     with pytest.raises(InvariantBroken, match="configuration entry cannot be read"):
         decode_configuration(data)
+
+
+@pytest.mark.parametrize("voters, awaits", [("abc", False), ("b", True), (["@keeper"], False)])
+def test_a_cluster_awaits_voters_until_it_does_not_depend_on_one_member(
+    voters: Iterable[str], awaits: bool
+) -> None:
+    first = Configuration(("a",), awaits_voters=True)
+    joint = first.first_step_to(first.with_members(voters, ()))
+    assert joint.awaits_voters
+    assert joint.leave_joint().awaits_voters is awaits

@@ -175,7 +175,8 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     def leave_joint(self) -> "Configuration":
         """Return the configuration after a joint one, without the old voters."""
         after = self.with_members(self.voters, {*self.learners, *self.demoted})
-        return replace(after, awaits_voters=False) if len(self.voters) > 1 else after
+        is_alone = len(self.voters) == 1 and not self.is_kept
+        return replace(after, awaits_voters=self.awaits_voters and is_alone)
 
 
 _encode = msgspec.msgpack.Encoder().encode

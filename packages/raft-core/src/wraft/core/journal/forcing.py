@@ -165,7 +165,7 @@ async def force_new_cluster(
         apart. The default is this machine's clock
     :param skip: entries that no member can apply (``Status.stuck_entry``). All their commands fail
         with ``CommandFailed``, also if they are proposed again. Later entries are applied
-    :param await_voters: as for ``Admin.bootstrap``, unless the old cluster was one of one voter
+    :param await_voters: as for ``Admin.bootstrap``, if several members voted in the old cluster
     :raises OperationRefused: not confirmed, there is nothing to recover, or an entry cannot be
         skipped; nothing was changed
     :raises StorageError: the journal is damaged, belongs to another member, or cannot be written
@@ -212,6 +212,7 @@ def _plan(
     term = next_generation(restored.term)
     generation = generation_of(term)
     forced_at = int(now * 1e6)
+    had_others = before.awaits_voters or len(before.all_voters - before.keepers) > 1
     configuration = replace(
         before.with_members([node_id], ()),
         tombstones=before.tombstones_with(gone),
@@ -220,7 +221,7 @@ def _plan(
         # Each restore of one backup has the same leader and terms, but other entries.
         survivor=f"{forced_at:x}/{node_id[: MAX_NAME // 2]}",
         forced_at=forced_at,
-        awaits_voters=await_voters and (before.awaits_voters or len(before.all_voters) > 1),
+        awaits_voters=await_voters and had_others,
     )
     last = restored.base_index + len(restored.entries)
     entry = Entry(last + 1, term, CONFIGURATION, encode_configuration(configuration))

@@ -7,8 +7,8 @@ does.
 
 Until they vote, a committed entry is on one disk. So a cluster that expects others can begin with
 ``Configuration.awaits_voters``, also a forced one: its leader then takes no commands. That is in
-the log, so it outlasts a restart. It ends with the first configuration of several voters that is
-not joint: a joint one still needs the first voter to elect a leader.
+the log, so it outlasts a restart. It ends with the first configuration of several voters, or of a
+keeper, that is not joint: a joint one still needs the first voter to elect a leader.
 """
 
 from wraft.core.consensus.configuration import Configuration, encode_configuration
