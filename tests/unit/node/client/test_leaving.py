@@ -12,6 +12,7 @@ import pytest
 from tests.unit.core.cluster import eventually
 from tests.unit.node.client.members import KEY
 from wraft.coordination import Cluster, Coordination
+from wraft.core import Config
 from wraft.core.memory import MemoryStorage
 from wraft.node import Client, Member
 from wraft.node.testing.partitions import PartitionedTransport, Partitions
@@ -69,3 +70,24 @@ async def test_a_member_with_a_slow_disk_is_not_left(caplog: pytest.LogCaptureFi
             assert await Cluster(client).add("n") == 1
             storage.delay = 0.0
             assert "leaves its member" not in caplog.text
+
+
+async def test_a_follower_whose_disk_hangs_is_left() -> None:
+    """It still hears its leader, but applies nothing: a watch would wait there for ever."""
+    storages = [SlowStorage() for _ in range(3)]
+    config = Config(storage_timeout=1.0)
+    addresses: list[str] = []
+    members = []
+    async with AsyncExitStack() as stack:
+        for storage in storages:
+            tcp = TcpTransport(KEY, listen="127.0.0.1:0", join=addresses)
+            member = Member(Coordination(), KEY, transport=tcp, storage=storage, config=config)
+            members.append(await stack.enter_async_context(member))
+            addresses.append(f"127.0.0.1:{tcp.port}")
+        members[0].node.admin.bootstrap()
+        await eventually(lambda: all(one.node.status().fault_tolerance for one in members))
+        async with Client(addresses[1], KEY, timeout=60) as client:
+            watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
+            storages[1].delay = 3600.0
+            await Cluster(members[0].node).put("colour", "blue")
+            assert (await asyncio.wait_for(anext(watch), 60)).value == "blue"

@@ -47,13 +47,10 @@ def describe_fault_tolerance(status: Status) -> FaultTolerance:
         return _of_a_recovering_member(status)
     if voters == 0:
         return FaultTolerance(Level.FRAGILE, "Not in a cluster yet: waiting for a leader.")
-    if status.awaits_voters:
-        sentence = f"{_of_a_growing_cluster(status)} Writes wait until the others vote."
-        return FaultTolerance(Level.HALTED, sentence)
     if status.lagging_members and status.leader is not None:
         return _with_lagging_members(status)
     if voters < status.target_size:
-        return FaultTolerance(Level.FRAGILE, _of_a_growing_cluster(status))
+        return _of_a_growing_cluster(status)
     if status.node_id not in status.voters:
         return _of_a_learner(status)
     return _of_a_voter(status)
@@ -71,7 +68,7 @@ def _of_a_kept_cluster(status: Status) -> FaultTolerance:
     return FaultTolerance(Level.FRAGILE, f"{here}: if a keeper fails, writes wait.")
 
 
-def _of_a_growing_cluster(status: Status) -> str:
+def _of_a_growing_cluster(status: Status) -> FaultTolerance:
     """A new member counts as soon as it is connected. Then it gets the data, and a vote."""
     strangers = status.other_clusters.keys() | status.incompatible.keys() | set(status.tombstones)
     members = {status.node_id, *status.connected} - strangers
@@ -84,8 +81,12 @@ def _of_a_growing_cluster(status: Status) -> str:
     present = len(members)
     here = f"{min(present, status.target_size)} of {status.target_size} members here"
     if present < status.target_size:
-        return f"{here}: waiting for {_count(status.target_size - present)} more."
-    return f"{here}: {_count(status.target_size - len(status.voters))} of them join now."
+        sentence = f"{here}: waiting for {_count(status.target_size - present)} more."
+    else:
+        sentence = f"{here}: {_count(status.target_size - len(status.voters))} of them join now."
+    if status.awaits_voters:
+        return FaultTolerance(Level.HALTED, f"{sentence} Writes wait until the others vote.")
+    return FaultTolerance(Level.FRAGILE, sentence)
 
 
 def _of_a_recovering_member(status: Status) -> FaultTolerance:

@@ -76,9 +76,9 @@ class Client:
     Programs without `async` use `BlockingCluster(client)`. It connects with the first call, and
     again in each forked process. With `with client`, it connects and disconnects there.
 
-    It is connected to one member at a time. If that one ends, is silent for about 2 seconds or has
-    no leader, it continues with another one, whose address it has learned. Each command is applied
-    once, also then.
+    It is connected to one member at a time. If that one ends, is silent for about 2 seconds, has
+    no leader or does not keep up, it continues with another one, whose address it has learned. Each
+    command is applied once, also then.
 
     It stays with the cluster that it reaches first, or with one that is forced from that later. It
     logs an error for a member of any other cluster, and leaves it. If it finds no other member,

@@ -72,7 +72,7 @@ class ClientServer:
     def start(self, node: Node[Any, Any], transports: Iterable[object]) -> None:
         """Serve the clients that connect to these transports, if they allow it."""
         self._node = node
-        self._leader = node.status().leader
+        self._leader = _leader_for_clients(node.status())
         node.observe_status(self._on_status)
         for transport in transports:
             if isinstance(transport, ServingTransport):
@@ -90,10 +90,15 @@ class ClientServer:
             # Other members can serve the clients. Commands get the response of this one.
             for served in clients:
                 served.close(f"this member has stopped: {status.problem or status.state_problem}")
-        elif status.leader != self._leader:
-            self._leader = status.leader
+        elif (leader := _leader_for_clients(status)) != self._leader:
+            self._leader = leader
             for served in clients:
-                served.send(LeaderChanged(status.leader))
+                served.send(LeaderChanged(leader))
+
+
+def _leader_for_clients(status: Status) -> str | None:
+    """A member that does not keep up answers no query. Without a leader, its clients leave it."""
+    return None if status.node_id in status.lagging_members else status.leader
 
 
 class ServedClient:
@@ -171,7 +176,7 @@ class ServedClient:
                     return
                 self._port = port = self._node.serve_client(client, self)
                 self.send(Welcome(port.proposed_at, port.state_version, *port.cluster))
-                self.send(LeaderChanged(self._node.status().leader))
+                self.send(LeaderChanged(_leader_for_clients(self._node.status())))
             case Propose(request, batch, state_version) if self._port is not None:
                 self._port.propose(request, batch, state_version)
             case Ask() as ask if self._connection is not None:

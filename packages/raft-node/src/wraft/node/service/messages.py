@@ -80,7 +80,7 @@ class Welcome(msgspec.Struct, frozen=True, array_like=True, tag=1):
 
 
 class LeaderChanged(msgspec.Struct, frozen=True, array_like=True, tag=2):
-    """The member has another leader, or none."""
+    """The member has another leader. None: it has none, or does not keep up with it."""
 
     leader: str | None
 
