@@ -69,13 +69,16 @@ def is_keeper_address(url: object) -> bool:
 class Owner(Protocol):
     """What a connection reports to."""
 
-    def on_changed(self, keeper: "KeeperConnection", before: KeeperInfo) -> None:
+    def on_changed(self, keeper: "KeeperConnection", before: KeeperInfo, /) -> None:
         """`info` has changed, or `peers`."""
 
-    def on_reply(self, keeper: "KeeperConnection", payload: bytes) -> None:
+    def on_failed(self, keeper: "KeeperConnection", /) -> None:
+        """There is another `failure`."""
+
+    def on_reply(self, keeper: "KeeperConnection", payload: bytes, /) -> None:
         """Take a reply for the core."""
 
-    async def on_relayed(self, keeper: "KeeperConnection", peer: str, data: bytes) -> None:
+    async def on_relayed(self, keeper: "KeeperConnection", peer: str, data: bytes, /) -> None:
         """Take what the keeper has relayed.
 
         :raises Forged: it is not authentic
@@ -100,6 +103,8 @@ class KeeperConnection:
         """The members that the keeper can relay to, and the numbers of their connections."""
         self.buffered = 0
         """Bytes in the queue."""
+        self.failure = ""
+        """Why the latest attempt has not reached the keeper."""
         parts = urlsplit(url)
         self.name = f"The keeper at {parts.netloc}"
         """Begins a sentence."""
@@ -113,7 +118,7 @@ class KeeperConnection:
         self._has_work = asyncio.Event()
         self._changed = asyncio.Event()
         self._task: asyncio.Task[None] | None = None
-        self._is_closing = False
+        self._is_closing = self._has_answered = False
         self._liveness = self._new_liveness()
         self._reason = ""
         """That of the problem."""
@@ -166,13 +171,14 @@ class KeeperConnection:
     def send(self, frame: frames.MemberFrame) -> None:
         """Send a small frame, unless too much waits."""
         if self.buffered <= self._settings.send_limit:
-            self.enqueue(64, partial(asyncio.sleep, 0, frame))
+            self.enqueue(64, lambda: asyncio.sleep(0, frame))
 
     # ------------------------------------------------------------------------------------- the copy
 
-    async def wait_connected(self) -> None:
-        """Wait until the keeper has said whether it has a copy."""
-        await self._until(lambda: self.info.connected)
+    async def first_attempt(self) -> KeeperInfo:
+        """Wait until an attempt to connect has an outcome. A failure becomes the `problem`."""
+        await self._until(lambda: self.info.connected or self.info.problem or self.failure)
+        return replace(self.info, problem=self.info.problem or self.failure or None)
 
     async def create_copy(self) -> str:
         """Return the id of the copy, which is started if there is none.
@@ -215,7 +221,7 @@ class KeeperConnection:
     async def _ask(self, send: Callable[[], object], is_answered: Callable[[], object]) -> None:
         """Repeat a request in each round: the connection can break, and the queue can be full."""
         while not is_answered():
-            await self.wait_connected()
+            await self._until(lambda: self.info.connected)
             send()
             with suppress(TimeoutError):
                 async with asyncio.timeout(self._settings.ping_interval):
@@ -245,7 +251,7 @@ class KeeperConnection:
 
     async def _run(self, member: str) -> None:
         failures, rng = 0, SystemRandom()
-        while not self._is_closing:
+        while True:
             began = time.monotonic()
             try:
                 await self._connect(member)
@@ -253,21 +259,30 @@ class KeeperConnection:
                 self._report("unsupported", str(error))
                 return
             except OSError as error:  # TimeoutError is one.
-                _log.debug("%s: %r", self.name, error)
+                self._on_failed(str(error) or "no answer")
             except Exception:  # noqa: BLE001 - it is logged, and the next attempt may work
                 _log.exception("%s: the connection failed", self.name)
             finally:
                 self._queue.clear()
                 self.buffered, self.peers = 0, {}
                 self._update(connected=False, keeper_id=None)
+            if self._is_closing:
+                return
             failures = 1 if time.monotonic() - began > _LONGEST_DELAY else failures + 1
             delay = retry_delay(rng, failures, _FIRST_DELAY, _LONGEST_DELAY)
             if self._reason == "replaced" and self._reported_at >= began:
                 delay += _REPLACED_DELAY
-            await asyncio.sleep(0 if self._is_closing else delay)
+            await asyncio.sleep(delay)
+
+    def _on_failed(self, failure: str) -> None:
+        if failure != self.failure and not self._has_answered:
+            self.failure = failure
+            self._changed.set()
+            self._owner.on_failed(self)
 
     async def _connect(self, member: str) -> None:
         """Make one connection, and use it until it ends."""
+        self._has_answered = False
         async with asyncio.timeout(_HANDSHAKE_TIMEOUT) as deadline:
             signer = await self._platform.signer(self._secret, b"wraft keeper signature 1")
             token = await self._get_token()
@@ -291,7 +306,7 @@ class KeeperConnection:
         except Exception as error:  # noqa: BLE001 - it is the user's function
             # Not the whole error: it could have the token.
             _log.warning("no token for the keeper: %s", type(error).__name__)
-            raise ConnectionError from None
+            raise ConnectionError("there is no token") from None
 
     async def _use(self, socket: Socket) -> None:
         self._liveness = self._new_liveness()
@@ -345,7 +360,8 @@ class KeeperConnection:
             frame = None
             with suppress(msgspec.DecodeError):
                 frame = frames.decode_keeper_frame(await socket.receive())
-            self._liveness.received = True
+            self._liveness.received = self._has_answered = True
+            self.failure = ""
             if isinstance(frame, frames.Refused):
                 # It reaches terminals and pages, and comes from a server that nobody has to trust.
                 sentence = "".join(filter(str.isprintable, frame.sentence))

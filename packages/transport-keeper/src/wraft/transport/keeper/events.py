@@ -6,6 +6,7 @@ from msgspec import Struct
 
 from wraft.core import OperationRefused
 from wraft.transport.common import (
+    AddressFailed,
     ConnectionFailed,
     OlderIncarnationSeen,
     PeerConnected,
@@ -33,17 +34,19 @@ class KeeperChanged(Struct, frozen=True, tag=True):
     """An item of `KeeperTransport.keepers` has changed."""
 
     keeper: KeeperInfo
+    before: KeeperInfo
 
 
 KeeperEvent: TypeAlias = (
     KeeperChanged
+    | AddressFailed
     | PeerConnected
     | PeerLost
     | ConnectionFailed
     | SupersededBy
     | OlderIncarnationSeen
 )
-"""All but `KeeperChanged` are about links to members through the relay."""
+"""The first two are about keepers, and the others about links to members through the relay."""
 
 
 class OtherCopy(OperationRefused):

@@ -59,7 +59,6 @@ class RelayChannel:
         self.nonce = own[1]
         self.peer, self.peer_nonce = other
         self.peer_connection = keeper.peers[self.peer]
-        self.connection = self
         self.link = make_link(self.peer, self)
         self.receive: Callable[[bytes], None] = self.link.receive
         self._sending = derive(msgspec.msgpack.encode(("wraft keeper relay 1", own, other)))
@@ -67,6 +66,11 @@ class RelayChannel:
         self._on_closed = on_closed
         self._is_closed = False
         self._sent = self._received = self._buffered = 0
+
+    @property
+    def connection(self) -> "RelayChannel":
+        """See `Peering`."""
+        return self
 
     def transmit(self, frame: bytes) -> bool:
         """See `Channel`."""
@@ -112,7 +116,8 @@ class RelayChannel:
         return frames.Relay(self.peer, _DATA + self.peer_nonce + number + sealed)
 
 
-class Relay(LinkTable[RelayChannel]):
+# mypy checks the bound before it knows the types of the attributes of `RelayChannel`.
+class Relay(LinkTable[RelayChannel]):  # type: ignore[type-var]
     """The links to all members that a keeper can reach, and that are not `excluded`.
 
     :param derive: returns the cipher for the `info` of HKDF

@@ -11,13 +11,13 @@ from wraft.core.consensus.membership.other_clusters import are_separate
 from wraft.core.keeper import KeeperRequest
 from wraft.core.wire.codec import decode_any_message, decode_header
 from wraft.core.wire.messages import NO_HEADER, Header
-from wraft.transport.common import LinkSettings, PeerState, PeerStats
+from wraft.transport.common import AddressFailed, LinkSettings, PeerState, PeerStats, new_member_id
 from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.common.member_transport import MemberTransport
-from wraft.transport.keeper.connection import KeeperConnection, Token, is_keeper_address
+from wraft.transport.keeper.connection import KeeperConnection, Owner, Token, is_keeper_address
 from wraft.transport.keeper.events import KeeperChanged, KeeperEvent, KeeperInfo, OtherCopy
 from wraft.transport.keeper.frames import MAX_FRAME_BYTES
 from wraft.transport.keeper.platform import Platform
@@ -89,17 +89,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
             node_id, deliver, lambda members: peers_changed(members.union(mesh.copies))
         )
         mesh: _Mesh = _Mesh(callbacks, self._settings.ping_interval)
-        mesh.keepers = [
-            KeeperConnection(
-                url,
-                mesh,
-                platform=self._platform,
-                secret=secret,
-                token=self._token,
-                settings=self._settings,
-            )
-            for url in self._urls
-        ]
+        mesh.keepers = self._make_connections(mesh)
         mesh.relay = Relay(
             node_id,
             mesh.keepers,
@@ -111,6 +101,35 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         mesh.relay.excluded = self._excluded
         self._mesh = mesh
         mesh.start(node_id)
+
+    def _make_connections(self, owner: Owner) -> list[KeeperConnection]:
+        return [
+            KeeperConnection(
+                url,
+                owner,
+                platform=self._platform,
+                secret=key_bytes(self._cluster_key),
+                token=self._token,
+                settings=self._settings,
+            )
+            for url in self._urls
+        ]
+
+    async def inspect(self) -> tuple[KeeperInfo, ...]:
+        """Connect to each keeper once, and return what it says. No member notices that.
+
+        It needs no `start`. For a keeper that is not reached, `problem` is the reason.
+        """
+        keepers = self._make_connections(_Nobody())
+        for keeper in keepers:
+            keeper.start(new_member_id())
+        try:
+            return tuple([await keeper.first_attempt() for keeper in keepers])
+        finally:
+            for keeper in keepers:
+                keeper.close()
+            for keeper in keepers:
+                await keeper.wait_closed()
 
     def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
         """Has no effect: a link through the relay needs no connection of its own."""
@@ -254,6 +273,18 @@ def _check_replaceable(
         )
 
 
+class _Nobody:
+    """An `Owner` that ignores everything."""
+
+    def on_changed(self, *_: object) -> None:
+        pass
+
+    on_failed = on_reply = on_changed
+
+    async def on_relayed(self, *_: object) -> None:
+        pass
+
+
 class _Mesh:
     """The keepers and the relay of a transport that has started."""
 
@@ -306,7 +337,10 @@ class _Mesh:
             self.callbacks.peers_changed(frozenset(self.relay.connected))
         self.relay.update()
         if keeper.info != before:
-            self.callbacks.emit(KeeperChanged(keeper.info))
+            self.callbacks.emit(KeeperChanged(keeper.info, before))
+
+    def on_failed(self, keeper: KeeperConnection) -> None:
+        self.callbacks.emit(AddressFailed(keeper.info.url, keeper.failure))
 
     def on_reply(self, keeper: KeeperConnection, payload: bytes) -> None:
         keeper_id = keeper.info.keeper_id or ""

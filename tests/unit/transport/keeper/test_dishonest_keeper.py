@@ -1,0 +1,206 @@
+"""What a keeper forges, moves or repeats is dropped, and reported."""
+
+from collections.abc import Callable
+from functools import partial
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.test_keepers import until
+from tests.unit.transport.keeper.keepers import Endpoint, Room, id_of
+from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
+from wraft.core.wire.entries import COMMAND, NOOP, SKIPPED, Entry
+from wraft.core.wire.messages import (
+    AppendEntries,
+    FetchLog,
+    FetchReply,
+    InstallSnapshot,
+    Message,
+    Removal,
+)
+from wraft.transport.keeper import frames
+from wraft.transport.keeper.native import NativePlatform
+from wraft.transport.keeper.sealing import Forged, open_reply, seal_request
+
+CIPHER = NativePlatform().cipher(bytes(16), b"test")
+LOG = (Entry(5, 2, NOOP, b"nonce"), Entry(6, 2, COMMAND, b"milk"), Entry(7, 2, COMMAND, b"eggs"))
+CHUNK = InstallSnapshot(2, 4, 1, 100, b"name", 10, b"state")
+
+Change = Callable[[FetchReply], FetchReply]
+
+
+async def honest_reply() -> FetchReply:
+    append = await seal_request(CIPHER, "ours", AppendEntries(2, 4, 1, 0, LOG))
+    chunk = await seal_request(CIPHER, "ours", CHUNK)
+    assert isinstance(append, AppendEntries)
+    assert isinstance(chunk, InstallSnapshot)
+    return FetchReply(2, 7, 2, 7, FetchLog(4), 1, append.entries[:1], append.entries, chunk)
+
+
+def with_entry(reply: FetchReply, **changes: object) -> FetchReply:
+    return replace(reply, entries=(*reply.entries[:-1], replace(reply.entries[-1], **changes)))
+
+
+def with_chunk(reply: FetchReply, **changes: object) -> FetchReply:
+    assert reply.chunk is not None
+    return replace(reply, chunk=replace(reply.chunk, **changes))
+
+
+async def test_what_was_sealed_opens() -> None:
+    opened = await open_reply(CIPHER, "ours", await honest_reply())
+    assert opened == FetchReply(2, 7, 2, 7, FetchLog(4), 1, LOG[:1], LOG, CHUNK)
+
+
+async def test_a_keeper_learns_neither_nonces_nor_who_lags() -> None:
+    heartbeat = AppendEntries(2, 4, 1, 0, ())
+    told = replace(heartbeat, lagging=("bob",), prev_nonce=b"nonce")
+    assert await seal_request(CIPHER, "ours", told) == heartbeat
+
+
+CHANGES: dict[str, Change] = {
+    "invented": partial(with_entry, data=bytes(50)),
+    "emptied": partial(with_entry, data=b""),
+    "swapped": lambda reply: with_entry(reply, data=reply.entries[1].data),
+    "moved": partial(with_entry, index=8),
+    "another term": partial(with_entry, term=3),
+    "another kind": partial(with_entry, kind=SKIPPED),
+    "after another entry": lambda reply: replace(reply, after_term=2),
+    "another generation": lambda reply: replace(reply, term=2**32),
+    "another start of a term": lambda reply: replace(reply, term_starts=(LOG[0],)),
+    "chunk emptied": partial(with_chunk, data=b""),
+    "chunk moved": partial(with_chunk, offset=0),
+    "chunk of another snapshot": partial(with_chunk, digest=b"other"),
+    "snapshot cut": partial(with_chunk, size=15),
+    "snapshot moved": partial(with_chunk, last_index=5),
+    "snapshot of another term": partial(with_chunk, last_term=2),
+}
+
+
+@pytest.mark.parametrize("change", CHANGES)
+async def test_what_was_changed_does_not_open(change: str) -> None:
+    with pytest.raises(Forged):
+        await open_reply(CIPHER, "ours", CHANGES[change](await honest_reply()))
+
+
+async def test_the_log_of_another_cluster_does_not_open() -> None:
+    with pytest.raises(Forged):
+        await open_reply(CIPHER, "theirs", await honest_reply())
+
+
+def swap_entries(message: Message) -> Message:
+    if isinstance(message, FetchReply) and len(message.entries) > 1:
+        return with_entry(message, data=message.entries[-2].data)
+    return message
+
+
+@pytest.mark.parametrize("lie", [swap_entries, lambda _: Removal(99, 99)], ids=["swap", "remove"])
+async def test_a_member_reports_a_lie_and_takes_nothing_from_it(
+    room: Room, lie: Callable[[Message], Message]
+) -> None:
+    room.config = replace(room.config, max_append_bytes=10_000)
+    await room.begin("milk", "eggs")
+
+    def tamper(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
+        if not isinstance(frame, frames.Raft):
+            return [frame]
+        header = encode_header(decode_header(frame.payload))
+        return [replace(frame, payload=encode_message(lie(decode_message(frame.payload)), header))]
+
+    room.keepers[0].tamper = tamper
+    async with room.visit("bob") as bob:
+        await until(lambda: "forged" in bob.problem)
+        assert (bob.node.status().last_log_index, bob.node.status().problem) == (0, None)
+        room.keepers[0].tamper = lambda frame: [frame]
+        assert await bob.node.propose("tea") == ["milk", "eggs", "tea"]
+
+
+async def test_two_keepers_cannot_share_one_id(room: Room) -> None:
+    honest, liar = await room.add_keeper(), await room.add_keeper()
+    await room.begin()
+    await liar.stop()
+    async with Endpoint("bob", room.transport()) as bob:
+        await until(lambda: bob.peers)
+        [taken] = bob.peers
+        liar.tamper = lambda frame: [
+            replace(frame, keeper_id=taken) if isinstance(frame, frames.Copy) else frame
+        ]
+        await liar.start()
+        await until(lambda: bob.transport.keepers[1].connected)
+        payload = encode_message(FetchLog(123_456))
+        assert bob.transport.send(taken, payload)
+        await until(lambda: bob.received)
+        assert any(payload[3:] in frame for frame in honest.traffic)
+
+
+def is_large(frame: frames.KeeperFrame) -> bool:
+    return isinstance(frame, frames.Relay) and len(frame.data) > 1000
+
+
+@pytest.mark.parametrize("attack", ["repeat", "reflect", "change", "redirect"])
+async def test_a_relayed_message_arrives_once_and_only_where_it_was_sent(
+    room: Room, attack: str
+) -> None:
+    await room.begin()
+    [keeper] = room.keepers
+    seen: list[frames.Relay] = []
+
+    def record(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
+        if isinstance(frame, frames.Relay):
+            seen.append(frame)
+        return [frame]
+
+    keeper.tamper = record
+    async with Endpoint("ann", room.transport()) as ann, Endpoint("bob", room.transport()) as bob:
+        await ann.meet(bob)
+        assert ann.transport.send(bob.id, bytes(1000))
+        await until(lambda: bob.received)
+        [real] = filter(is_large, seen)
+        # The first bytes name the channel of the receiver; then comes the number of the frame.
+        to_ann = next(frame for frame in reversed(seen) if frame.peer == bob.id)
+        later = real.data[:17] + b"\1" + real.data[18:]
+        victim, forged = {
+            "repeat": (bob, real),
+            "reflect": (ann, frames.Relay(bob.id, to_ann.data[:17] + real.data[17:])),
+            "change": (bob, replace(real, data=later)),
+            "redirect": (bob, replace(real, peer=id_of("eve"))),
+        }[attack]
+        for link in keeper.links:
+            link.outgoing.put_nowait(frames.encode_frame(forged))
+        await until(lambda: "forged" in str(victim.transport.keepers[0].problem))
+        assert (ann.received, bob.received) == ([], [(ann.id, bytes(1000))])
+
+
+async def test_a_whole_recorded_conversation_cannot_be_played_again(room: Room) -> None:
+    await room.begin()
+    [keeper] = room.keepers
+    recorded: list[frames.KeeperFrame] = []
+
+    def record(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
+        if isinstance(frame, frames.Relay) and frame.peer == id_of("ann"):
+            recorded.append(frame)
+        return [frame]
+
+    keeper.tamper = record
+    async with Endpoint("ann", room.transport()) as ann, Endpoint("bob", room.transport()) as bob:
+        await ann.meet(bob)
+        ann.transport.send(bob.id, b"once")
+        await until(lambda: bob.received)
+    await until(lambda: not keeper.links)
+
+    def play(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
+        return [frames.Peers({ann.id: 1}), recorded[0]] if frame == frames.Peers({}) else [frame]
+
+    keeper.tamper = play
+    keeper.traffic.clear()
+    async with Endpoint("bob", room.transport()) as bob:
+        await until(lambda: any(ann.id.encode() in frame for frame in keeper.traffic))
+        accept = next(frame for frame in keeper.traffic if ann.id.encode() in frame)
+        channel = accept[-16:]
+        for frame in recorded:
+            assert isinstance(frame, frames.Relay)
+            if len(frame.data) > 17:
+                data = frame.data[:1] + channel + frame.data[17:]
+                keeper.links[0].outgoing.put_nowait(frames.encode_frame(replace(frame, data=data)))
+        await until(lambda: "forged" in str(bob.transport.keepers[0].problem))
+        assert ann.id not in bob.peers
+        assert bob.received == []

@@ -1,0 +1,196 @@
+"""Members write through the real keeper, and turn keeping on and off."""
+
+import asyncio
+import shutil
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.test_keepers import until
+from tests.unit.transport.keeper.keepers import LIMITS, SETTINGS, Endpoint, Room, id_of
+from wraft.core import OperationRefused, RaftError, Stopped
+from wraft.core.wire.codec import encode_message
+from wraft.core.wire.messages import FetchLog
+from wraft.transport.keeper import KeeperChanged, KeeperInfo, OtherCopy, frames
+from wraft.transport.keeper.native import NativeKeeperTransport
+
+
+@pytest.mark.parametrize("keepers", [1, 3])
+async def test_members_that_never_meet_share_a_list(room: Room, keepers: int) -> None:
+    for _ in range(keepers):
+        await room.add_keeper()
+    await room.begin("milk")
+    assert await room.add("bob", "eggs") == ["milk", "eggs"]
+    assert await room.add("ann", "tea") == ["milk", "eggs", "tea"]
+
+
+async def test_no_item_is_in_the_files_or_the_traffic_of_a_keeper(room: Room) -> None:
+    room.config = replace(room.config, snapshot_entries=8, trailing_entries=0)
+    await room.begin("a secret")
+    async with room.visit("ann") as ann, room.visit("bob") as bob:
+        for number in range(12):
+            await (ann, bob)[number % 2].node.propose(f"a secret {number}")
+    assert len(await room.add("eve", "a secret at last")) == 14
+    [keeper] = room.keepers
+    stored = b"".join(file.read_bytes() for file in keeper.folder.iterdir())
+    assert any(frame[1] == frames.Relay.__struct_config__.tag for frame in keeper.traffic)
+    assert id_of("eve").encode() in b"".join(keeper.traffic)  # So a search can find something.
+    for data in stored, b"".join(keeper.traffic):
+        for secret in b"secret", room.key.encode(), bytes.fromhex(room.key):
+            assert secret not in data
+
+
+async def test_a_keeper_is_a_peer_only_while_it_has_a_copy(room: Room) -> None:
+    keeper = await room.add_keeper()
+    async with room.visit("ann", bootstrap=True) as ann:
+        await until(lambda: ann.transport.keepers[0].connected)
+        assert ann.node.status().connected == ()
+        await ann.keep()
+        [info] = ann.transport.keepers
+        assert ann.node.status().keepers == ann.node.status().connected == (info.keeper_id,)
+        assert (info.url, info.days) == (keeper.url, LIMITS.days)
+        assert info in [event.keeper for event in room.events if isinstance(event, KeeperChanged)]
+        await ann.keep()
+        assert ann.node.status().keepers == (info.keeper_id,)
+        await ann.transport.stop_keeping(ann.node.admin)
+        assert ann.transport.keepers[0].keeper_id is None
+        await until(lambda: not ann.node.status().connected)
+        assert await ann.node.propose("alone") == ["alone"]
+        await ann.keep()
+    assert await room.add("bob", "again") == ["alone", "again"]
+
+
+async def test_writes_go_on_when_the_keeper_is_back(room: Room) -> None:
+    await room.begin("milk")
+    async with room.visit("bob") as bob:
+        await bob.node.propose("eggs")
+        await room.keepers[0].stop()
+        await until(lambda: not bob.transport.keepers[0].connected)
+        waiting = asyncio.create_task(bob.node.propose("tea"))
+        await room.keepers[0].start()
+        assert await waiting == ["milk", "eggs", "tea"]
+
+
+async def test_a_silent_connection_is_replaced_and_its_replies_are_lost(room: Room) -> None:
+    await room.begin()
+    [keeper] = room.keepers
+    transport = room.transport(settings=replace(SETTINGS, dead_after=0.3))
+    async with Endpoint("bob", transport) as bob:
+        await until(lambda: bob.peers)
+        [keeper_id] = bob.peers
+        keeper.tamper = lambda _: []
+        assert transport.send(keeper_id, encode_message(FetchLog(0)))
+        await until(lambda: not bob.peers)
+        assert not transport.send(keeper_id, encode_message(FetchLog(0)))
+        keeper.tamper = lambda frame: [frame]
+        await until(lambda: bob.peers)
+        assert bob.received == []
+
+
+async def test_the_queue_to_a_keeper_has_a_limit(room: Room) -> None:
+    await room.begin()
+    async with Endpoint("bob", room.transport(settings=replace(SETTINGS, send_limit=99))) as bob:
+        await until(lambda: bob.peers)
+        [keeper_id] = bob.peers
+        taken = sum(bob.transport.send(keeper_id, encode_message(FetchLog(0))) for _ in range(99))
+        assert 0 < taken < 20
+        await until(lambda: len(bob.received) == taken)
+
+
+async def test_keep_replaces_one_of_three_that_has_lost_its_copy(room: Room) -> None:
+    first, second, _ = [await room.add_keeper() for _ in range(3)]
+    await room.begin("milk")
+    await first.stop()
+    shutil.rmtree(first.folder)
+    await first.start()
+    async with room.visit("bob") as bob:
+        await bob.node.propose("eggs")
+        await bob.keep()
+    await second.stop()
+    assert await room.add("eve", "tea") == ["milk", "eggs", "tea"]
+
+
+async def test_the_copy_of_another_cluster_is_deleted_only_on_request(room: Room) -> None:
+    await room.begin("milk")
+    async with room.visit("bob", bootstrap=True) as bob:
+        await bob.node.propose("other")
+        with pytest.raises(OtherCopy, match="changes that are missing"):
+            await bob.keep()
+        await bob.transport.stop_keeping(bob.node.admin)
+    assert await room.add("eve", "eggs") == ["milk", "eggs"]
+    async with room.visit("bob") as bob:
+        await bob.keep(replace=True)
+    assert await room.add("zoe", "last") == ["other", "last"]
+
+
+async def test_keep_changes_nothing_while_a_keeper_is_away(room: Room) -> None:
+    await room.add_keeper()
+    await (await room.add_keeper()).stop()
+    async with room.visit("ann", bootstrap=True) as ann:
+        with pytest.raises(OperationRefused, match="does not answer"):
+            await ann.keep(timeout=0.2)
+        assert ann.transport.keepers[0].keeper_id is None
+    with pytest.raises(Stopped):
+        await ann.keep()
+
+
+async def test_stop_keeping_says_that_a_copy_is_left(room: Room) -> None:
+    first, *_ = [await room.add_keeper() for _ in range(3)]
+    await room.begin()
+    await first.stop()
+    async with room.visit("ann") as ann:
+        await ann.node.propose("milk")
+        with pytest.raises(RaftError, match="The members vote again, but a copy may be left"):
+            await ann.transport.stop_keeping(ann.node.admin, timeout=0.2)
+        assert ann.node.status().voters == (id_of("ann"),)
+
+
+async def test_a_full_copy_is_a_problem_until_a_write_fits_again(room: Room) -> None:
+    await room.begin()
+    [keeper] = room.keepers
+    async with room.visit("ann") as ann:
+        await ann.node.propose("milk")
+        keeper.links[-1].send(frames.encode_frame(frames.Refused("quota", "It is \x1bfull.")))
+        await until(lambda: ann.problem)
+        assert ann.problem.endswith("refuses: It is full.")
+        await ann.node.propose("eggs")
+        assert not ann.problem
+
+
+async def test_each_connection_gets_a_new_token(room: Room) -> None:
+    await room.add_keeper(check_token=lambda token: None if token == "new" else "It has expired.")
+    tokens = ["new", "old"]
+
+    async def get_token() -> str:
+        return tokens.pop()
+
+    async with room.visit("ann", bootstrap=True, token=get_token) as ann:
+        await until(lambda: ann.transport.keepers[0].connected)
+        assert not ann.problem
+    assert "It has expired." in str(room.events[0])
+
+
+async def test_an_inspection_names_each_problem_and_joins_no_cluster(room: Room) -> None:
+    _, away, other = [await room.add_keeper() for _ in range(3)]
+    await room.begin()
+    async with room.visit("ann") as ann:
+        await ann.node.propose("milk")
+        await away.stop()
+        other.tamper = lambda frame: [
+            frames.Peers({}) if type(frame) is frames.Challenge else frame
+        ]
+        first, second, third = await room.transport().inspect()
+        assert (first.keeper_id, first.problem) == (ann.transport.keepers[0].keeper_id, None)
+        assert (second.connected, bool(second.problem)) == (False, True)
+        assert "does not speak the protocol" in str(third.problem)
+        assert ann.node.status().learners == (id_of("ann"),)
+
+
+@pytest.mark.parametrize("urls", ["https://a.example", "wss://", "wss://a:b", [], ["ws://a"] * 2])
+def test_wrong_addresses_are_refused(urls: str | list[str]) -> None:
+    with pytest.raises(ValueError, match="urls"):
+        NativeKeeperTransport("0" * 32, urls)
+
+
+def test_before_its_start_a_transport_knows_only_addresses() -> None:
+    assert NativeKeeperTransport("0" * 32, "ws://a").keepers == (KeeperInfo("ws://a"),)
