@@ -98,7 +98,7 @@ def test_an_invalid_state_is_refused_before_anything_is_written(tmp_path: Path) 
 @pytest.mark.parametrize(
     "options, message",
     [
-        ({"transport": None}, "give listen and join, or introducer, or transport"),
+        ({"transport": None}, "give listen and join, or introducer, or keeper, or transport"),
         ({"introducer": "ws://h/v1"}, "transport excludes all other options of the network"),
         ({"listen": ":7400"}, "transport excludes all other options of the network"),
         ({"data_directory": "x", "storage": MemoryStorage()}, "data_directory excludes"),

@@ -11,10 +11,14 @@ from wraft.node.process.log import TransportEvent, log_event, message_of
 from wraft.transport import common as common_events
 from wraft.transport import webrtc as transport_events
 from wraft.transport.common import LossReason
+from wraft.transport.keeper import KeeperChanged, KeeperInfo
 from wraft.transport.webrtc import IntroducerChanged, IntroducerState
 
 URL = "wss://a.example/v1"
+EMPTY, HALF = (KeeperInfo("wss://k", True, "@1", used, 100) for used in (0, 50))
 EVENTS: list[tuple[Any, str]] = [
+    (KeeperChanged(HALF, EMPTY), "keeper wss://k has the copy @1, which is 50% full."),
+    (common_events.AddressFailed("wss://k", "no answer"), "no keeper was reached at wss://k"),
     (events.RoleChanged(Role.PRE_CANDIDATE, 3), "pre-candidate in term 3"),
     (events.LeaderChanged("a", 3), "a is the leader in term 3"),
     (events.LeaderChanged(None, 3), "no leader in term 3"),
@@ -94,6 +98,9 @@ def test_no_event_is_missing() -> None:
     "event, level",
     [
         (events.Halted("full"), logging.ERROR),
+        (KeeperChanged(HALF, EMPTY), None),
+        (KeeperChanged(HALF, KeeperInfo("wss://k")), logging.INFO),
+        (KeeperChanged(KeeperInfo("wss://k", problem="No."), HALF), logging.WARNING),
         (events.MessagesDropped(1), logging.WARNING),
         (IntroducerChanged(URL, IntroducerState.LOST, "No."), logging.WARNING),
         (IntroducerChanged(URL, IntroducerState.JOINED), logging.INFO),

@@ -280,6 +280,7 @@ def requests_of(cluster: Cluster) -> list[Any]:
         requests.ReplaceCluster(1.0, "other"),
         requests.Transfer(1.0, "nobody"),
         requests.UpgradeState(1.0),
+        requests.Keep(1.0),
     )
     return [
         m.Propose(7, batch(cluster, *TWO_COMMANDS)),

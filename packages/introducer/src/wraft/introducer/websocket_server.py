@@ -17,7 +17,7 @@ from wraft.introducer.metrics import KEEPER_METRICS, Counts, Metrics
 from wraft.introducer.network.clients import Clients
 from wraft.introducer.network.handshake import WEBSOCKET_PATH, Handshake, parse_origin
 from wraft.introducer.room_rules import Introducer
-from wraft.introducer.settings import Settings
+from wraft.introducer.settings import Keeping, Settings
 from wraft.introducer.status_pages import StatusPages, serve_pages
 
 if TYPE_CHECKING:
@@ -191,6 +191,7 @@ def serve(
     token_secret: str = "",
     metrics_address: tuple[str, int] | None = None,
     log_clients: bool = False,
+    keep: str = "",
 ) -> Server:
     """Run an introducer: `async with introducer.serve() as server: ...`.
 
@@ -206,6 +207,7 @@ def serve(
     :param token_secret: admit only clients whose token is signed with this secret; "" admits all
     :param metrics_address: the host and port at which `/metrics` is served; None for those above
     :param log_clients: whether the log has the addresses, members and rooms of clients
+    :param keep: serve a keeper, with its database in this folder; see `wraft introducer --keep`
     :raises TypeError: an argument has the wrong type.
     :raises ValueError: the port is out of range, an origin is malformed, or the secret is short.
     :raises OSError: it cannot listen on this address. Raised at the beginning of the block.
@@ -213,6 +215,7 @@ def serve(
     for name, value, kind, expected in (
         ("host", host, str | None, "a string or None"),
         ("port", port, int, "a whole number"),
+        ("keep", keep, str, "the name of a folder"),
         ("limits", limits, Limits | None, "a Limits"),
         ("ice_servers", ice_servers, IceServers | None, "an IceServers"),
         ("proxies", proxies, TrustedProxies | None, "a TrustedProxies"),
@@ -232,6 +235,7 @@ def serve(
         token_secret=token_secret,
         metrics_address=metrics_address,
         log_clients=log_clients,
+        keeping=Keeping(location=keep) if keep else None,
     )
     return Server((host, port), settings)
 

@@ -21,6 +21,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     parser.epilog = (
         "Start the members with `wraft run`, and give this command to one of them. It waits until "
         "as many are connected as --target-size says, and refuses if one of them knows a cluster. "
+        "If --keeper is the member's only network, the keepers get the votes at once. "
         "Never put it into a script that runs at each start."
     )
     add_request_options(parser, timeout=60.0)

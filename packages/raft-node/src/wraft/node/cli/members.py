@@ -6,7 +6,7 @@ import argparse
 from functools import partial
 from typing import Final
 
-from wraft.core import NodeId, Status
+from wraft.core import NodeId, Status, is_keeper
 from wraft.node.cli.options import (
     InvalidArgument,
     add_request_options,
@@ -20,6 +20,7 @@ from wraft.node.errors import ExitCode
 from wraft.node.service.requests import (
     ChangeMembers,
     GetStatus,
+    Keep,
     ReplaceCluster,
     Report,
     TakeSnapshot,
@@ -51,6 +52,20 @@ def add_members_arguments(parser: argparse.ArgumentParser) -> None:
     change.add_argument("ids", nargs="+", metavar="ID")
     change = add("target", "set how many voters the cluster grows to by itself")
     change.add_argument("size", type=int, metavar="N", help="an odd number; 0: use --target-size")
+    change = add("keep", "let the member's keepers vote in place of all members")
+    mode = change.add_mutually_exclusive_group()
+    mode.add_argument(
+        "--off",
+        action="store_true",
+        help="return the votes to the members, and delete the copies. The members need another "
+        "network than the keepers then",
+    )
+    mode.add_argument(
+        "--replace",
+        action="store_true",
+        help="delete a copy of another cluster with this key, or from before a forcing. Its writes "
+        "are lost",
+    )
 
 
 @subcommand("members", add_members_arguments)
@@ -59,6 +74,15 @@ def members(options: argparse.Namespace) -> ExitCode:
     member = find_member(options)
     if options.change == "list":
         return _list(call_member(member, GetStatus(), Report).status, as_json=options.json)
+    if options.change == "keep":
+        voters = call_member(member, Keep(options.timeout, options.off, options.replace), list[str])
+        if options.json:
+            write_json({"voters": voters})
+        elif options.off:
+            write_line("Done. The members vote, and the keepers connect them no more.")
+        else:
+            write_line("Done. The keepers vote, and any member can write alone.")
+        return ExitCode.DONE
     index = call_member(member, _request(options), int)
     if options.json:
         write_json({"configuration_index": index})
@@ -88,7 +112,7 @@ def _request(options: argparse.Namespace) -> ChangeMembers:
 
 def roles(status: Status) -> dict[NodeId, str]:
     """Return the role of each member in the configuration, voters first."""
-    found = dict.fromkeys(status.voters, "voter")
+    found = {node_id: "keeper" if is_keeper(node_id) else "voter" for node_id in status.voters}
     found |= {node_id: "leaving" for node_id in status.outgoing if node_id not in found}
     found |= {node_id: "learner" for node_id in status.learners if node_id not in found}
     if status.leader in found:

@@ -32,6 +32,7 @@ from wraft.node.process import log
 from wraft.node.process.member_process import Settings, raise_file_limit, run_member
 from wraft.transport.common import NAME_DESCRIPTION, is_member_name
 from wraft.transport.common.decoding import JsonDecoder
+from wraft.transport.keeper import is_keeper_address
 from wraft.transport.webrtc import IceServer, usable_servers
 from wraft.transport.webrtc.signalling import is_introducer_address
 
@@ -84,6 +85,17 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     )
     _add_tcp(parser)
     _add_webrtc(parser)
+    parser.add_argument_group(
+        "keepers", "They vote and store the encrypted log, so one member can write alone."
+    ).add_argument(
+        "--keeper",
+        action="append",
+        default=[],
+        metavar="URL",
+        help="a keeper's address, like wss://example.org/keeper/v1. Repeat it for each keeper of "
+        "the cluster. Members without another connection reach each other through it. It uses "
+        "--introducer-token-file, too. Needs the extra wraft-node[keeper]",
+    )
     _add_timeouts(parser)
     _add_monitoring_arguments(parser)
 
@@ -290,6 +302,11 @@ def read_network(options: argparse.Namespace, *, may_be_empty: bool = False) -> 
             raise InvalidArgument(
                 f"--introducer: {one} is not an address like ws://localhost:8765/v1"
             )
+    for one in options.keeper:
+        if not is_keeper_address(one):
+            raise InvalidArgument(
+                f"--keeper: {one} is not an address like wss://example.org/keeper/v1"
+            )
     network = Network(
         listen=options.listen,
         join=options.join,
@@ -299,11 +316,12 @@ def read_network(options: argparse.Namespace, *, may_be_empty: bool = False) -> 
         ice_servers=ice_servers(options.ice_server, options.ice_servers_file),
         introducer_token_file=options.introducer_token_file,
         discover=options.discover,
+        keeper=tuple(dict.fromkeys(options.keeper)),
     )
-    if not may_be_empty and not introducers and not network.uses_tcp:
+    if not may_be_empty and not (introducers or network.uses_tcp or network.keeper):
         raise InvalidArgument(
             "no way to other members: give --join HOST:PORT,... or --discover for TCP, or "
-            f"--introducer ws://HOST:PORT/v1, or set {INTRODUCER_VARIABLE}"
+            f"--keeper URL, or --introducer ws://HOST:PORT/v1, or set {INTRODUCER_VARIABLE}"
         )
     return network
 

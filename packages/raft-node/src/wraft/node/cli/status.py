@@ -56,10 +56,10 @@ def status(options: argparse.Namespace) -> ExitCode:
         _require_answering(data_directory(options))
     if options.json:
         write_json(report := call_member(member, GetStatus(), Report))
-        return exit_code_of_status(report.status)
+        return _exit_code(report)
     with suppress(KeyboardInterrupt):
         report = asyncio.run(_show(member, once=options.once or not sys.stdout.isatty()))
-        return exit_code_of_status(report.status)
+        return _exit_code(report)
     return ExitCode.DONE
 
 
@@ -68,6 +68,16 @@ def _require_answering(directory: Path) -> None:
     if index := unfinished_entry(directory):
         message = f"{describe_unfinished(index)} {skip_advice(index, directory)}"
         raise RequestFailed(ExitCode.NOT_RUNNING, "StuckEntry", message)
+
+
+def _exit_code(report: Report) -> ExitCode:
+    code = exit_code_of_status(report.status)
+    return ExitCode.DEGRADED if code is ExitCode.DONE and _keeper_problems(report) else code
+
+
+def _keeper_problems(report: Report) -> list[str]:
+    """A keeper that is full still answers heartbeats, so the status alone does not show it."""
+    return [one.problem for one in report.keepers if one.problem and report.status.keepers]
 
 
 def exit_code_of_status(status: Status) -> ExitCode:
@@ -130,7 +140,7 @@ def _check(options: argparse.Namespace, seconds: float) -> RequestFailed | None:
         return error
     if report.status.problem is not None and not report.status.replaced_by:
         raise RequestFailed(exit_code_of_status(report.status), "Stopped", report.status.problem)
-    if is_complete(report.status):
+    if is_complete(report.status) and not _keeper_problems(report):
         if options.json:
             write_json(report)
         return None
@@ -142,7 +152,7 @@ def _why_incomplete(report: Report) -> str:
     if not status.settled:
         return "The members are changing."
     problems = (f"{peer}: {problem}" for peer, problem in status.incompatible.items())
-    return "\n".join((report.safety, *problems))
+    return "\n".join((report.safety, *problems, *_keeper_problems(report)))
 
 
 def is_complete(status: Status) -> bool:
@@ -150,7 +160,7 @@ def is_complete(status: Status) -> bool:
     members = {*status.voters, *status.learners}
     reachable = {status.node_id, *status.connected}
     return (
-        len(status.voters) >= status.target_size
+        (bool(status.keepers) or len(status.voters) >= status.target_size)
         and status.leader is not None
         and status.settled
         and status.node_id in members

@@ -13,6 +13,8 @@ from wraft.core import NodeId, Role, Status
 from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
 from wraft.node.cli.members import roles
 from wraft.node.doctor.diagnosis import advice_without_majority, check_size
+from wraft.node.doctor.keepers import advice_for_missing
+from wraft.node.member.network import describe_keeper
 from wraft.node.service.requests import Report
 from wraft.node.stuck_entry import skip_advice
 from wraft.transport.webrtc import IntroducerState, IntroducerStatus
@@ -36,7 +38,7 @@ def report_table(report: Report) -> RenderableType:
         facts.add_row(Text(name, style="dim"), Text(value))
     return Group(
         Text(tolerance.sentence, style=f"bold {_COLOURS[tolerance.level]}"),
-        *_advice(status),
+        *_advice(report),
         facts,
         _members(report),
         *(Text(f"{peer}: {problem}", style="red") for peer, problem in status.incompatible.items()),
@@ -44,8 +46,12 @@ def report_table(report: Report) -> RenderableType:
     )
 
 
-def _advice(status: Status) -> Iterator[Text]:
+def _advice(report: Report) -> Iterator[Text]:
     """Say what an operator can do, or must know first."""
+    status = report.status
+    yield from (Text(one.problem, style="bold red") for one in report.keepers if one.problem)
+    if status.problem is None and (advice := advice_for_missing(status, report.keepers)):
+        yield Text(advice)
     if status.other_clusters:
         yield Text("Another cluster has this cluster key as well: see below.", style="bold red")
     if status.stuck_entry:
@@ -79,6 +85,7 @@ def _facts(report: Report) -> list[tuple[str, str]]:
         facts.extend(("", _introducer(one)) for one in report.introducers)
     elif report.introducer_problem:
         facts.append(("", report.introducer_problem))
+    facts.extend(("keeper", describe_keeper(one)) for one in report.keepers)
     if status.problem is not None:
         facts.append(("problem", status.problem))
     if status.state_problem is not None:

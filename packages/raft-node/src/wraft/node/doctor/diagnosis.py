@@ -7,7 +7,7 @@ import socket
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from wraft.core import Status
+from wraft.core import Status, is_keeper
 from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
 from wraft.node.client.command_connection import call_member
 from wraft.node.data_directory import ADDRESSES, read_identity
@@ -19,6 +19,7 @@ from wraft.node.doctor.addresses import (
 )
 from wraft.node.doctor.finding import Finding
 from wraft.node.doctor.introducer import check_introducers, examine_introducers
+from wraft.node.doctor.keepers import advice_for_missing, check_keepers, examine_keepers
 from wraft.node.doctor.machine import check_disk_speed, check_free_space, check_open_files
 from wraft.node.errors import RequestFailed
 from wraft.node.member.network import DEFAULT_LISTEN, Network, probe_addresses
@@ -61,8 +62,11 @@ def examine_stopped(
     if identity is not None:
         yield Finding("member", f"{own} is not running.", "Start it with `wraft run`.")
     yield from examine_machine(directory, None)
-    if cluster_key is not None and network.introducers:
-        yield from examine_introducers(network)
+    if cluster_key is not None and (network.introducers or network.keeper):
+        if network.keeper:
+            yield from examine_keepers(network, cluster_key)
+        if network.introducers:
+            yield from examine_introducers(network)
         if not network.uses_tcp:
             return
     if cluster_key is None or not (network.uses_tcp or (directory / ADDRESSES).exists()):
@@ -109,6 +113,7 @@ def _examine_cluster(report: Report) -> Iterator[Finding]:
     yield check_cluster(report)
     yield check_versions(report)
     yield from check_size(report.status)
+    yield from check_keepers(report.keepers, report.status)
     yield from check_introducers(report.introducers)
 
 
@@ -126,9 +131,9 @@ def _examine_addresses(
 
 
 def advice_without_majority(status: Status) -> str:
-    """Say what to do if a majority of the voters is gone. Empty: it is not."""
+    """Say what to do if a majority of the voters is gone. Empty: it is not, or they are keepers."""
     lost = sorted({*status.voters} - {status.node_id, *status.connected})
-    if status.leader is not None or 2 * len(lost) <= len(status.voters):
+    if status.keepers or status.leader is not None or 2 * len(lost) <= len(status.voters):
         return ""
     return (
         f"Start {', '.join(lost)} again. Only if their disks are lost for ever: stop this member "
@@ -144,7 +149,7 @@ def check_cluster(report: Report) -> Finding:
         text = "Another cluster has the same cluster key, and the two ignore each other."
         return Finding("cluster", text, "`wraft status` says how to choose one.")
     lost = sorted({*status.voters} - {status.node_id, *status.connected})
-    if advice := advice_without_majority(status):
+    if advice := advice_without_majority(status) or advice_for_missing(status, report.keepers):
         pass
     elif status.awaits_voters:
         advice = "Start the other members. To go on with one voter, run `wraft members target 1`."
@@ -152,7 +157,7 @@ def check_cluster(report: Report) -> Finding:
         advice = f"Check the disk and the load of {', '.join(status.lagging_members)}."
     elif lost:
         advice = f"Start {', '.join(lost)} again, with the same command even if its disk was lost."
-    elif level is Level.SAFE or (status.target_size == 1 and status.leader is not None):
+    elif level is Level.SAFE or (status.leader and (status.keepers or status.target_size == 1)):
         advice = ""
     elif status.leader is None and status.state_problem is not None:
         advice = "Start a voter with a program that can apply the log, or see below."
@@ -186,8 +191,8 @@ def check_versions(report: Report) -> Finding:
         return Finding("entry", str(status.state_problem), skip_advice(status.stuck_entry))
     if status.state_problem is not None:
         return Finding("versions", status.state_problem, "Update the program of this member.")
-    if status.incompatible:
-        text = " ".join(f"{peer}: {problem}" for peer, problem in status.incompatible.items())
+    problems = status.incompatible.items()
+    if text := " ".join(f"{peer}: {problem}" for peer, problem in problems if not is_keeper(peer)):
         return Finding("versions", text, "Update the older program.")
     if status.outdated_members:
         members = ", ".join(status.outdated_members)

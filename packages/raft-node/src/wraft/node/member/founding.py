@@ -11,10 +11,20 @@ import asyncio
 from random import SystemRandom
 from typing import Any, Final
 
-from wraft.core import Node, OperationRefused, OutcomeUnknown, SelectiveTransport, Status, Transport
+from wraft.core import (
+    Node,
+    OperationRefused,
+    OutcomeUnknown,
+    RaftError,
+    SelectiveTransport,
+    Status,
+    Transport,
+    is_keeper,
+)
 from wraft.node.member.introducer_problems import for_operator
 from wraft.node.member.network import IntroducerTransport, TransportWithStats, parts_of
 from wraft.transport.common import PeerState
+from wraft.transport.keeper import KeeperTransport
 from wraft.transport.webrtc import IntroducerState
 
 CONNECT_TIMEOUT: Final = 10.0
@@ -32,6 +42,7 @@ async def found_cluster(
     """See `Member.init`."""
     clock = asyncio.get_running_loop().time
     end = clock() + seconds
+    alone |= isinstance(transport, KeeperTransport)
     await _look_for_cluster(node, transport, 1 if alone else node.config.target_size, end)
     node.admin.bootstrap(await_voters=not alone)
     status = node.status()
@@ -48,6 +59,14 @@ async def found_cluster(
             )
         await asyncio.sleep(_POLL_INTERVAL)
         status = node.status()
+    if isinstance(transport, KeeperTransport):
+        try:
+            await transport.keep(node.admin)
+        except RaftError as error:
+            raise OutcomeUnknown(
+                f"the cluster {status.cluster} was founded, but is not kept: {error} "
+                "`wraft members keep` tries again."
+            ) from error
     return status.cluster
 
 
@@ -90,9 +109,13 @@ def _obstacle(status: Status, transport: Transport, size: int, *, is_patient: bo
         ):
             problems = (for_operator(one).problem or "" for one in part.introducers)
             return f"only the introducer shows whether there is one already. {' '.join(problems)}"
+        for keeper in part.keepers if isinstance(part, KeeperTransport) else ():
+            if not keeper.connected:
+                why = keeper.problem or "It is not connected."
+                return f"only the keeper {keeper.url} shows whether there is one already. {why}"
     for peer, problem in status.incompatible.items():
         return f"{peer} may be in one: {problem}"
-    if (present := 1 + len(status.connected)) < size:
+    if (present := 1 + sum(not is_keeper(peer) for peer in status.connected)) < size:
         return (
             f"{present} of {size} members are here. Start the others: they may have a cluster "
             "already. If they come later, and there has never been a cluster, give --alone"

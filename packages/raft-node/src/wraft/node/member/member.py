@@ -20,7 +20,13 @@ from wraft.core.observability.metrics import Metrics
 from wraft.core.state_machine.introspection import types_of_apply
 from wraft.node.data_directory import ADDRESSES, DataDirectory, Identity, default_name
 from wraft.node.member.founding import found_cluster
-from wraft.node.member.network import IntroducerTransport, Network, TransportWithStats, parts_of
+from wraft.node.member.network import (
+    IntroducerTransport,
+    Network,
+    TransportWithStats,
+    keeper_part,
+    parts_of,
+)
 from wraft.node.member.state_loader import reference_of
 from wraft.node.service.client_server import ClientServer, refuse_request
 from wraft.node.service.requests import Init, Request
@@ -32,6 +38,7 @@ from wraft.transport.common.cluster_key import cluster_name, parse_invitation
 if TYPE_CHECKING:
     from wraft.node.member.network import Event
     from wraft.transport.common import PeerStats
+    from wraft.transport.keeper import KeeperTransport
     from wraft.transport.webrtc import IceServer
 
 Command = TypeVar("Command")
@@ -58,6 +65,8 @@ class Member(Generic[Command, Result]):
     :param certificates: files of your own for TCP: certificate, private key, authority (PEM)
     :param introducer: the introducer's address, "ws://host:port/v1", for WebRTC, or several: one
         that works is enough. With `listen` or `join`, members without a TCP connection use WebRTC
+    :param keeper: the address of a keeper, "wss://example.org/keeper/v1", or of several. Members
+        without another connection reach each other through it. Needs the extra wraft-node[keeper]
     :param transport: a transport that is not started, in place of all these
     :param data_directory: stores the member's data, and is locked while the member runs. Or give a
         `storage`. With neither, the member stores nothing and cannot be started again
@@ -66,13 +75,13 @@ class Member(Generic[Command, Result]):
     :param name: the name of a new member. If a member loses its storage, a new one with its name
         takes its place. None: it is made from the names of the host and the data directory
     :param ice_servers: STUN and TURN servers besides those of the introducer
-    :param introducer_token_file: a file with the token that the introducer needs, read before each
-        connection
+    :param introducer_token_file: a file with the token that introducers and keepers need, read
+        before each connection
     :param on_event: called for each event of the transport. Must not raise
     :param metrics: counts what the node does. Give each member its own
     :raises InvalidInvitationError: `cluster_key` contains no key
     :raises InvalidConfig: an argument is invalid, or two exclude each other
-    :raises ValueError: an introducer's address is malformed
+    :raises ValueError: the address of an introducer or a keeper is malformed
     :raises InvalidState: `state` is not a valid State
     """
 
@@ -90,6 +99,7 @@ class Member(Generic[Command, Result]):
         advertise: Sequence[str] = (),
         certificates: Sequence[str | os.PathLike[str]] | None = None,
         introducer: str | Sequence[str] | None = None,
+        keeper: str | Sequence[str] = (),
         transport: Transport | None = None,
         data_directory: str | os.PathLike[str] | None = None,
         storage: Storage | None = None,
@@ -107,7 +117,7 @@ class Member(Generic[Command, Result]):
         _check_storage(data_directory, storage, node_id)
         key = parse_invitation(cluster_key)
         webrtc = (introducer, ice_servers, introducer_token_file)
-        network = Network(listen, join, advertise, certificates, *webrtc, discover=discover)
+        network = Network(listen, join, advertise, certificates, *webrtc, discover, keeper)
         self.cluster_name = cluster_name(key)
         """Derived from the cluster key, for logs. It does not let anyone join."""
         self.command_type: Any = types_of_apply(state)[0]
@@ -183,6 +193,9 @@ class Member(Generic[Command, Result]):
         person asks for it, and never at each start of the program. Commands wait until the others
         vote, so none is acknowledged while only this member has it.
 
+        If keepers are the member's only network, it waits for no other member, and the keepers get
+        the votes: until then they connect nobody.
+
         :param alone: do not wait for the other members. If they have a cluster already and are out
             of reach, this makes a second one
         :param timeout: in seconds
@@ -206,6 +219,11 @@ class Member(Generic[Command, Result]):
             if isinstance(part, IntroducerTransport):
                 return part
         return None
+
+    @property
+    def keeper_transport(self) -> KeeperTransport | None:
+        """The transport that connects to keepers, or None. It turns keeping on and off."""
+        return keeper_part(self.transport)
 
     def peer_stats(self) -> dict[NodeId, PeerStats]:
         """Return statistics about each known peer, if the transport has them."""

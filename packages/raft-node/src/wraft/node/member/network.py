@@ -1,4 +1,4 @@
-"""How a member reaches the others: over TCP, over WebRTC with an introducer, or both."""
+"""How a member reaches the others: over TCP, over WebRTC with an introducer, through keepers."""
 
 from __future__ import annotations
 
@@ -13,13 +13,14 @@ import msgspec
 
 from wraft.core import InvalidConfig, NodeId, Transport
 from wraft.transport.common import AddressReport, CombinedTransport, PartTransport
+from wraft.transport.keeper import KeeperEvent, KeeperInfo, KeeperTransport
 from wraft.transport.webrtc import IceServer, TransportEvent
 
 if TYPE_CHECKING:
     from wraft.transport.tcp import TcpEvent, TcpTransport
     from wraft.transport.webrtc.native.transport import NativeTransport
 
-    Event = TransportEvent | TcpEvent
+    Event = TransportEvent | TcpEvent | KeeperEvent
     from wraft.transport.common import AddressReport, PeerStats
     from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
@@ -62,6 +63,7 @@ class Network(msgspec.Struct, frozen=True):
     ice_servers: Sequence[IceServer] = ()
     introducer_token_file: str | os.PathLike[str] | None = None
     discover: bool = False
+    keeper: str | Sequence[str] = ()
 
     @property
     def is_empty(self) -> bool:
@@ -86,24 +88,27 @@ class Network(msgspec.Struct, frozen=True):
         addresses: Path | None = None,
         on_event: Callable[[Event], None] | None = None,
     ) -> Transport:
-        """Make the transport, which prefers TCP.
+        """Make the transport, which prefers TCP, and then WebRTC.
 
         :param key: the cluster key
         :param addresses: the file that keeps the members' addresses
         :raises InvalidConfig: options are missing, malformed, or exclude each other
-        :raises ValueError: an introducer's address is malformed
+        :raises ValueError: the address of an introducer or a keeper is malformed
         """
         if (self.advertise or self.certificates) and not self.uses_tcp:
             raise InvalidConfig("advertise and certificates are for listen, join and discover")
-        if (self.ice_servers or self.introducer_token_file) and not self.introducers:
+        has_needless_token = self.introducer_token_file and not self.keeper
+        if (self.ice_servers or has_needless_token) and not self.introducers:
             raise InvalidConfig("ice_servers and introducer_token_file are for an introducer")
         parts: list[PartTransport] = []
         if self.uses_tcp:
             parts.append(self._tcp(key, addresses, on_event))
         if self.introducers:
             parts.append(self._webrtc(key, on_event))
+        if self.keeper:
+            parts.append(self.make_keeper_transport(key, on_event))
         if not parts:
-            raise InvalidConfig("give listen and join, or introducer, or transport")
+            raise InvalidConfig("give listen and join, or introducer, or keeper, or transport")
         return parts[0] if len(parts) == 1 else CombinedTransport(*parts)
 
     def _tcp(
@@ -150,11 +155,23 @@ class Network(msgspec.Struct, frozen=True):
             on_event=on_event,
         )
 
+    def make_keeper_transport(
+        self, key: str, on_event: Callable[[Event], None] | None = None
+    ) -> KeeperTransport:
+        """Make the part that connects to the keepers. Raises as `make_transport`."""
+        try:
+            from wraft.transport.keeper.native import NativeKeeperTransport  # noqa: PLC0415  see above
+        except ModuleNotFoundError as error:
+            raise InvalidConfig(
+                f"a keeper needs {error.name}, which is not installed: install wraft-node[keeper]"
+            ) from error
+        return NativeKeeperTransport(key, self.keeper, on_event=on_event, token=self._access_token)
+
     async def _access_token(self) -> str:
         return await asyncio.to_thread(self.read_token)
 
     def read_token(self) -> str:
-        """Return the token for the introducers; "" if there is none."""
+        """Return the token for introducers and keepers; "" if there is none."""
         if self.introducer_token_file is None:
             return ""
         try:
@@ -168,6 +185,22 @@ class Network(msgspec.Struct, frozen=True):
 def parts_of(transport: Transport) -> tuple[object, ...]:
     """Return the transports that this one combines, or itself."""
     return tuple(transport.parts) if isinstance(transport, CombinedTransport) else (transport,)
+
+
+def keeper_part(transport: Transport) -> KeeperTransport | None:
+    """Return the part of a transport that connects to keepers, or None."""
+    return next((part for part in parts_of(transport) if isinstance(part, KeeperTransport)), None)
+
+
+def describe_keeper(keeper: KeeperInfo) -> str:
+    """Say what a member knows about a keeper, without its problem."""
+    if not keeper.connected:
+        return f"{keeper.url} is not connected."
+    if keeper.keeper_id is None:
+        return f"{keeper.url} has no copy of this cluster."
+    expiry = f" It deletes it after {keeper.days} days without use." if keeper.days else ""
+    share = keeper.used_bytes / max(keeper.max_bytes, 1)
+    return f"{keeper.url} has the copy {keeper.keeper_id}, which is {share:.0%} full.{expiry}"
 
 
 async def probe_addresses(

@@ -12,8 +12,10 @@ import msgspec
 from wraft.core import NodeId
 from wraft.core.observability import events
 from wraft.node.member.introducer_problems import explain_refusal, for_operator
+from wraft.node.member.network import describe_keeper
 from wraft.transport import common as common_events
 from wraft.transport import webrtc as transport_events
+from wraft.transport.keeper import KeeperChanged, KeeperEvent, is_keeper_address
 from wraft.transport.webrtc.signalling import RETRY_SOON
 
 Format = Literal["text", "json"]
@@ -61,7 +63,7 @@ def configure(level: str, form: Format, stream: TextIO | None = None) -> None:
 
 # --- events ---------------------------------------------------------------------------------------
 
-TransportEvent = transport_events.TransportEvent | common_events.AddressFailed
+TransportEvent = transport_events.TransportEvent | KeeperEvent
 
 _log = logging.getLogger("wraft.node")
 
@@ -100,6 +102,12 @@ def log_event(event: events.Event | TransportEvent) -> None:
         level = logging.DEBUG  # `IntroducerChanged` says it once, not at each attempt
     elif isinstance(event, common_events.ConnectionFailed) and event.reason in _EXPECTED:
         level = logging.DEBUG
+    elif isinstance(event, KeeperChanged):
+        grown = msgspec.structs.replace(event.before, used_bytes=event.keeper.used_bytes)
+        if event.keeper == grown:
+            level = logging.DEBUG
+        elif event.keeper.problem:
+            level = logging.WARNING
     if _log.isEnabledFor(level):
         fields = {"event": type(event).__name__, **_fields(event)}
         _log.log(level, "%s", message_of(event), extra={"fields": fields})
@@ -157,7 +165,7 @@ def message_of(event: events.Event | TransportEvent) -> str:  # noqa: C901, PLR0
             return _transport_message(event)
 
 
-def _transport_message(event: TransportEvent) -> str:  # noqa: C901, PLR0911  likewise
+def _transport_message(event: TransportEvent) -> str:  # noqa: C901, PLR0911, PLR0912  likewise
     match event:
         case transport_events.IntroducerChanged():
             return _introducer_message(event)
@@ -183,7 +191,10 @@ def _transport_message(event: TransportEvent) -> str:  # noqa: C901, PLR0911  li
                 "another version, or the introducer forged the signal"
             )
         case common_events.AddressFailed(address, reason):
-            return f"no member was reached at {address}: {reason}"
+            who = "keeper" if is_keeper_address(address) else "member"
+            return f"no {who} was reached at {address}: {reason}"
+        case KeeperChanged(keeper):
+            return f"keeper {describe_keeper(keeper)} {keeper.problem or ''}".strip()
         case common_events.SupersededBy(number):
             return f"a clone of this member was started later and replaces it (start {number})"
         case common_events.OlderIncarnationSeen(number):

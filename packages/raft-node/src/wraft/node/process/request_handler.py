@@ -24,6 +24,7 @@ from wraft.node.service.requests import (
     GetState,
     GetStatus,
     Init,
+    Keep,
     MakeCode,
     ProbeAddresses,
     Propose,
@@ -37,6 +38,7 @@ from wraft.node.service.requests import (
     UpgradeState,
 )
 from wraft.transport.common.decoding import JsonDecoder
+from wraft.transport.keeper import OtherCopy
 from wraft.transport.webrtc import CodeFault, CodeRefused, CodeText, find_code
 
 if TYPE_CHECKING:
@@ -82,6 +84,8 @@ class RequestHandler:
                 return await self._read(_state_json, timeout, local=local)
             case ChangeMembers():
                 return await self._change_members(request)
+            case Keep():
+                return await self._keep(request)
             case ReplaceCluster(timeout, cluster):
                 return await self._member.node.admin.replace_cluster(cluster, timeout=timeout)
             case Transfer(timeout, to):
@@ -113,6 +117,7 @@ class RequestHandler:
             introducer=best,
             introducer_problem=problem,
             introducers=introducers,
+            keepers=member.keeper_transport.keepers if member.keeper_transport else (),
             links=member.peer_stats(),
             storage_bytes=sum(file.stat().st_size for file in journal_files if file.is_file()),
         )
@@ -156,6 +161,24 @@ class RequestHandler:
                 f"there is no member {', '.join(sorted(unknown))}: `wraft members list` shows all"
             )
         return await self._member.node.admin.change_members(**msgspec.structs.asdict(request))
+
+    async def _keep(self, request: Keep) -> tuple[str, ...]:
+        node, transport = self._member.node, self._member.keeper_transport
+        if transport is None:
+            raise NodeError("this member knows no keeper: run it with --keeper URL")
+        try:
+            async with asyncio.timeout(request.timeout):
+                if request.off:
+                    await transport.stop_keeping(node.admin)
+                else:
+                    await transport.keep(node.admin, replace=request.replace)
+        except OtherCopy as error:
+            raise OperationRefused(f"{error} --replace does that.") from error
+        except TimeoutError:
+            raise OutcomeUnknown(
+                f"it was not done within {request.timeout:g} s: `wraft status` shows who votes"
+            ) from None
+        return node.status().voters
 
     async def _take_snapshot(self, seconds: float) -> int:
         node = self._member.node

@@ -9,6 +9,7 @@ import msgspec
 from wraft.core import NodeId, Status
 from wraft.core.clients import Count
 from wraft.transport.common import PeerStats
+from wraft.transport.keeper import KeeperInfo
 from wraft.transport.webrtc import IntroducerStatus
 
 Seconds: TypeAlias = Annotated[float, msgspec.Meta(ge=0)]
@@ -59,6 +60,14 @@ class ChangeMembers(msgspec.Struct, frozen=True, tag="members"):
     demote: tuple[NodeId, ...] = ()
     learn: tuple[NodeId, ...] = ()
     target_size: Count | None = None
+
+
+class Keep(msgspec.Struct, frozen=True, tag="keep"):
+    """Calls `KeeperTransport.keep`, or `stop_keeping` with `off`. Returns the ids of the voters."""
+
+    timeout: Seconds
+    off: bool = False
+    replace: bool = False
 
 
 class ReplaceCluster(msgspec.Struct, frozen=True, tag="replace-cluster"):
@@ -115,6 +124,7 @@ Request = (
     | Propose
     | GetState
     | ChangeMembers
+    | Keep
     | ReplaceCluster
     | Transfer
     | UpgradeState
@@ -148,3 +158,4 @@ class Report(msgspec.Struct, frozen=True, kw_only=True):
     storage_bytes: Count
     introducers: tuple[IntroducerStatus, ...] = ()
     """The state of each introducer."""
+    keepers: tuple[KeeperInfo, ...] = ()

@@ -24,9 +24,11 @@ from wraft.core import Config, InvalidConfig, Node, NodeId, NoLeader, Role, Stat
 from wraft.core.checks import check_number, check_type
 from wraft.introducer import serve as serve_introducer
 from wraft.node.member.member import Member
-from wraft.node.member.network import Network
+from wraft.node.member.network import Network, keeper_part, parts_of
 from wraft.node.testing.partitions import PartitionedTransport, Partitions
 from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.keeper import KeeperTransport
+from wraft.transport.keeper.frames import PATH as KEEPER_PATH
 
 Command = TypeVar("Command")
 Result = TypeVar("Result")
@@ -41,8 +43,9 @@ class WaitTimedOut(AssertionError):
 class Cluster(Generic[Command, Result]):
     """A cluster whose members have numbers, from 0.
 
-    When the block is entered, all members vote and one is the leader. When it is left, all its
-    tasks, sockets and threads have ended. Use a cluster in one event loop only (asyncio or uvloop).
+    When the block is entered, all members vote (or all keepers) and one member is the leader. When
+    it is left, all its tasks, sockets and threads have ended. Use a cluster in one event loop only
+    (asyncio or uvloop).
 
     :param state: the class of the State, or a function that makes one
     :param directory: where the members' data directories are created, like `tmp_path`
@@ -50,6 +53,8 @@ class Cluster(Generic[Command, Result]):
     :param config: the members' settings. `size` replaces its `target_size`
     :param timeout: seconds after which waiting fails the test
     :param transport: "tcp", or "webrtc" with an introducer, which needs `wraft-node[webrtc]`
+    :param keepers: so many keepers vote in place of the members, and any member can write alone.
+        A `partition` cuts nobody off from them. Needs `wraft[keeper]`
     :raises TypeError: `state` is a State and not a class or function
     :raises InvalidConfig: `size` is even or below 1, or `timeout` is not above 0, or
         `transport` is something else
@@ -64,6 +69,7 @@ class Cluster(Generic[Command, Result]):
         config: Config | None = None,
         timeout: float = 60.0,
         transport: Literal["tcp", "webrtc"] = "tcp",
+        keepers: int = 0,
     ) -> None:
         if not callable(state):
             raise TypeError(
@@ -75,6 +81,7 @@ class Cluster(Generic[Command, Result]):
         check_type("config", config, Config | None, "a Config")
         check_number("timeout", timeout)
         check_number("size", size, whole=True)
+        check_number("keepers", keepers, whole=True, may_be_zero=True)
         if size % 2 == 0:
             raise InvalidConfig(f"size is {size}, but must be odd: use `add` for one more member")
         if transport not in {"webrtc", "tcp"}:
@@ -87,8 +94,14 @@ class Cluster(Generic[Command, Result]):
         self._size = size
         self._config = msgspec.structs.replace(config or Config(), target_size=size)
         self._server = serve_introducer() if transport == "webrtc" else None
+        self._keepers = [
+            serve_introducer(keep=str(self._directory / f"keeper-{number}"))
+            for number in range(keepers)
+        ]
+        self._servers = AsyncExitStack()
         self._addresses: dict[int, str] = {}
         """Where each member that uses TCP has listened last."""
+        self._keeper_parts: dict[int, KeeperTransport] = {}
         self._partitions = Partitions()
         self._ids: list[NodeId] = []
         self._members: dict[int, RunningMember[Command, Result]] = {}
@@ -98,13 +111,15 @@ class Cluster(Generic[Command, Result]):
 
         :raises WaitTimedOut: it was not complete in time
         """
-        if self._server is not None:
-            await self._server.__aenter__()
         try:
+            for server in filter(None, (self._server, *self._keepers)):
+                await self._servers.enter_async_context(server)
             for _ in range(self._size):
                 if await self.add() == 0:
                     self[0].admin.bootstrap()  # only now: not if it restarts without its data
             await self.wait_for(self._is_complete, "a complete cluster")
+            if self._keepers:
+                await self._keep()
         except BaseException:
             await self._stop()
             raise
@@ -118,14 +133,20 @@ class Cluster(Generic[Command, Result]):
     ) -> None:
         await self._stop()
 
+    async def _keep(self) -> None:
+        await self.wait_for_leader()
+        number = self.leader_number
+        await self._keeper_parts[number].keep(self[number].admin, timeout=self.timeout)
+        await self.wait_for(
+            lambda: all(one.keepers and one.settled for one in self._statuses().values()),
+            "a kept cluster",
+        )
+
     async def _stop(self) -> None:
         async def stop_all() -> None:
-            async with AsyncExitStack() as stack:
-                if self._server is not None:
-                    stack.push_async_exit(self._server)
-                async with asyncio.TaskGroup() as tasks:
-                    for number in self.running:
-                        tasks.create_task(self.kill(number))
+            async with self._servers, asyncio.TaskGroup() as tasks:
+                for number in self.running:
+                    tasks.create_task(self.kill(number))
 
         await finish(asyncio.create_task(stop_all()))
 
@@ -135,6 +156,11 @@ class Cluster(Generic[Command, Result]):
     def introducer(self) -> str:
         """The address of the introducer, "ws://127.0.0.1:port/v1"; "" with TCP."""
         return "" if self._server is None else self._server.url
+
+    @property
+    def keepers(self) -> tuple[str, ...]:
+        """The addresses of the keepers."""
+        return tuple(f"ws://127.0.0.1:{server.port}{KEEPER_PATH}" for server in self._keepers)
 
     def __len__(self) -> int:
         """Return how many members were ever added."""
@@ -214,7 +240,10 @@ class Cluster(Generic[Command, Result]):
         network = Network(introducer=self.introducer)
         if self._server is None:
             network = Network(listen="127.0.0.1:0", join=tuple(self._addresses.values()))
+        network = msgspec.structs.replace(network, keeper=self.keepers)
         transport = network.make_transport(self.cluster_key)
+        if part := keeper_part(transport):
+            self._keeper_parts[number] = part
         member = Member(
             self._state(),
             self.cluster_key,
@@ -227,7 +256,7 @@ class Cluster(Generic[Command, Result]):
         self._ids[number] = member.node_id
         self._members[number] = running
         if self._server is None:
-            self._addresses[number] = f"127.0.0.1:{getattr(transport, 'port', 0)}"
+            self._addresses[number] = f"127.0.0.1:{getattr(parts_of(transport)[0], 'port', 0)}"
 
     def partition(self, *groups: Iterable[int]) -> None:
         """Lose all messages between these groups of members until `heal`.
@@ -283,6 +312,10 @@ class Cluster(Generic[Command, Result]):
 
     def _has_followed_leader(self) -> bool:
         leader = self.leader.status()
+        if leader.keepers:
+            progress = (leader.progress.get(keeper) for keeper in leader.keepers)
+            answered = sum(one is not None and one.match_index > 0 for one in progress)
+            return 2 * answered > len(leader.keepers)
         followers = [
             status
             for status in self._statuses().values()

@@ -1,0 +1,158 @@
+"""Processes whose only network is their keepers, each of which is `wraft introducer --keep`."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Iterator
+from pathlib import Path
+from urllib.request import urlopen
+
+import pytest
+
+from tests.headless.processes import MemberProcess, wait_until, wraft
+from tests.headless.writers import writing
+from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.introducer import IntroducerProcess
+from wraft.node.errors import ExitCode
+
+pytestmark = pytest.mark.slow
+
+
+class KeeperProcess(IntroducerProcess):
+    def __init__(self, folder: Path) -> None:
+        super().__init__()
+        self.folder = folder
+
+    @property
+    def url(self) -> str:
+        return f"ws://127.0.0.1:{self.port}/keeper/v1"
+
+    def start(self, *options: str) -> None:
+        super().start("--keep", str(self.folder), *options)
+
+
+class Processes:
+    def __init__(self, folder: Path) -> None:
+        self.keepers: list[KeeperProcess] = []
+        self.members: list[MemberProcess] = []
+        self._folder = folder
+        assert wraft("new", "--out", folder / "key").code == 0
+
+    def start_keeper(self, *options: str) -> KeeperProcess:
+        self.keepers.append(KeeperProcess(self._folder / f"keeper{len(self.keepers)}"))
+        self.keepers[-1].start(*options)
+        return self.keepers[-1]
+
+    def start_member(self, name: str, *options: str) -> MemberProcess:
+        keepers = [f"--keeper={keeper.url}" for keeper in self.keepers]
+        common = ("--key-file", str(self._folder / "key"), "--state", "coordination", *keepers)
+        self.members.append(MemberProcess(self._folder / name, *common, *options))
+        self.members[-1].start()
+        return self.members[-1]
+
+
+@pytest.fixture
+def processes(tmp_path: Path) -> Iterator[Processes]:
+    started = Processes(tmp_path)
+    yield started
+    for process in *started.members, *started.keepers:
+        assert isinstance(process, MemberProcess | KeeperProcess)
+        process.kill()
+
+
+def test_processes_that_never_run_together_share_their_data(processes: Processes) -> None:
+    keeper = processes.start_keeper()
+    ann = processes.start_member("ann")
+    ann.run("init")
+    ann.run("put", "milk", "a secret of ann")
+    ann.kill()
+
+    [port] = free_ports(1)
+    bob = processes.start_member("bob", "--metrics-port", str(port))
+    bob.run("wait")
+    assert bob.run("get", "milk") == "a secret of ann\n"
+    bob.run("put", "eggs", "a secret of bob")
+    assert bob.call("init").code == ExitCode.FAILED
+    with urlopen(f"http://127.0.0.1:{port}/readyz", timeout=60) as response:
+        assert response.status == 200
+    assert "1 of 1 keepers here" in bob.run("status")
+    assert "  keeper\n" in bob.run("members list")
+    assert "ok       cluster" in bob.call("doctor").out
+    assert bob.stop() == 0
+    assert "has the copy @" in bob.call("doctor", *bob.options).out
+
+    ann.start()
+    assert ann.run("get", "eggs") == "a secret of bob\n"
+    keeper.kill()
+    wait_until(lambda: ann.call("status").code == ExitCode.NO_LEADER)
+    assert "Start the missing keepers" in ann.call("doctor").out
+    assert "no keeper was reached" in ann.log
+    stored = b"".join(file.read_bytes() for file in keeper.folder.iterdir())
+    assert ann.status["cluster"].encode() in stored  # So a search can find something.
+    assert b"secret" not in stored
+
+
+def test_a_keeper_that_is_killed_under_load_loses_no_write(processes: Processes) -> None:
+    keeper = processes.start_keeper()
+    ann, bob = processes.start_member("ann"), processes.start_member("bob")
+    ann.run("init")
+    with writing([ann, bob]) as writers:
+        for _ in range(2):
+            keeper.kill()
+            keeper.start()
+            writers.wait_for_writes()
+    # Only the keeper has the data now.
+    for process in ann, bob, keeper:
+        process.kill()
+    keeper.start()
+    state = processes.start_member("eve").run("state", "--timeout", "90")
+    assert all(f'"{key}"' in state for key in writers.acknowledged)
+
+
+def test_one_of_three_keepers_loses_its_disk_and_is_replaced(processes: Processes) -> None:
+    first, second, _ = [processes.start_keeper() for _ in range(3)]
+    ann, bob = processes.start_member("ann"), processes.start_member("bob")
+    ann.run("init")
+    with writing([ann, bob]) as writers:
+        first.kill()
+        writers.wait_for_writes()
+        wait_until(lambda: ann.call("status").code == ExitCode.DEGRADED)
+        shutil.rmtree(first.folder)
+        first.start()
+        wait_until(lambda: all(one.report["keepers"][0]["connected"] for one in (ann, bob)))
+        assert "It has no vote" in bob.call("doctor").out
+        bob.run("members keep")
+        second.kill()
+        writers.wait_for_writes()
+        second.start()
+
+
+def test_a_forced_cluster_replaces_the_old_copy_only_on_request(processes: Processes) -> None:
+    processes.start_keeper()
+    ann = processes.start_member("ann")
+    ann.run("init")
+    ann.run("put", "milk", "1")
+    ann.stop()
+    ann.run("force-new-cluster", "--yes")
+    ann.start()
+    ann.run("put", "eggs", "2")
+    refused = ann.call("members keep")
+    assert (refused.code, "--replace" in refused.error) == (ExitCode.FAILED, True)
+    ann.run("members keep", "--replace")
+    ann.kill()
+
+    bob = processes.start_member("bob")
+    assert bob.run("get", "eggs", "--timeout", "90") == "2\n"
+    bob.run("members keep", "--off")
+    assert bob.status["voters"] == [bob.node_id]
+    assert bob.report["keepers"][0]["keeper_id"] is None
+
+
+def test_a_full_copy_is_shown(processes: Processes) -> None:
+    processes.start_keeper("--keep-copy-bytes", "100000")
+    ann = processes.start_member("ann")
+    ann.run("init")
+    assert any(ann.call("put", f"k{n}", "x" * 30_000, "--timeout", "2").code for n in range(9))
+    wait_until(lambda: "refuses" in (ann.call("status").out))
+    assert ann.call("status").code != ExitCode.DONE
+    assert "limits of that keeper" in ann.call("doctor").out
