@@ -5,8 +5,8 @@ Source: ``docs/explanation/keepers.md``.
 A keeper must not repeat a vote even for the same id, since a clone may ask. The other invariants
 see the storage of a keeper as they see that of a member, so quorums include keepers.
 
-No simulated keeper is rolled back. So no member may report one, and fetching must not make a member
-look like a clone.
+No simulated keeper is rolled back. So no member may report one, unless a forcing is between them.
+And fetching must not make a member look like a clone.
 """
 
 from wraft.core.consensus.effects import Output
@@ -59,7 +59,7 @@ class KeeperSafety(Invariant):
         if not self._terms:
             return
         for peer, reason in output.incompatible:
-            if is_keeper(peer):
+            if is_keeper(peer) and generation_of(self._terms[peer]) == generation_of(member.term):
                 raise self.fail(f"{member.node_id} says of {peer}: {reason}")
         if member.amnesia.cloned and member.node_id not in self._clones:
             raise self.fail(f"{member.node_id} takes itself for a clone, and is none")
