@@ -66,6 +66,8 @@ def _build(options: argparse.Namespace) -> None:
         hosts=tuple(options.hosts),
         target_size=options.target_size,
         token_url=options.token_url,
+        keepers=tuple(options.keepers),
+        always_keep=options.always_keep,
     )
     sizes = build(what, _say)
     print("\nThe first visit downloads:\n", *sizes, sep="\n")
@@ -162,6 +164,19 @@ def _add_site_options(build: argparse.ArgumentParser) -> None:
         default="",
         metavar="URL",
         help="where pages get a token, if the introducer admits only visitors of the site",
+    )
+    build.add_argument(
+        "--keepers",
+        nargs="*",
+        default=[],
+        metavar="URL",
+        help="one keeper or three, each a WebSocket URL or a path like /keeper/v1: people can then "
+        "choose that their data is always available",
+    )
+    build.add_argument(
+        "--always-keep",
+        action="store_true",
+        help="give people no such choice: an invitation stores the data at the keepers",
     )
     build.add_argument(
         "--hosts",

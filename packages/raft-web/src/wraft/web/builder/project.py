@@ -33,6 +33,7 @@ class App(msgspec.Struct, frozen=True):
     styles: tuple[Path, ...]
     scripts: tuple[Path, ...] = ()
     durability: Durability = Durability.DISK
+    may_keep: bool = True
     noun: str = "document"
     trusted_origins: tuple[str, ...] = ()
     """Other origins from which the page may load scripts, styles, fonts and pictures."""
@@ -48,6 +49,7 @@ class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     styles: tuple[str, ...] = ()
     scripts: tuple[str, ...] = ()
     durability: str = str(Durability.DISK)
+    may_keep: bool = True
     noun: str = "document"
     trusted_origins: tuple[_Origin, ...] = ()
 
@@ -96,6 +98,7 @@ def read_app(folder: Path) -> App:
         styles=tuple(_find_file(folder, "style", style) for style in table.styles),
         scripts=tuple(_find_file(folder, "script", script) for script in table.scripts),
         durability=Durability(table.durability),
+        may_keep=table.may_keep,
         noun=table.noun,
         trusted_origins=table.trusted_origins,
         state=next(iter(project.get("entry-points", {}).get("wraft.states", {})), ""),

@@ -56,6 +56,8 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     hosts: tuple[str, ...] = ()
     target_size: int = 3
     token_url: str = ""
+    keepers: tuple[str, ...] = ()
+    always_keep: bool = False
 
 
 class PythonFiles(NamedTuple):
@@ -116,7 +118,11 @@ def _uses_broker(options: Options) -> bool:
 
 def _site_json(options: Options) -> str:
     try:
-        return site_json(options.introducer, options.hosts, options.target_size, options.token_url)
+        return site_json(
+            *(options.introducer, options.hosts, options.target_size, options.token_url),
+            keepers=options.keepers,
+            always_keep=options.always_keep,
+        )
     except ValueError as error:
         name, colon, problem = str(error).partition(":")
         raise BuildError(f"--{name.replace('_', '-')}{colon}{problem}") from None
@@ -178,6 +184,7 @@ def _write_pages(
             "noun": app.noun,
             "state": app.state,
             "durability": app.durability,
+            "may_keep": app.may_keep,
             "abi": abi,
             **{name: f"../{place}" for name, place in python.places.items()},
             "sizes": [[f"../{name}", size] for name, size in python.sizes.items()],

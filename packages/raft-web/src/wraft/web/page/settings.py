@@ -14,13 +14,14 @@ from wraft.transport.webrtc.signalling import ADDRESS_DESCRIPTION, is_introducer
 
 _PATH: Final = re.compile(r"/\S*")
 _URL: Final = re.compile(r"(/|https?://[^\s/])\S*")
+_WEBSOCKET: Final = re.compile(r"(/|wss?://[^\s/])\S*")
 _HOST: Final = re.compile(r"(\[[0-9a-fA-F:.]+\]|[^\s/:@\[\]]+)(:[0-9]+)?")
 
 
 class Settings(msgspec.Struct, frozen=True):
     """Unknown fields are ignored.
 
-    :raises ValueError: see `check_site`
+    :raises ValueError: see `check_site` and `check_keepers`
     """
 
     name: str  # of the app: in storage keys and in the path
@@ -29,13 +30,17 @@ class Settings(msgspec.Struct, frozen=True):
     noun: str = "document"  # what the app calls its data, in sentences of the shell
     state: str = ""  # its name for `wraft run --state`; "" if no process can run it
     durability: Durability = Durability.DISK  # the preselected mode of a new cluster
+    may_keep: bool = True  # False: the app uses no keepers, whatever the site has
     introducer: str | tuple[str, ...] = "/v1"  # or several; see `urls.introducer_urls`
     hosts: tuple[str, ...] = ()
     target_size: int = 3
     token_url: str = ""  # where the page gets tokens for the introducers; "" if they need none
+    keepers: tuple[str, ...] = ()  # written like an introducer
+    always_keep: bool = False  # an invitation turns keeping on, and nobody is asked
 
     def __post_init__(self) -> None:
         check_site(self.introducer, self.hosts, self.target_size, self.token_url)
+        check_keepers(self.keepers, always_keep=self.always_keep)
 
 
 def check_site(
@@ -71,19 +76,39 @@ def check_site(
         )
 
 
+def check_keepers(keepers: Sequence[str], *, always_keep: bool) -> None:
+    """Check the settings of keepers, as `check_site` checks the others."""
+    for one in keepers:
+        if not _WEBSOCKET.fullmatch(one):
+            raise ValueError(
+                f"keepers: {one!r} must be a path, like /keeper/v1, or a URL that starts with wss://"
+            )
+    if len(set(keepers)) != len(keepers) or (keepers and len(keepers) % 2 == 0):
+        raise ValueError("keepers: name one, or three different ones. Two are no safer than one")
+    if always_keep and not keepers:
+        raise ValueError("always_keep: the site has no keepers")
+
+
 def site_json(
-    introducer: str | Sequence[str], hosts: Sequence[str], target_size: int, token_url: str = ""
+    introducer: str | Sequence[str],
+    hosts: Sequence[str],
+    target_size: int,
+    token_url: str = "",
+    *,
+    keepers: Sequence[str] = (),
+    always_keep: bool = False,
 ) -> str:
     """The text of `/site.json`.
 
     :param introducer: an address, or several
     :param token_url: the URL of tokens for them; "" if they need none
-    :raises ValueError: see `check_site`
+    :raises ValueError: see `check_site` and `check_keepers`
     """
     check_site(introducer, hosts, target_size, token_url)
+    check_keepers(keepers, always_keep=always_keep)
     if not isinstance(introducer, str) and len(introducer) == 1:
         introducer = introducer[0]
     site = {"introducer": introducer, "hosts": list(hosts), "target_size": target_size}
-    if token_url:
-        site["token_url"] = token_url
+    optional = {"token_url": token_url, "keepers": list(keepers), "always_keep": always_keep}
+    site.update((name, value) for name, value in optional.items() if value)
     return json.dumps(site, indent=1) + "\n"
