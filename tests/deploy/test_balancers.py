@@ -21,7 +21,9 @@ from tools.harness.introducer import IntroducerProcess
 
 pytestmark = pytest.mark.slow
 
-ROOMS = [f"{number:02x}" * 32 for number in range(0, 256, 16)]
+ROOMS = [f"{number:02x}" * 32 for number in range(32)]
+"""Balancers hash the random ports, too. One of four introducers gets none of so many rooms once in
+ten thousand runs."""
 OPTIONS = ("--check-seconds", "3", "--drain-seconds", "5")
 TIMEOUT = 120.0
 """Seconds until a test that waits in vain fails."""

@@ -28,7 +28,7 @@ _NGINX = """user root;
 daemon off;
 pid nginx.pid;
 error_log stderr;
-events {}
+events { worker_connections 1024; }
 http {
     include /etc/nginx/mime.types;
     access_log off;

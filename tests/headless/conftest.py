@@ -60,4 +60,6 @@ def cluster(
     if not clusters:
         clusters.append(Cluster(tmp_path_factory.mktemp("cluster"), introducer_url))
         clusters[-1].start_three()
+    for member in clusters[-1].running:
+        member.forget_events()
     return clusters[-1]

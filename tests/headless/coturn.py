@@ -39,10 +39,15 @@ no-cli
 
 
 def listening(directory: Path, port: int) -> str:
-    """Return the lines of a configuration for a server that only this machine reaches."""
+    """Return the lines of a configuration for a server that only this machine reaches.
+
+    It has one thread. With more, each opens the port by itself, and until the last one has, the
+    packets of a client can move to a thread that does not know its nonce.
+    """
     return f"""listening-ip=127.0.0.1
 listening-port={port}
 relay-ip=127.0.0.1
+relay-threads=1
 allow-loopback-peers
 userdb={directory / "turndb"}
 pidfile={directory / "turnserver.pid"}

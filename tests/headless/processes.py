@@ -103,6 +103,7 @@ class MemberProcess:
         self.directory = directory
         self.options = options
         self._log = directory.with_name(f"{directory.name}.log")
+        self._forgotten_lines = 0
         self._process: subprocess.Popen[bytes] | None = None
         self.program: Path | None = None
         """The directory with the module of its State; None: it is installed."""
@@ -146,9 +147,13 @@ class MemberProcess:
         return self._log.read_text()
 
     def events(self, kind: str) -> list[dict[str, Any]]:
-        """Return the logged events of this kind, of all runs."""
-        lines = [json.loads(line) for line in self.log.splitlines()]
+        """Return the logged events of this kind, of all runs since `forget_events`."""
+        lines = [json.loads(line) for line in self.log.splitlines()[self._forgotten_lines :]]
         return [line for line in lines if line.get("event") == kind]
+
+    def forget_events(self) -> None:
+        """Hide what an earlier test has made this member log."""
+        self._forgotten_lines = self.log.count("\n")
 
     def signal(self, number: signal.Signals) -> None:
         assert self._process is not None

@@ -29,7 +29,13 @@ pytestmark = [
 
 
 @pytest.fixture
-async def parent() -> AsyncIterator[Parent]:
+def others() -> set[int]:
+    """The processes that earlier tests have left running, to share them."""
+    return descendants()
+
+
+@pytest.fixture
+async def parent(others: set[int]) -> AsyncIterator[Parent]:
     options = parse(["--workers", "3", "--log-level", "warning"])
     async with Parent(("127.0.0.1", 0), options) as running:
         yield running
@@ -83,13 +89,13 @@ async def test_an_address_that_connects_too_often_is_cut_off(
 
 
 async def test_a_worker_that_dies_is_replaced_and_others_notice_nothing(
-    parent: Parent, stack: AsyncExitStack
+    parent: Parent, stack: AsyncExitStack, others: set[int]
 ) -> None:
     for room in ROOMS:
         await enter(stack, parent, ANN, room)
-    workers = descendants()
+    workers = descendants() - others
     os.kill(min(workers), signal.SIGKILL)
-    await until(lambda: bool(descendants() - workers))
+    await until(lambda: bool(descendants() - others - workers))
     found = [await enter(stack, parent, BOB, room) for room in ROOMS]
     assert {tuple(one) for one in found} == {(ANN,), ()}
 
@@ -116,7 +122,7 @@ async def test_a_signal_to_the_command_lets_all_workers_drain() -> None:
         async with asyncio.timeout(TIMEOUT):
             assert json.loads(await websocket.recv()) == {"type": "reconnect"}
         await stop(process)
-    assert descendants() == before
+    assert descendants() <= before
 
 
 async def test_workers_end_if_the_parent_is_killed() -> None:
