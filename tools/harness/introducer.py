@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 from tools.harness.processes import kill_tree
-from wraft.web.development.local_cluster import introducer_url
+from wraft.web.development.local_cluster import introducer_url, keeper_url
 
 
 class IntroducerProcess:
@@ -25,6 +25,11 @@ class IntroducerProcess:
     def page_url(self) -> str:
         """Its address for `site.json`."""
         return introducer_url(self.port)
+
+    @property
+    def page_keeper_url(self) -> str:
+        """The address of its keeper for `site.json`."""
+        return keeper_url(self.port)
 
     def start(self, *options: str) -> None:
         """Start it and return when it listens; do nothing if it runs.

@@ -24,7 +24,7 @@ class Demo:
 
     def __init__(self, site: Path, port: object) -> None:
         self.process = subprocess.Popen(
-            [*COMMAND, str(site)],
+            [*COMMAND, str(site), "--keep", str(site / "kept")],
             cwd=ROOT,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
@@ -95,6 +95,7 @@ def test_the_demo_serves_a_site_until_a_signal(start: Start, number: int) -> Non
     match = re.fullmatch(r"ws://\{hostname\}:(\d+)/v1", settings["introducer"])
     assert match is not None
     assert get(int(match.group(1)), "/healthz")
+    assert settings["keepers"] == [settings["introducer"].replace("/v1", "/keeper/v1")]
 
     status, rest = demo.end(number)
     assert status == 0

@@ -12,6 +12,6 @@ from wraft.introducer.client_address import TrustedProxies
 from wraft.introducer.frames import PROTOCOL
 from wraft.introducer.ice_servers import IceServers
 from wraft.introducer.limits import Limits
-from wraft.introducer.websocket_server import Server, serve
+from wraft.introducer.websocket_server import KeeperError, Server, serve
 
-__all__ = ["PROTOCOL", "IceServers", "Limits", "Server", "TrustedProxies", "serve"]
+__all__ = ["PROTOCOL", "IceServers", "KeeperError", "Limits", "Server", "TrustedProxies", "serve"]

@@ -211,6 +211,7 @@ def serve(
     :raises TypeError: an argument has the wrong type.
     :raises ValueError: the port is out of range, an origin is malformed, or the secret is short.
     :raises OSError: it cannot listen on this address. Raised at the beginning of the block.
+    :raises KeeperError: the keeper cannot start. Likewise.
     """
     for name, value, kind, expected in (
         ("host", host, str | None, "a string or None"),

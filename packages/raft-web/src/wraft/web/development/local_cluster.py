@@ -35,12 +35,19 @@ def introducer_url(port: int) -> str:
     return f"ws://{{hostname}}:{port}/v1"
 
 
+def keeper_url(port: int) -> str:
+    """Return the address of that introducer's keeper, likewise."""
+    return f"ws://{{hostname}}:{port}/keeper/v1"
+
+
 @asynccontextmanager
 async def serve_cluster(
     make_server: Callable[[int], AnyServer],
     port: int,
     files: dict[str, bytes],
     name: str = "wraft{}.localhost",
+    *,
+    keep: str = "",
 ) -> AsyncIterator[LocalCluster]:
     """Serve a site, and run its introducer, during the block.
 
@@ -48,14 +55,17 @@ async def serve_cluster(
     :param port: the port to use if it is free
     :param files: more files of the server; gets `site.json`
     :param name: the host names, with {} for the number
+    :param keep: the folder of a keeper; "" for a site without one
     :raises OSError: it cannot listen
+    :raises KeeperError: the keeper cannot start
     """
     async with AsyncExitStack() as stack:
         server = _listen(make_server, port)
         stack.callback(server.server_close)
-        url = introducer_url(await _start_introducer(stack, server.port + 1))
+        other_port = await _start_introducer(stack, server.port + 1, keep)
+        url, keepers = introducer_url(other_port), [keeper_url(other_port)] if keep else []
         hosts = member_hosts(server.port, name=name)
-        files["/site.json"] = site_json(url, hosts, len(hosts)).encode()
+        files["/site.json"] = site_json(url, hosts, len(hosts), keepers=keepers).encode()
         threading.Thread(target=server.serve_forever, daemon=True).start()
         stack.callback(server.shutdown)
         yield LocalCluster(server.port, hosts)
@@ -72,10 +82,10 @@ def _listen(make_server: Callable[[int], AnyServer], port: int) -> AnyServer:
     return make_server(0)
 
 
-async def _start_introducer(stack: AsyncExitStack, port: int) -> int:
+async def _start_introducer(stack: AsyncExitStack, port: int, keep: str) -> int:
     """Start it on this port if it is free, as windows of the last time try to reach it there."""
     try:
-        server = await stack.enter_async_context(serve(HOST, port))
+        server = await stack.enter_async_context(serve(HOST, port, keep=keep))
     except OSError:
-        server = await stack.enter_async_context(serve(HOST, 0))
+        server = await stack.enter_async_context(serve(HOST, 0, keep=keep))
     return server.port
