@@ -11,7 +11,8 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from wraft.web.notices.status_panel import term_text
+from wraft.core import is_keeper
+from wraft.web.notices.status_panel import term_text, title_of
 from wraft.web.page.messages import Question
 
 if TYPE_CHECKING:
@@ -74,7 +75,8 @@ def needs_new_cluster(status: Status) -> bool:
 
 def is_stuck(status: Status) -> bool:
     """Whether this member has stopped at an entry, and no connected voter can apply the log."""
-    able = ({*status.connected} & {*status.voters}) - {*status.outdated_members}
+    electable = status.learners if status.keepers else status.voters
+    able = ({*status.connected} & {*electable}) - {*status.outdated_members}
     return status.stuck_entry > 0 and _lacks_leader(status) and not able
 
 
@@ -159,7 +161,7 @@ def member_logs(status: Status) -> list[MemberLog]:
     return [
         MemberLog(
             node_id,
-            "this device" if node_id == status.node_id else "",
+            title_of(status, node_id),
             _facts(status, node_id),
             _up_to_date(status, node_id) == newest,
         )
@@ -207,6 +209,8 @@ def _why(status: Status) -> str:
             f"{_names(recovering)} may lack the newest changes, because a browser ended without "
             "notice or an older copy was used. Too few others are here to make up for it."
         )
+    if status.keepers:
+        return "The server decides about changes. It is out of reach, or has no copy any more."
     voters = len(status.voters)
     if voters == 1:
         return "One device decides about changes, and it is not here. Changes wait for it."
@@ -219,6 +223,11 @@ def _why(status: Status) -> str:
 
 
 def _wait(status: Status) -> str:
+    if status.keepers:
+        return (
+            "If it is only out of reach, wait: everything continues by itself. If its copy is "
+            "gone, go on with the device that was used last. Then choose “Always available” again."
+        )
     missing = _missing_voters(status)
     if not missing:
         return "None is missing, so waiting does not help: choose a device that goes on."
@@ -288,4 +297,4 @@ def _missing_voters(status: Status) -> set[str]:
 
 
 def _names(members: Collection[str]) -> str:
-    return ", ".join(sorted(members))
+    return ", ".join(sorted({"the server" if is_keeper(one) else one for one in members}))

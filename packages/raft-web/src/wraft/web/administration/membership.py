@@ -8,7 +8,7 @@ from __future__ import annotations
 from itertools import cycle
 from typing import TYPE_CHECKING, Literal, NamedTuple
 
-from wraft.core import errors
+from wraft.core import errors, is_keeper
 from wraft.web.page.messages import Message, Question, error_text
 
 if TYPE_CHECKING:
@@ -44,8 +44,9 @@ def member_actions(status: Status) -> dict[str, tuple[MemberAction, ...]]:
     """The possible actions, by member.
 
     There are none without a leader, which would carry them out, and none while the voters change.
+    Where keepers vote, an absent device does no harm.
     """
-    if status.leader is None or status.problem is not None or status.outgoing:
+    if status.leader is None or status.problem is not None or status.outgoing or status.keepers:
         return {}
     found: dict[str, tuple[MemberAction, ...]] = {}
     replacements = _replacements(status)
@@ -67,6 +68,7 @@ def _disconnected(status: Status, members: tuple[str, ...]) -> list[str]:
 def _replacements(status: Status) -> list[str]:
     """Connected nodes without a vote. Learners come first: they have the log already."""
     present = [peer for peer in status.connected if peer not in status.other_clusters]
+    present = [peer for peer in present if not is_keeper(peer)]
     if status.node_id in status.learners:
         present.insert(0, status.node_id)
     learners = [one for one in present if one in status.learners]

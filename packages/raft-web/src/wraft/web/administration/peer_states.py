@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Coroutine
 from typing import TYPE_CHECKING, Any, Final, NamedTuple
 
-from wraft.core import RaftError, UnsupportedVersion
+from wraft.core import RaftError, UnsupportedVersion, is_keeper
 
 if TYPE_CHECKING:
     from wraft.core import Admin, Status
@@ -79,7 +79,11 @@ class PeerStates:
             if self._waits_since is None:
                 self._waits_since = now
             if now - self._waits_since >= BORROW_AFTER:
-                wanted = {peer: clusters.get(peer, _OWN) for peer in status.connected}
+                wanted = {
+                    peer: clusters.get(peer, _OWN)
+                    for peer in status.connected
+                    if not is_keeper(peer)
+                }
         else:
             self._waits_since = None
         kept = {*clusters.values(), *([_OWN] if is_newcomer else [])}

@@ -7,8 +7,9 @@ connects to them directly, or through a relay.
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final
+from typing import Final
 
+from wraft.core import is_keeper
 from wraft.transport.common import (
     ConnectionFailed,
     LossReason,
@@ -17,9 +18,6 @@ from wraft.transport.common import (
     SupersededBy,
 )
 from wraft.transport.webrtc import IntroducerRefused, NotAuthenticated, PeerLeft, TransportEvent
-
-if TYPE_CHECKING:
-    pass
 
 _NO_PATH: Final = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
 
@@ -37,6 +35,12 @@ INCOMPATIBLE: Final = (
     "Reload the older one. Nothing is lost."
 )
 """Rare: different builds work together as long as they speak the same versions of the protocols."""
+
+
+OLD_COPY: Final = (
+    "The copy on the server does not match this device's. Perhaps it was restored from a backup. "
+    "Check that the newest changes of the others are here."
+)
 
 
 class ConnectionProblems:
@@ -113,5 +117,7 @@ class VersionNotices:
         """The notices that are new in `Status.incompatible`."""
         before, self._shown = self._shown, dict(incompatible)
         return [
-            INCOMPATIBLE for peer, sentence in incompatible.items() if before.get(peer) != sentence
+            OLD_COPY if is_keeper(peer) else INCOMPATIBLE
+            for peer, sentence in incompatible.items()
+            if before.get(peer) != sentence
         ]

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from wraft.core import PROCESS, Superseded
+from wraft.core import PROCESS, Superseded, is_keeper
 from wraft.core.observability.fault_tolerance import Level
 
 if TYPE_CHECKING:
@@ -19,6 +19,12 @@ _PLAIN_REASONS: Final = {
     str(Superseded()): "a copy of it was started later in another place",
 }
 """What to say instead of the core's texts."""
+
+_DIVERGED: Final = (
+    "The server has lost changes that this device has, and the others went on without them. To "
+    "keep them, save this version as a file under “Details”. Then delete the copy in this browser, "
+    "and open the link again."
+)
 
 _WORDS: Final = ("no", "one", "two", "three", "four")
 
@@ -38,7 +44,7 @@ class Facts(NamedTuple):
     is_borrowed: bool
     """The page shows the state of another device, because this one is no member yet."""
     on_servers: bool
-    """All voters are processes."""
+    """All voters are processes or keepers."""
     majority: int
     missing: int
     """How many more voters this device would have to reach for a majority."""
@@ -212,7 +218,8 @@ def _facts(status: Status, *, is_borrowed: bool) -> Facts:
     return Facts(
         status,
         is_borrowed=is_borrowed,
-        on_servers=bool(voters) and all(priorities.get(one, 0) >= PROCESS for one in voters),
+        on_servers=bool(voters)
+        and all(is_keeper(one) or priorities.get(one, 0) >= PROCESS for one in voters),
         majority=max(len(one) // 2 + 1 for one in electorates),
         missing=missing,
         waits=missing > 0 and status.leader not in status.connected,
@@ -229,6 +236,8 @@ def stopped_notice(status: Status) -> str:
     """Why this device has stopped; "" if it runs, or was removed: a banner says that."""
     if status.problem is None or status.removed:
         return ""
+    if "has another history" in status.problem:
+        return _DIVERGED
     why = _PLAIN_REASONS.get(status.problem, status.problem).rstrip(".")
     others = " The other devices have everything that was saved." if len(status.voters) > 1 else ""
     advice = "" if "reload" in why.lower() else " Reload the page to go on."

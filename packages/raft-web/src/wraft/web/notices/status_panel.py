@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final, NamedTuple
 
-from wraft.core import generation_of
+from wraft.core import generation_of, is_keeper
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.storage.localstorage import QUOTA as LOCAL_QUOTA
 from wraft.transport.common.cluster_key import Durability
@@ -144,12 +144,19 @@ def _member_row(status: Status, node_id: str) -> MemberRow:
         progress = f"has {peer.match_index}, next {peer.next_index}, {peer.in_flight} in flight"
     return MemberRow(
         node_id,
-        "this device" if own else "",
+        title_of(status, node_id),
         _role(status, node_id),
         "connected" if own or node_id in status.connected else "not connected",
         "recovers lost data" if node_id in status.recovering_members else "",
         progress,
     )
+
+
+def title_of(status: Status, node_id: str) -> str:
+    """What to call a member that is not another person's device; "" for all others."""
+    if is_keeper(node_id):
+        return "the server"
+    return "this device" if node_id == status.node_id else ""
 
 
 def _role(status: Status, node_id: str) -> str:

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Final
 import msgspec
 from msgspec.structs import replace
 
-from wraft.core import MsgpackDecoder, Stopped
+from wraft.core import MsgpackDecoder, Stopped, is_keeper
 from wraft.transport.common.decoding import Count
 from wraft.web.app import Person
 from wraft.web.presence.profile import COLOURS, Profile, clean_name, css_colour
@@ -206,11 +206,13 @@ class People:
 def _members_here(status: Status) -> frozenset[str]:
     """Return the other members that are here.
 
-    Learners need not be connected to each other. The leader removes a silent one.
+    Learners need not be connected to each other. The leader removes a silent one. Keepers connect
+    all of them.
     """
     if status.problem is not None:
         return frozenset()
-    here = {*status.connected} & {*status.voters, *status.learners}
-    if here and status.node_id in status.learners:
+    members = {*status.voters, *status.learners}
+    here = {peer for peer in status.connected if peer in members and not is_keeper(peer)}
+    if here and status.node_id in status.learners and not status.keepers:
         here |= {*status.learners} - {status.node_id}
     return frozenset(here)

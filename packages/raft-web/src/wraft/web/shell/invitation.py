@@ -10,7 +10,7 @@ import shlex
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, Final
 
-from wraft.core import PROCESS
+from wraft.core import PROCESS, is_keeper
 from wraft.transport.common.cluster_key import cluster_name
 from wraft.web.page.urls import introducer_urls, other_links, own_link
 
@@ -111,7 +111,11 @@ def keeper_text(status: Status, noun: str) -> str:
     A process that does not vote yet could not continue when the windows are closed.
     """
     members = {*status.voters, *status.learners} & {*status.connected}
-    found = [one for one in members if status.voter_priorities.get(one, 0) >= PROCESS]
+    found = [
+        one
+        for one in members
+        if not is_keeper(one) and status.voter_priorities.get(one, 0) >= PROCESS
+    ]
     if not found:
         return ""
     if not {*found}.intersection(status.voters):

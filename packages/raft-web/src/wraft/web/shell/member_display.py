@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from wraft.web.notices.status_panel import Row
     from wraft.web.services import Services
     from wraft.web.shell.invitation import Invitation
+    from wraft.web.shell.keeping import Keeping
     from wraft.web.shell.window_member import WindowMember
 
 _log = logging.getLogger("wraft.web")
@@ -43,6 +44,7 @@ second would take a fifth of the processor."""
 class MemberDisplay:
     """Draws what has changed, at most 20 times a second. `close` ends it.
 
+    :param keeping: None if the site has no keepers
     :param is_new: this device has just made the data, so nobody else has it
     :param on_shown: called when the app is shown
     """
@@ -57,6 +59,7 @@ class MemberDisplay:
         panel: AdministrationPanel,
         connection: ConnectionProblems,
         invitation: Invitation,
+        keeping: Keeping | None,
         is_new: bool,
         on_shown: Callable[[], None],
     ) -> None:
@@ -72,6 +75,7 @@ class MemberDisplay:
         self._connection = connection
         self._opening_screen = OpeningScreen(services.document, self._noun)
         self.invitation = invitation
+        self.keeping = keeping
         self._on_shown = on_shown
         self._versions = VersionNotices()
         self._scheduler = DrawScheduler(
@@ -164,6 +168,12 @@ class MemberDisplay:
         else:
             self.on_state()
 
+    def open_invitation(self) -> None:
+        """Open the dialog "Invite"."""
+        if self.keeping is not None:
+            self.keeping.on_invite()
+        self.invitation.open()
+
     def on_panel_opened(self) -> None:
         """Draw at once: the panel still shows what it showed when it was closed."""
         self._frame_changed = True
@@ -176,6 +186,8 @@ class MemberDisplay:
         if not self._document.is_hidden():
             status = self._member.status
             self._panel.poll(status)
+            if self.keeping is not None:
+                self.keeping.poll(status)
             if self._document.is_shown("panel") or self._describe_saving(status) != self._saving:
                 self.redraw_frame()
         self._scheduler.flush()
@@ -211,9 +223,14 @@ class MemberDisplay:
         # Without the app there is nothing to say about its data, unless this device has stopped.
         self._document.show_part("bar", shown=self.app_shown or status.problem is not None)
         self._draw_status_bar(status, introducer, problem)
-        self.invitation.draw(problem, keeper_text(status, self._noun))
+        # Keepers relay between devices that have no direct path.
+        self.invitation.draw("" if status.keepers else problem, keeper_text(status, self._noun))
+        if self.keeping is not None:
+            self.keeping.draw(status)
         if not self.app_shown:
             peers = [str(peer.state) for peer in self._transport.stats().values()]
+            if self.keeping is not None:
+                problem = problem or self.keeping.opening_problem()
             self._opening_screen.draw(status, introducer=introducer, peers=peers, problem=problem)
 
     def _draw_status_bar(self, status: Status, introducer: str, connection_problem: str) -> None:

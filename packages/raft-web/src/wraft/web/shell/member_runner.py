@@ -12,7 +12,12 @@ from typing import TYPE_CHECKING, Any, Final
 from wraft.core import Config, Node, RaftError, Status, StorageFailed, name_of, prepare_bootstrap
 from wraft.core.journal.forcing import force_new_cluster
 from wraft.storage.localstorage import free_space, lock_member
-from wraft.transport.common import new_member_id
+from wraft.transport.common import (
+    CombinedTransport,
+    OlderIncarnationSeen,
+    SupersededBy,
+    new_member_id,
+)
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
 from wraft.web.administration.peer_states import PeerStates
 from wraft.web.administration.split_cluster import Difference
@@ -29,6 +34,7 @@ from wraft.web.presence.people_bar import PeopleBar
 from wraft.web.presence.profile import Profile, load_profile, save_profile
 from wraft.web.runtime.freezable_transport import FreezableTransport
 from wraft.web.shell.invitation import Invitation
+from wraft.web.shell.keeping import Keeping
 from wraft.web.shell.member_display import MemberDisplay
 from wraft.web.shell.replaced_data import ReplacedDataBanner
 from wraft.web.shell.window_member import WindowInternals, WindowMember
@@ -41,6 +47,7 @@ from wraft.web.storage.cluster_store import (
 )
 
 if TYPE_CHECKING:
+    from wraft.transport.keeper import KeeperEvent, KeeperTransport
     from wraft.transport.webrtc import TransportEvent
     from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.web.app import Page
@@ -58,6 +65,7 @@ class MemberRunner:
     :param store: the cluster's data in this browser
     :param route: the route in the URL's fragment
     :param connect: makes the `BrowserTransport`
+    :param connect_keepers: makes the transport to the site's keepers, if it has any
     """
 
     def __init__(
@@ -69,6 +77,7 @@ class MemberRunner:
         *,
         window: JsWindow,
         connect: Callable[..., BrowserTransport],
+        connect_keepers: Callable[..., KeeperTransport],
     ) -> None:
         self.key = store.key
         self.route = route
@@ -77,6 +86,8 @@ class MemberRunner:
         self._store = store
         self._window = window
         self._connect = connect
+        self._connect_keepers = connect_keepers
+        self._keepers: KeeperTransport | None = None
         self._node: Node[Any, Any]
         self._member: WindowMember
         self._panel: AdministrationPanel
@@ -117,8 +128,12 @@ class MemberRunner:
     async def _run_member(
         self, member: str, *, bootstrap: bool, entered: Callable[[], None]
     ) -> None:
-        urls = introducer_urls(self._services.settings.introducer, self._services.address)
+        settings, address = self._services.settings, self._services.address
+        urls = introducer_urls(settings.introducer, address)
         transport = self.transport = self._connect(urls, self.key, on_event=self._on_event)
+        if settings.keepers and settings.may_keep:
+            urls = introducer_urls(settings.keepers, address)
+            self._keepers = self._connect_keepers(self.key, urls, on_event=self._on_keeper_event)
         priority = await voter_priority(self._window)
         self._make_member(member, transport, priority, bootstrap=bootstrap)
         async with self._node as node:
@@ -141,7 +156,8 @@ class MemberRunner:
     ) -> None:
         store, services = self._store, self._services
         storage = self._storage = store.open(member, on_lost=self._on_storage_lost)
-        freezable = FreezableTransport(transport, time.monotonic)
+        both = transport if self._keepers is None else CombinedTransport(transport, self._keepers)
+        freezable = FreezableTransport(both, time.monotonic)
         page = self._page
         node = self._node = Node(
             page.make_state(),
@@ -206,6 +222,7 @@ class MemberRunner:
             compare=self._compare,
             propose=self._member.propose,
         )
+        keepers = self._keepers
         return MemberDisplay(
             self._services,
             self._page,
@@ -214,6 +231,7 @@ class MemberRunner:
             panel=self._panel,
             connection=self._connection,
             invitation=Invitation(self._services, self.key),
+            keeping=keepers and Keeping(self._services, self._node, keepers, self._redraw),
             is_new=is_new,
             on_shown=self._on_shown,
         )
@@ -242,8 +260,9 @@ class MemberRunner:
         if self._display is not None:
             self._member.presence.leave()
             self._node.admin.step_down()
-        if self.transport is not None:
-            self.transport.leave()
+        for transport in self.transport, self._keepers:
+            if transport is not None:
+                transport.leave()
         if isinstance(self._storage, BrowserStorage):
             self._storage.stop()  # last, so that its mark is behind all records
 
@@ -271,10 +290,10 @@ class MemberRunner:
         elif self._display is None:
             return
         elif action == "invite":
-            self._display.invitation.open()
+            self._display.open_invitation()
         elif action == "close-invite":
             self._display.invitation.close()
-        else:
+        elif not (self._display.keeping and self._display.keeping.act(action)):
             self._panel.act(action, lambda name: str(getattr(target.dataset, name)))
 
     def poll(self) -> None:
@@ -344,6 +363,11 @@ class MemberRunner:
         self._connection.on_event(event)
         if warning := event_notice(event):
             self._services.messages.show(warning)
+        self._redraw()
+
+    def _on_keeper_event(self, event: KeeperEvent) -> None:
+        if isinstance(event, OlderIncarnationSeen | SupersededBy):
+            self._services.messages.show(event_notice(event))
         self._redraw()
 
     def _on_profile(self, profile: Profile) -> None:

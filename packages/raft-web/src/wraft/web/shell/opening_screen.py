@@ -9,6 +9,8 @@ import time
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final, NamedTuple
 
+from wraft.core import is_keeper
+
 if TYPE_CHECKING:
     from wraft.core import Status
     from wraft.web.page.document import ShellDocument
@@ -89,7 +91,8 @@ def describe_opening(
     :param is_stuck: this has lasted for a while
     """
     if status.peers_in_cluster or (status.voters and status.connected):
-        return Opening(f"Getting the {noun} from another device…", may_last=is_stuck)
+        source = "the server" if any(map(is_keeper, status.connected)) else "another device"
+        return Opening(f"Getting the {noun} from {source}…", may_last=is_stuck)
     if problem and not status.connected:
         return Opening(problem, may_last=True)
     if introducer != "joined":

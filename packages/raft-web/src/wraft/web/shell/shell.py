@@ -20,6 +20,7 @@ from wraft.storage.localstorage import Area, MemberLock, local_area, lock_member
 from wraft.transport.common import LinkSettings
 from wraft.transport.common.cluster_key import new_key
 from wraft.transport.common.decoding import JsonDecoder
+from wraft.transport.keeper.browser import BrowserKeeperTransport
 from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.web.app import Page
@@ -214,13 +215,12 @@ class Shell:
         try:
             page = _load(self._settings.entry, app)
             url = self._settings.token_url
-            connect = partial(
-                BrowserTransport,
-                settings=TRANSPORT_SETTINGS,
-                access_token=partial(_fetch_token, url) if url else None,
-            )
+            token = partial(_fetch_token, url) if url else None
             self._runner = MemberRunner(
-                self._services, page, store, route, window=window, connect=connect
+                *(self._services, page, store, route),
+                window=window,
+                connect=partial(BrowserTransport, settings=TRANSPORT_SETTINGS, access_token=token),
+                connect_keepers=partial(BrowserKeeperTransport, token=token),
             )
             restart = await self._runner.run(bootstrap=bootstrap, entered=entered)
         finally:

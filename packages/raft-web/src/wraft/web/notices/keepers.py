@@ -1,0 +1,51 @@
+"""What a page says about the copy at the site's keepers, which the texts call "the server"."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING, Final
+
+if TYPE_CHECKING:
+    from wraft.core import Status
+    from wraft.transport.keeper import KeeperInfo
+
+CONNECT_TIME: Final = 3.0
+"""Seconds after which a keeper that is not connected is worth a word."""
+
+
+def has_lost_copy(status: Status, keepers: Sequence[KeeperInfo]) -> int:
+    """Return how many keepers answer, and lack the copy that votes in this member's cluster."""
+    if not status.keepers:
+        return 0
+    return sum(one.connected and one.keeper_id not in status.keepers for one in keepers)
+
+
+def keeper_notice(status: Status, keepers: Sequence[KeeperInfo], noun: str) -> str:
+    """Say why the keepers store no changes, and what to do; "" if nothing is known to be wrong."""
+    if not status.keepers or status.problem is not None:
+        return ""
+    if status.leader is None and 2 * has_lost_copy(status, keepers) > len(keepers):
+        return (
+            f"The server has no copy of this {noun} any more. This device has one. If somebody "
+            "chose “Only on our devices”, open it at the same time as they do. Otherwise see "
+            "“Details”."
+        )
+    return next((one.problem for one in keepers if one.problem), "")
+
+
+def silent_keepers(keepers: Sequence[KeeperInfo], noun: str, seconds: float) -> str:
+    """Tell a newcomer that no keeper answers after so many seconds; "" if one does."""
+    if seconds < CONNECT_TIME or any(one.connected for one in keepers):
+        return ""
+    return next(
+        (one.problem for one in keepers if one.problem),
+        f"The server, which may have this {noun}, cannot be reached. This page tries again.",
+    )
+
+
+def expiry_text(keepers: Sequence[KeeperInfo], noun: str) -> str:
+    """Say when the keepers delete their copies; "" if that is unknown."""
+    days = min((one.days for one in keepers if one.keeper_id and one.days), default=0)
+    return (
+        f"The server deletes its copy if nobody opens the {noun} for {days} days." if days else ""
+    )

@@ -1,0 +1,271 @@
+"""With keepers, people share a list although they are not there at the same time.
+
+With the environment variable PICTURES, each story saves pictures of its steps in that folder.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+from playwright.sync_api import BrowserContext, expect
+
+from tests.browser.accessible import SHAPES, violations
+from tests.browser.cluster.window import Window
+from tests.browser.processes import frozen
+from tests.browser.site import Site
+from tools.harness.introducer import IntroducerProcess
+
+pytestmark = pytest.mark.slow
+
+NO_DIRECT_PATH = """
+window.RTCPeerConnection = class extends RTCPeerConnection {
+    constructor(options) { super({ ...options, iceTransportPolicy: "relay" }); }
+    setConfiguration() {}
+};
+"""
+
+
+class Keeper:
+    """An introducer with a keeper, which can be killed and started again."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.process = IntroducerProcess()
+
+    def start(self, *options: str) -> None:
+        self.process.start("--keep", str(self.folder), *options)
+
+
+class World:
+    """A site with keepers, and the phones of four people."""
+
+    def __init__(
+        self, context: BrowserContext, site: Site, keepers: list[Keeper], app: str
+    ) -> None:
+        self.keepers = keepers
+        self.phones = [Window(context, origin, app) for origin in site.origins]
+        self.link = ""
+
+    def open(self, phone: Window, script: str = "") -> Window:
+        phone.open(self.link, script=script)
+        phone.page.set_viewport_size({"width": 390, "height": 760})
+        phone.wait_for("running")
+        self.link = phone.fragment
+        return phone
+
+    def share(self, phone: Window) -> None:
+        """Press Invite, and choose "Always available"."""
+        phone.by_id("invite").click()
+        expect(phone.by_id("invite-link")).to_be_hidden()
+        picture(phone, "choice")
+        phone.by_id("keep-on-server").click()
+        expect(phone.by_id("invite-link")).to_be_visible()
+        expect(phone.by_id("together")).to_be_hidden()
+        picture(phone, "link")
+        phone.by_id("close-invite").click()
+
+    def begin(self, *titles: str) -> list[Window]:
+        """The first person makes a list, shares it, and leaves."""
+        first = self.open(self.phones[0])
+        for title in titles:
+            first.add(title)
+        self.share(first)
+        first.close()
+        return self.phones
+
+
+MakeWorld = Callable[..., World]
+
+
+@pytest.fixture
+def make_world(context: BrowserContext, site: Site, tmp_path: Path) -> Iterator[MakeWorld]:
+    with ExitStack() as stack:
+
+        def make(count: int = 1, app: str = "todo", **settings: object) -> World:
+            keepers = [Keeper(tmp_path / str(number)) for number in range(count)]
+            for keeper in keepers:
+                stack.callback(keeper.process.kill)
+                keeper.start()
+            site.settings(
+                introducer=[keeper.process.page_url for keeper in keepers],
+                keepers=[keeper.process.page_keeper_url for keeper in keepers],
+                **settings,
+            )
+            world = World(context, site, keepers, app)
+            stack.callback(check_errors, world.phones)
+            return world
+
+        yield make
+
+
+def check_errors(phones: list[Window]) -> None:
+    assert [error for phone in phones for error in phone.errors] == []
+
+
+def picture(phone: Window, step: str) -> None:
+    if folder := os.environ.get("PICTURES"):
+        test = os.environ["PYTEST_CURRENT_TEST"].partition("::test_")[2].split()[0]
+        phone.page.screenshot(path=Path(folder) / f"{test[:24]}{test[-10:]}-{step}.png")
+
+
+@pytest.mark.both
+def test_a_couple_that_is_never_online_together_shares_a_list(make_world: MakeWorld) -> None:
+    world = make_world()
+    titles = ["Secret marmalade"]
+    ann, bob, *_ = world.begin(*titles)
+    for phone, title in (bob, "Bread"), (ann, "Milk"), (bob, "Eggs"):
+        world.open(phone).expect_titles(*titles)
+        phone.add(title)
+        titles.append(title)
+        expect(phone.by_id("saving")).to_have_text("Saved on a server. You can close this page.")
+        expect(phone.by_id("message")).to_be_hidden()
+        picture(phone, title)
+        phone.close()
+    files = [file for file in world.keepers[0].folder.rglob("*") if file.is_file()]
+    assert files
+    assert [file for file in files if b"marmalade" in file.read_bytes()] == []
+
+
+@pytest.mark.both
+def test_people_in_changing_pairs_go_on_without_one_of_three_keepers(make_world: MakeWorld) -> None:
+    world = make_world(3)
+    titles = ["Tent"]
+    phones = world.begin(*titles)
+    world.open(phones[1])
+    for number, keeper in enumerate(world.keepers):
+        leaving, coming = phones[number + 1], phones[(number + 2) % 4]
+        keeper.process.kill()
+        world.open(coming).expect_titles(*titles)
+        titles.append(f"Peg {number}")
+        coming.add(titles[-1])
+        leaving.expect_titles(*titles)
+        expect(coming.by_id("saving")).to_contain_text("Saved on 2 servers.")
+        leaving.close()
+        keeper.start()
+        expect(coming.by_id("saving")).to_contain_text("Saved on 3 servers.")
+    picture(phones[0], "end")
+
+
+@pytest.mark.both
+def test_of_two_guests_who_take_a_slot_while_the_organiser_is_away_the_first_gets_it(
+    make_world: MakeWorld,
+) -> None:
+    world = make_world(app="booking")
+    organiser, first, second, _ = world.phones
+    world.open(organiser).page.get_by_label("New slot").fill("Ladder")
+    organiser.page.get_by_label("New slot").press("Enter")
+    world.share(organiser)
+    organiser.close()
+    take = "Take: Ladder"
+    expect(world.open(second).page.get_by_role("button", name=take)).to_be_visible()
+    picture(second, "slots")
+    world.keepers[0].process.kill()  # So the second guest's click waits on the phone.
+    second.page.get_by_role("button", name=take).click()
+    expect(second.by_id("saving")).to_have_text("Changes wait here. The server is not connected.")
+    picture(second, "waiting")
+    second.close()
+    world.keepers[0].start()
+    world.open(first).page.get_by_role("button", name=take).click()
+    expect(first.page.locator(".news")).to_have_text("Ladder is yours.")
+    first.close()
+    world.open(second)
+    expect(second.page.locator("#app-root")).to_contain_text("was faster: Ladder is taken.")
+    picture(second, "too-late")
+
+
+@pytest.mark.both
+def test_windows_without_a_direct_path_go_on_when_others_freeze_and_crash(
+    make_world: MakeWorld,
+) -> None:
+    world = make_world()
+    ann, bob, eve, _ = world.begin("One")
+    world.open(ann, NO_DIRECT_PATH).add("Two")
+    world.open(bob, NO_DIRECT_PATH).add("Three")
+    ann.expect_titles("One", "Two", "Three")
+    picture(ann, "together")
+    with frozen(ann.page):
+        bob.add("Four")
+    ann.expect_titles("One", "Two", "Three", "Four")
+    ann.kill()
+    bob.kill()
+    world.open(eve).add("Five")
+    eve.expect_titles("One", "Two", "Three", "Four", "Five")
+    expect(eve.by_id("message")).to_be_hidden()
+
+
+def test_the_choice_can_be_changed_in_both_directions(make_world: MakeWorld) -> None:
+    world = make_world()
+    ann, bob, *_ = world.phones
+    world.open(ann).add("One")
+    ann.by_id("invite").click()
+    ann.by_id("keep-on-devices").click()
+    expect(ann.by_id("together")).to_be_visible()
+    picture(ann, "devices")
+    ann.by_id("keep-on-server").click()
+    expect(ann.by_id("keeping-state")).to_contain_text("if nobody opens the list for 365 days")
+    assert [violations(ann.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
+    world.open(bob).by_id("invite").click()
+    expect(bob.by_id("keep-on-server")).to_be_checked()
+    bob.by_id("keep-on-devices").click()
+    picture(bob, "question")
+    bob.by_id("confirm").click()
+    expect(bob.by_id("together")).to_be_visible()
+    expect(ann.by_id("keep-on-devices")).to_be_checked()
+    ann.by_id("close-invite").click()
+    world.keepers[0].process.kill()
+    ann.add("Two")
+    bob.expect_titles("One", "Two")
+
+
+def test_a_site_can_make_the_choice_and_says_if_its_keeper_is_away(make_world: MakeWorld) -> None:
+    world = make_world(always_keep=True)
+    ann, bob, *_ = world.phones
+    world.open(ann).add("One")
+    ann.by_id("invite").click()
+    expect(ann.by_id("invite-link")).to_be_visible()
+    expect(ann.by_id("keep-on-devices")).to_be_hidden()
+    ann.close()
+    world.keepers[0].process.kill()
+    bob.open(world.link)
+    expect(bob.by_id("opening")).to_contain_text("cannot be reached")
+    expect(bob.by_id("gone-for-good")).to_be_hidden()
+    world.keepers[0].start()
+    bob.expect_titles("One")
+
+
+def test_a_device_goes_on_with_its_copy_if_the_server_has_lost_its_own(
+    make_world: MakeWorld,
+) -> None:
+    world = make_world()
+    ann, bob, *_ = world.begin("One")
+    (keeper,) = world.keepers
+    keeper.process.kill()
+    shutil.rmtree(keeper.folder)
+    keeper.start()
+    world.open(ann).expect_titles("One")
+    expect(ann.by_id("keeper-problem")).to_contain_text("The server has no copy of this list")
+    picture(ann, "gone")
+    ann.by_id("panel-toggle").click()
+    ann.by_id("new-cluster-title").click()
+    picture(ann, "offer")
+    ann.by_id("force-new-cluster").click()
+    picture(ann, "question")
+    with ann.page.expect_event("load"):
+        ann.by_id("confirm").click()
+    ann.wait_for("running")
+    world.share(ann)
+    ann.close()
+    world.open(bob).expect_titles("One")
+
+
+def test_the_bench_stores_nothing_at_keepers(make_world: MakeWorld) -> None:
+    world = make_world(app="bench", always_keep=True)
+    bench = world.open(world.phones[0])
+    bench.by_id("invite").click()
+    expect(bench.by_id("together")).to_be_visible()
+    expect(bench.by_id("keep-on-server")).to_be_hidden()
