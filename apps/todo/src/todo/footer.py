@@ -86,7 +86,7 @@ def credits_() -> Any:
         make("p", "for-touch", "Tap an item twice to edit it, and hold it to move it"),
         make("p", "for-mouse", "To name the list, click its heading"),
         make("p", "for-touch", "To name the list, tap its heading"),
-        make("p", "", "Kept on your devices, not on a server"),
+        make("p", "", "Only people with the link can read it"),
         make(
             "p",
             "",

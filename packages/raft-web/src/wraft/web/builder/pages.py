@@ -111,7 +111,7 @@ def front_page(apps: Sequence[App], static: str) -> str:
         + "</a></li>"
         for app in apps
     )
-    title = apps[0].title if len(apps) == 1 else "Shared apps without a server"
+    title = apps[0].title if len(apps) == 1 else "Shared apps"
     return _fill(
         "front.html",
         policy=_policy({}),
