@@ -21,9 +21,7 @@ from tools.harness.introducer import IntroducerProcess
 
 pytestmark = pytest.mark.slow
 
-ROOMS = [f"{number:02x}" * 32 for number in range(32)]
-"""Balancers hash the random ports, too. One of four introducers gets none of so many rooms once in
-ten thousand runs."""
+ROOMS = [f"{number:02x}" * 32 for number in range(0, 256, 16)]
 OPTIONS = ("--check-seconds", "3", "--drain-seconds", "5")
 TIMEOUT = 120.0
 """Seconds until a test that waits in vain fails."""
@@ -52,6 +50,18 @@ class Rooms:
         async with asyncio.timeout(TIMEOUT):
             while waiting := [members for members in waiting if not have_met(members)]:  # noqa: ASYNC110 - nothing reports it
                 await asyncio.sleep(0.01)
+
+    async def reach(self, introducer: IntroducerProcess) -> None:
+        """Wait until an introducer has a room.
+
+        The hash depends on the random ports, so by chance no room may belong there: open more.
+        """
+        async with asyncio.timeout(TIMEOUT):
+            while not rooms_at(introducer):
+                await asyncio.sleep(1)
+                room = secrets.token_hex(32)
+                self.members[room] = [RoomMember(self.url, room, 0)]
+                self.members[room][0].start()
 
     @property
     def losses(self) -> int:
@@ -107,7 +117,8 @@ async def test_rooms_meet_again_while_introducers_come_and_go(balancer: Balancer
         await rooms.start()
         for _ in range(3):
             await rooms.let_newcomers_join()
-        assert all(rooms_at(one) > 0 for one in introducers[:3])
+        for one in introducers[:3]:
+            await rooms.reach(one)
         assert rooms.losses == 0
 
         introducers[0].kill()
@@ -117,12 +128,12 @@ async def test_rooms_meet_again_while_introducers_come_and_go(balancer: Balancer
 
         introducers[0].start(*OPTIONS)
         await rooms.let_newcomers_join()
-        await until(lambda: rooms_at(introducers[0]) > 0)
+        await rooms.reach(introducers[0])
         await rooms.let_newcomers_join()
 
         balancer.reload(ports)
         await rooms.let_newcomers_join()
-        await until(lambda: rooms_at(introducers[3]) > 0)
+        await rooms.reach(introducers[3])
         await rooms.let_newcomers_join()
 
         introducers[1].begin_to_stop()

@@ -28,7 +28,7 @@ _NGINX = """user root;
 daemon off;
 pid nginx.pid;
 error_log stderr;
-events { worker_connections 1024; }
+events {}
 http {
     include /etc/nginx/mime.types;
     access_log off;
