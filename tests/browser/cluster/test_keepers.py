@@ -263,6 +263,46 @@ def test_a_device_goes_on_with_its_copy_if_the_server_has_lost_its_own(
     world.open(bob).expect_titles("One")
 
 
+def test_a_full_list_says_so_and_keeps_the_change(make_world: MakeWorld) -> None:
+    world = make_world()
+    ann, bob, *_ = world.begin("One")
+    (keeper,) = world.keepers
+    keeper.process.kill()
+    keeper.start("--keep-total-bytes", "1")
+    world.open(ann).type("Two")
+    expect(ann.by_id("keeper-problem")).to_contain_text("is full")
+    expect(ann.by_id("saving")).to_have_text("Changes wait here. The server does not save.")
+    picture(ann, "full")
+    keeper.process.kill()
+    keeper.start()
+    ann.expect_titles("One", "Two")
+    expect(ann.by_id("keeper-problem")).to_be_hidden()
+    world.open(bob).expect_titles("One", "Two")
+
+
+def test_a_device_that_meets_a_second_history_stops_and_keeps_its_list(
+    make_world: MakeWorld, tmp_path: Path
+) -> None:
+    world = make_world()
+    ann, bob, *_ = world.begin("One")
+    (keeper,) = world.keepers
+    keeper.process.kill()
+    backup = shutil.copytree(keeper.folder, tmp_path / "backup")
+    keeper.start()
+    world.open(ann).add("Lost by the restore")
+    ann.add("And this")
+    ann.close()
+    keeper.process.kill()
+    keeper.folder = backup
+    keeper.start()
+    world.open(bob).add("After the restore")
+    bob.close()
+    expect(world.open(ann).by_id("problem")).to_contain_text("The server has lost changes")
+    expect(ann.items.filter(has_text="Lost by the restore")).to_have_count(1)
+    picture(ann, "stopped")
+    ann.errors.clear()  # The member logs why it stops.
+
+
 def test_the_bench_stores_nothing_at_keepers(make_world: MakeWorld) -> None:
     world = make_world(app="bench", always_keep=True)
     bench = world.open(world.phones[0])

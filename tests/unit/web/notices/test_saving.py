@@ -16,6 +16,7 @@ GUEST = {**COUPLE, "node_id": "b", "connected": ("a",)}
 SERVER = {**GUEST, "voter_priorities": {"a": 2, "b": 1}}
 LEARNER: dict[str, Any] = {"node_id": "d", "learners": ("d",), "connected": ("a", "b", "c")}
 SERVERS = {**LEARNER, "voter_priorities": dict.fromkeys("abc", 2)}
+KEPT: dict[str, Any] = {**ALONE, "voters": ("@k",), "learners": ("a",), "connected": ("@k",)}
 NOBODY: dict[str, Any] = {"connected": (), "leader": None}
 
 EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
@@ -57,6 +58,9 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
     (SERVERS, "safe", "Saved on 3 servers. You can close this page."),
     ({**SERVER, **NOBODY}, "halted", "Changes wait here. The server is not connected."),
     ({**SERVERS, **NOBODY}, "halted", "Changes wait here. Too few servers answer."),
+    (KEPT, "safe", "Saved on a server. You can close this page."),
+    ({**KEPT, **NOBODY}, "halted", "Changes wait here. The server is not connected."),
+    ({**KEPT, "leader": None}, "fragile", "Connecting…"),
     (NOBODY, "fragile", "Changes wait here. Nobody else is connected."),
     ({"connected": ()}, "fragile", "Changes wait here. Nobody else is connected."),
     ({**NOBODY, "connected": ("new",)}, "halted", "Changes wait here. A device must come back."),
@@ -98,7 +102,7 @@ def test_the_state_of_another_device_is_marked() -> None:
 
 def test_each_row_of_the_table_has_an_example() -> None:
     facts = [_facts(make_status(**changes), is_borrowed=False) for changes, _, _ in EXAMPLES]
-    facts.append(_facts(make_status(), is_borrowed=True))
+    facts += [_facts(make_status(), is_borrowed=True), _facts(make_status(), is_refused=True)]
     used = {next(row.state for row in SENTENCES if row.applies(one)) for one in facts}
     assert used == {row.state for row in SENTENCES}
 

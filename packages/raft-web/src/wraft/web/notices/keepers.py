@@ -13,7 +13,7 @@ CONNECT_TIME: Final = 3.0
 """Seconds after which a keeper that is not connected is worth a word."""
 
 
-def has_lost_copy(status: Status, keepers: Sequence[KeeperInfo]) -> int:
+def lost_copies(status: Status, keepers: Sequence[KeeperInfo]) -> int:
     """Return how many keepers answer, and lack the copy that votes in this member's cluster."""
     if not status.keepers:
         return 0
@@ -21,16 +21,17 @@ def has_lost_copy(status: Status, keepers: Sequence[KeeperInfo]) -> int:
 
 
 def keeper_notice(status: Status, keepers: Sequence[KeeperInfo], noun: str) -> str:
-    """Say why the keepers store no changes, and what to do; "" if nothing is known to be wrong."""
+    """Say why a majority of the keepers stores no changes; "" if that is not known."""
     if not status.keepers or status.problem is not None:
         return ""
-    if status.leader is None and 2 * has_lost_copy(status, keepers) > len(keepers):
+    if status.leader is None and 2 * lost_copies(status, keepers) > len(keepers):
         return (
             f"The server has no copy of this {noun} any more. This device has one. If somebody "
             "chose “Only on our devices”, open it at the same time as they do. Otherwise see "
             "“Details”."
         )
-    return next((one.problem for one in keepers if one.problem), "")
+    problems = [one.problem for one in keepers if one.problem]
+    return problems[0] if 2 * len(problems) > len(keepers) else ""
 
 
 def silent_keepers(keepers: Sequence[KeeperInfo], noun: str, seconds: float) -> str:

@@ -43,6 +43,8 @@ class Facts(NamedTuple):
     status: Status
     is_borrowed: bool
     """The page shows the state of another device, because this one is no member yet."""
+    is_refused: bool
+    """The keepers are connected, but store no changes. A banner says why."""
     on_servers: bool
     """All voters are processes or keepers."""
     majority: int
@@ -88,6 +90,11 @@ SENTENCES: Final = (
         "newcomer with the state of another device",
         lambda now: now.is_borrowed,
         Saving(Level.FRAGILE, "Possibly not the newest.", _WAIT),
+    ),
+    Row(
+        "refused by the keepers",
+        lambda now: now.is_refused,
+        Saving(Level.HALTED, _WAIT, "The server does not save."),
     ),
     # --- without a majority ---
     Row(
@@ -191,9 +198,11 @@ SENTENCES: Final = (
 """The first row that applies counts. To fit a phone, each text has at most 28 characters."""
 
 
-def describe_saving(status: Status, *, is_borrowed: bool = False) -> Saving:
-    """Return what the bar says. For `is_borrowed` see `Facts`."""
-    facts = _facts(status, is_borrowed=is_borrowed)
+def describe_saving(
+    status: Status, *, is_borrowed: bool = False, is_refused: bool = False
+) -> Saving:
+    """Return what the bar says. For the flags see `Facts`."""
+    facts = _facts(status, is_borrowed=is_borrowed, is_refused=is_refused)
     level, sentence, advice = next(row.saving for row in SENTENCES if row.applies(facts))
     words = {
         **facts._asdict(),
@@ -203,7 +212,7 @@ def describe_saving(status: Status, *, is_borrowed: bool = False) -> Saving:
     return Saving(level, sentence.format_map(words), advice.format_map(words))
 
 
-def _facts(status: Status, *, is_borrowed: bool) -> Facts:
+def _facts(status: Status, *, is_borrowed: bool = False, is_refused: bool = False) -> Facts:
     here = {status.node_id, *status.connected} - {*status.other_clusters}
     electorates = [{*status.voters}, *([{*status.outgoing}] if status.outgoing else [])]
     voters = {*status.voters, *status.outgoing}
@@ -218,6 +227,7 @@ def _facts(status: Status, *, is_borrowed: bool) -> Facts:
     return Facts(
         status,
         is_borrowed=is_borrowed,
+        is_refused=is_refused,
         on_servers=bool(voters)
         and all(is_keeper(one) or priorities.get(one, 0) >= PROCESS for one in voters),
         majority=max(len(one) // 2 + 1 for one in electorates),

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import RaftError
 from wraft.transport.keeper import OtherCopy
-from wraft.web.notices.keepers import expiry_text, has_lost_copy, keeper_notice, silent_keepers
+from wraft.web.notices.keepers import expiry_text, keeper_notice, lost_copies, silent_keepers
 from wraft.web.page.messages import Question, error_text
 
 if TYPE_CHECKING:
@@ -71,7 +71,7 @@ class Keeping:
         """As the leader, replace a keeper that has lost its copy. Call it now and then."""
         is_due = status.leader == status.node_id and time.monotonic() >= self._next_repair
         keepers = self._transport.keepers
-        if is_due and has_lost_copy(status, keepers) and all(one.connected for one in keepers):
+        if is_due and lost_copies(status, keepers) and all(one.connected for one in keepers):
             self._next_repair = time.monotonic() + REPAIR_INTERVAL
             self._start(self._transport.keep, keeps=True)
 
@@ -92,8 +92,11 @@ class Keeping:
             document.show_part(part, shown=not is_kept)
         document.show_text("keeping-state", self._state(status))
         document.show_text("keeping-problem", self._failure)
-        notice = keeper_notice(status, self._transport.keepers, self._noun)
-        document.show_text("keeper-problem", notice)
+        document.show_text("keeper-problem", self.notice(status))
+
+    def notice(self, status: Status) -> str:
+        """Say why the keepers store no changes; "" if that is not known."""
+        return keeper_notice(status, self._transport.keepers, self._noun)
 
     def opening_problem(self) -> str:
         """Say why this device cannot know whether the keepers have the data; "" if it can."""

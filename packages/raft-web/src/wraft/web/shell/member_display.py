@@ -264,7 +264,11 @@ class MemberDisplay:
         self._document.set_text("members", members_text(status))
 
     def _describe_saving(self, status: Status) -> Saving:
-        return describe_saving(status, is_borrowed=self._member.borrowed is not None)
+        return describe_saving(
+            status,
+            is_borrowed=self._member.borrowed is not None,
+            is_refused=self.keeping is not None and bool(self.keeping.notice(status)),
+        )
 
     def _draw_facts(self, field: str, rows: Sequence[Row]) -> None:
         make = self._document.make
