@@ -148,7 +148,9 @@ class Cluster:
             )
             await self.stack.enter_async_context(node)
             server = ClientServer()
-            owner: Any = SimpleNamespace(node=node, command_type=commands.Command)
+            owner: Any = SimpleNamespace(
+                node=node, command_type=commands.Command, keeper_transport=None
+            )
             server.handle = RequestHandler(owner, Path()).handle
             server.start(node, ())
             self.members.append(Member(node, transport, server))
