@@ -1,0 +1,74 @@
+"""Whom a page asks for its state, and which state it shows."""
+
+from collections.abc import Coroutine
+from typing import Any, cast
+
+from tests.unit.statuses import make_status
+from wraft.core import Status, errors
+from wraft.core.driver.peer_headers import OtherCluster
+from wraft.web.administration.peer_states import PeerStates
+
+NEWCOMER = make_status(node_id="new", voters=(), leader=None, connected=("a", "b", "c"))
+
+
+class Page:
+    """Each peer answers with an index, or an error. Its state is a list with its name."""
+
+    def __init__(self, **answers: int | Exception) -> None:
+        self.answers = answers
+        self.now = 0.0
+        self.asked: list[str] = []
+        self.tasks: list[Coroutine[Any, Any, None]] = []
+        self.states = PeerStates(
+            cast("Any", self),
+            list,
+            spawn=self.tasks.append,
+            changed=lambda: None,
+            clock=lambda: self.now,
+        )
+
+    async def fetch_state(self, peer: str, into: list[str], *, newer_than: int) -> int:
+        self.asked.append(peer)
+        answer = self.answers[peer]
+        if isinstance(answer, Exception):
+            raise answer
+        into.append(peer)
+        return answer if answer > newer_than else 0
+
+    async def poll(self, status: Status, *, is_newcomer: bool = True) -> list[str]:
+        """Let a second pass; return who was asked."""
+        self.now += 1
+        self.asked = []
+        self.states.poll(status, is_newcomer=is_newcomer, compares=True)
+        while self.tasks:
+            await self.tasks.pop(0)
+        return self.asked
+
+
+async def test_a_newcomer_waits_for_a_leader_and_then_shows_the_newest_state() -> None:
+    page = Page(a=5, b=9, c=7)
+    assert await page.poll(NEWCOMER) == []
+    await page.poll(NEWCOMER)
+    assert page.states.borrowed == ["b"]
+    page.answers["a"] = 10
+    await page.poll(NEWCOMER)
+    assert page.states.borrowed == ["a"]
+    assert await page.poll(NEWCOMER, is_newcomer=False) == []
+    assert page.states.borrowed is None
+
+
+async def test_a_silent_peer_is_asked_again_but_not_one_with_an_unreadable_state() -> None:
+    page = Page(a=errors.OperationRefused("late"), b=errors.UnsupportedVersion("new"), c=0)
+    await page.poll(NEWCOMER)
+    assert await page.poll(NEWCOMER) == ["a", "b", "c"]
+    assert await page.poll(NEWCOMER) == ["a", "c"]
+    assert page.states.borrowed is None
+
+
+async def test_the_state_of_another_version_is_kept_while_one_of_its_devices_is_here() -> None:
+    page = Page(x=5)
+    split = make_status(connected=("b", "x"), other_clusters={"x": OtherCluster("c2", 1, 5)})
+    await page.poll(split, is_newcomer=False)
+    assert (page.states.of_cluster("c2"), page.states.borrowed) == (["x"], None)
+    await page.poll(make_status(), is_newcomer=False)
+    assert page.states.of_cluster("c2") is None
