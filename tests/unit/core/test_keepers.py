@@ -10,6 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from wraft.core import Config, InvalidConfig, Node, NoLeader, OperationRefused, Role
+from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.keeper import Keeper, KeeperRequest, MemoryKeeperStorage
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.wire.codec import (
@@ -204,6 +205,20 @@ async def test_other_keepers_take_the_place_of_the_first() -> None:
         await people.keep(bob, 3)
     await people.keepers[0].stop()
     assert await people.add("ann", "second") == ["first", "second"]
+
+
+async def test_a_member_learns_from_a_keeper_that_a_forcing_has_removed_it() -> None:
+    people = People()
+    await people.begin()
+    await people.add("bob", "second")
+    await people.keepers[0].stop()
+    await force_new_cluster(people.storages["ann"], "ann", others_are_gone_for_ever=True)
+    async with people.visit("ann") as ann:
+        await people.keep(ann)
+    async with people.visit("bob") as bob:
+        await until(lambda: bob.status().removed)
+        assert vars(bob.state)["items"] == ["first", "second"]
+    assert await people.add("eve", "last") == ["first", "last"]
 
 
 async def test_keepers_and_members_do_not_vote_together() -> None:

@@ -27,7 +27,7 @@ from wraft.core.types import NodeId, generation_of, is_credible, is_keeper
 from wraft.core.wire.messages import FetchLog, FetchReply, InstallSnapshot
 
 _ROLLED_BACK: Final = "it has lost committed entries, by a restore perhaps: it gets them again"
-_OTHER_GENERATION: Final = "it keeps this cluster from before or after a forcing"
+_OLDER_GENERATION: Final = "it keeps this cluster from before a forcing"
 
 
 def on_election_timeout(raft: RaftState) -> None:
@@ -68,7 +68,7 @@ def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
     if not is_keeper(keeper) or not _is_valid(raft, reply):
         return
     if raft.term and reply.term and generation_of(reply.term) != generation_of(raft.term):
-        raft.incompatible.append((keeper, _OTHER_GENERATION))
+        _on_other_generation(raft, keeper, reply)
         return
     is_usable = not _lacks_committed(raft, keeper, reply)
     current = raft.poll
@@ -95,6 +95,15 @@ def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
         if others:  # Their replies were of no use while this one was ahead.
             raft.send(tuple(others), FetchLog(raft.commit_index))
     _count(raft, current, keeper, reply)
+
+
+def _on_other_generation(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
+    """A forcing removes all other members, and the survivor may never meet them to say so."""
+    if reply.term < raft.term:
+        raft.incompatible.append((keeper, _OLDER_GENERATION))
+    elif raft.leader is None:
+        raft.removed = True
+        raft.become_follower(raft.term, None)
 
 
 def _is_valid(raft: RaftState, reply: FetchReply) -> bool:

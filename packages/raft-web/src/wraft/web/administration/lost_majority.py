@@ -111,6 +111,18 @@ _CLEARED: Final = (
 )
 
 
+_WITHOUT_KEEPERS: Final = Question(
+    "Go on with this device's copy?",
+    (
+        "Changes that never reached this device are lost.",
+        "The other devices keep their copies to read, and can join again by the same link.",
+        "Do this on one device only, and only if the copy on the server is gone for good.",
+    ),
+    confirm="Go on with this copy",
+    cancel="Wait",
+)
+
+
 class MemberLog(NamedTuple):
     """A member and the data it has."""
 
@@ -173,6 +185,8 @@ def new_cluster_question(status: Status) -> Question:
     """The dialog that tells in numbers what forcing a new cluster means."""
     if status.stuck_entry:
         return _skip_question(status)
+    if status.keepers:
+        return _WITHOUT_KEEPERS
     others = {*status.voters, *status.outgoing, *status.learners} - {status.node_id}
     lines = ["This device goes on alone with its copy. Others can then join it by the same link."]
     if others:

@@ -20,15 +20,21 @@ def lost_copies(status: Status, keepers: Sequence[KeeperInfo]) -> int:
     return sum(one.connected and one.keeper_id not in status.keepers for one in keepers)
 
 
+def is_gone(status: Status, keepers: Sequence[KeeperInfo]) -> bool:
+    """Whether a majority of the keepers says that it has no copy at all of a kept cluster."""
+    empty = sum(one.connected and one.keeper_id is None for one in keepers)
+    waits = status.leader is None and status.problem is None
+    return bool(status.keepers) and waits and 2 * empty > len(keepers)
+
+
 def keeper_notice(status: Status, keepers: Sequence[KeeperInfo], noun: str) -> str:
     """Say why a majority of the keepers stores no changes; "" if that is not known."""
     if not status.keepers or status.problem is not None:
         return ""
-    if status.leader is None and 2 * lost_copies(status, keepers) > len(keepers):
+    if is_gone(status, keepers):
         return (
             f"The server has no copy of this {noun} any more. This device has one. If somebody "
-            "chose “Only on our devices”, open it at the same time as they do. Otherwise see "
-            "“Details”."
+            "chose “Only on our devices”, open it at the same time as they do."
         )
     problems = [one.problem for one in keepers if one.problem]
     return problems[0] if 2 * len(problems) > len(keepers) else ""

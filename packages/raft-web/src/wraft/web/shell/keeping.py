@@ -12,7 +12,13 @@ from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import RaftError
 from wraft.transport.keeper import OtherCopy
-from wraft.web.notices.keepers import expiry_text, keeper_notice, lost_copies, silent_keepers
+from wraft.web.notices.keepers import (
+    expiry_text,
+    is_gone,
+    keeper_notice,
+    lost_copies,
+    silent_keepers,
+)
 from wraft.web.page.messages import Question, error_text
 
 if TYPE_CHECKING:
@@ -93,6 +99,8 @@ class Keeping:
         document.show_text("keeping-state", self._state(status))
         document.show_text("keeping-problem", self._failure)
         document.show_text("keeper-problem", self.notice(status))
+        can_go_on = is_gone(status, self._transport.keepers) and document.is_shown("new-cluster")
+        document.show_part("copy-gone", shown=can_go_on)
 
     def notice(self, status: Status) -> str:
         """Say why the keepers store no changes; "" if that is not known."""
