@@ -73,14 +73,14 @@ def _of_a_growing_cluster(status: Status) -> FaultTolerance:
     strangers = status.other_clusters.keys() | status.incompatible.keys() | set(status.tombstones)
     members = {status.node_id, *status.connected} - strangers
     windows = {one for one in members if status.voter_priorities.get(one, PROCESS) < PROCESS}
+    present = len(members)
+    here = f"{min(present, status.target_size)} of {status.target_size} members here"
     if windows and windows != members:
-        return (
+        sentence = (
             f"Only processes vote, and {len(members - windows)} of {status.target_size} "
             f"{'is' if len(members - windows) == 1 else 'are'} here."
         )
-    present = len(members)
-    here = f"{min(present, status.target_size)} of {status.target_size} members here"
-    if present < status.target_size:
+    elif present < status.target_size:
         sentence = f"{here}: waiting for {_count(status.target_size - present)} more."
     else:
         sentence = f"{here}: {_count(status.target_size - len(status.voters))} of them join now."
