@@ -8,6 +8,7 @@ import pytest
 from hypothesis import HealthCheck, configuration, settings
 
 from tools.harness.mosquitto import PROGRAM, Mosquitto
+from tools.harness.postgresql import PROGRAMS, Postgresql
 
 BROWSER_TESTS = Path(__file__).parent / "browser"
 MEASURED = "measured"
@@ -51,6 +52,15 @@ def broker(tmp_path: Path) -> Iterator[Mosquitto]:
     made.start()
     yield made
     made.kill()
+
+
+@pytest.fixture(scope="session")
+def postgresql() -> Iterator[Postgresql]:
+    """One server for all tests. Each takes a `new_database`."""
+    if PROGRAMS is None:
+        pytest.skip("no PostgreSQL: `tools/prepare.sh servers` installs it")
+    with Postgresql() as server:
+        yield server
 
 
 def pytest_configure() -> None:

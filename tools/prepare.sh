@@ -6,7 +6,7 @@
 #   tools/prepare.sh browser    Chromium, on Linux also Xvfb; Firefox and WebKit if possible
 #   tools/prepare.sh relays     an MQTT broker (Mosquitto) and a TURN server (coturn) for tests
 #   tools/prepare.sh hosts      iproute2 for tests with several hosts, which only root can run
-#   tools/prepare.sh servers    etcd and h2load, with which a benchmark compares; nginx, Caddy and HAProxy for tests
+#   tools/prepare.sh servers    etcd and h2load, with which a benchmark compares; nginx, Caddy, HAProxy and PostgreSQL for tests
 #
 # It installs Debian packages only as root or if `sudo -n` works, so it never asks for a password.
 set -euo pipefail
@@ -184,6 +184,9 @@ servers() {
         without_service nginx without_service caddy without_service haproxy \
             install_debian "${missing[@]}" ||
         say "Tests of the files in deploy/ are skipped, because these are missing: ${missing[*]}"
+    have initdb || compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null ||
+        without_service postgresql install_debian postgresql ||
+        say "Tests of the keeper with PostgreSQL are skipped, because postgresql is missing"
 }
 
 case "${1:-}" in

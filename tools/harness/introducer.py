@@ -31,6 +31,13 @@ class IntroducerProcess:
         """The address of its keeper for `site.json`."""
         return keeper_url(self.port)
 
+    @property
+    def pid(self) -> int:
+        """The id of the running process."""
+        if self._process is None:
+            raise RuntimeError("it does not run")
+        return self._process.pid
+
     def start(self, *options: str) -> None:
         """Start it and return when it listens; do nothing if it runs.
 

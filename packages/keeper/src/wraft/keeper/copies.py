@@ -3,7 +3,8 @@
 A leader cannot take back an entry that is refused. All later entries wait behind it, also the no-op
 of the next leader, and the configuration that ends the keeping. So a limit stops only *new
 commands*: those of the present term, with no other entry in their message. All other entries may
-use a reserve. So may a snapshot, which needs space before it frees any.
+use a reserve. So may a snapshot, which needs space before it frees any. A leader whose entries are
+refused takes one (`wraft.core.consensus.snapshots.on_keeper_full`).
 """
 
 import secrets
@@ -17,7 +18,7 @@ from wraft.core import MsgpackDecoder
 from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, KeeperState
 from wraft.core.types import KEEPER_PREFIX, Index, NodeId, Term
 from wraft.core.wire.entries import COMMAND, Entry
-from wraft.core.wire.messages import Header, InstallSnapshot
+from wraft.core.wire.messages import Header, InstallSnapshot, SnapshotReply
 from wraft.keeper.database import Database
 
 ROW_BYTES: Final = 64
@@ -255,7 +256,18 @@ class StoredCopy:
                 self._execute("ROLLBACK TO SAVEPOINT request")
             self._transaction.free_space(self.size - size)
             self.state, self.size = state, size
+            if isinstance(request, InstallSnapshot) and self._can_decline(request):
+                # Otherwise the leader would send this one for ever, and never a smaller one.
+                return SnapshotReply(state.term, request.digest, request.size, 0)
             raise
+
+    def _can_decline(self, chunk: InstallSnapshot) -> bool:
+        """Whether the log has all entries of a snapshot, which would only compact it."""
+        return (
+            chunk.term == self.state.term
+            and chunk.last_index <= self.state.last_index
+            and self.term_at(chunk.last_index) == chunk.last_term
+        )
 
     # --- KeeperStorage ----------------------------------------------------------------------------
 

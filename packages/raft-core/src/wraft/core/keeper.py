@@ -257,7 +257,8 @@ def _append(storage: KeeperStorage, request: AppendEntries) -> AppendReply | Non
 def _store_chunk(storage: KeeperStorage, chunk: InstallSnapshot, overhead: int) -> SnapshotReply:
     """Collect a snapshot. Once it is complete, it replaces the entries that it covers.
 
-    A reply with the offset ``size`` says that the keeper has this snapshot or a later one.
+    A reply with the offset ``size`` says that the keeper has this snapshot or a later one, or all
+    entries that it covers.
     """
     received = chunk.size
     if chunk.last_index > storage.state.base_index:

@@ -24,6 +24,8 @@ class Leadership(Struct, kw_only=True):
     """None unless the leader is thrifty."""
     commits: deque[tuple[float, Index]] = field(default_factory=deque)
     """The time and the commit index of the latest heartbeats (``lagging``)."""
+    refused_at: Index = 0
+    """The commit index when a keeper has last refused entries (``snapshots.on_keeper_full``)."""
 
     # Proposals.
     pending: dict[Index, tuple[NodeId, RequestId]] = {}

@@ -13,7 +13,7 @@ from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgre
 from wraft.core.consensus.quorum import quorum_reached
 from wraft.core.consensus.state import RaftState
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import Index, NodeId
+from wraft.core.types import Index, NodeId, is_keeper
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import AppendEntries, AppendReply, fitting
 
@@ -47,6 +47,8 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
         reads.on_acknowledged(leadership, progress, message.read_round)
     if not message.accepted:
         clones.check_refusal(raft, sender, progress, message)
+        if progress.state is REPLICATE and is_keeper(sender):
+            snapshots.on_keeper_full(raft, leadership)
         agreement = raft.log.agreement_hint(message.hint_index, message.hint_term)
         progress.on_refused(message.match_index, agreement)
     elif message.match_index <= raft.log.last_index and progress.on_accepted(message.match_index):

@@ -110,6 +110,17 @@ def compact_keepers(raft: RaftState, leadership: Leadership, *, heartbeat: bool)
             _send_chunks(raft, leadership, keeper, upload, heartbeat=heartbeat)
 
 
+def on_keeper_full(raft: RaftState, leadership: Leadership) -> None:
+    """Ask for a snapshot, so that a keeper can compact its log.
+
+    A keeper without space drops entries, and so rejects the next heartbeat. The log no longer grows
+    then, and no snapshot would ever be due.
+    """
+    if raft.commit_index > leadership.refused_at:
+        leadership.refused_at = raft.commit_index
+        raft.wants_snapshot = True
+
+
 def _send_chunks(
     raft: RaftState,
     leadership: Leadership,

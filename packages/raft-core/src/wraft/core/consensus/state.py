@@ -87,6 +87,8 @@ class RaftState:
 
         # Peers.
         self.connected: frozenset[NodeId] = frozenset()
+        self.wants_snapshot = False
+        """Asks the driver for a snapshot of the state, even if none is due."""
         self.connected_keepers: tuple[NodeId, ...] = ()
         self.connected_since: dict[NodeId, float] = {}
         """Since when each connected peer is connected to this member without a break."""

@@ -155,7 +155,6 @@ class Driver:
         """The time of the current step. Asking the clock costs as much as adding a proposal."""
         self._unreported_write: WriteId = 0
         """A durable write that has no effect: the next step reports it."""
-        self._snapshot_requested = False
         self.durable_snapshot_index = self._compaction.snapshot_index
         """The last entry in the latest snapshot that the storage has confirmed."""
         self._last_leader: tuple[object, object] = (None, 0)
@@ -263,7 +262,7 @@ class Driver:
 
     def request_snapshot(self) -> None:
         """Store a snapshot of the state as soon as possible, in place of the journal."""
-        self._snapshot_requested = True
+        self.raft.wants_snapshot = True
         self.tick()
 
     def require_running(self) -> None:
@@ -633,7 +632,7 @@ class Driver:
         if out.apply or out.install is not None:
             self._apply(out)
         due = out.apply and self._compaction.is_due(self.raft.applied_index)
-        if (due or self._snapshot_requested) and self.problem is None:
+        if (due or self.raft.wants_snapshot) and self.problem is None:
             self._take_snapshot()
         if out.apply or type(write) is Checkpoint:
             self.quota.check()
@@ -698,7 +697,7 @@ class Driver:
 
     def _take_snapshot(self) -> None:
         """Give the algorithm a snapshot of the state, which has applied all of its entries."""
-        self._snapshot_requested = False
+        self.raft.wants_snapshot = False
         if self._machine.problem is not None:
             return  # The state may have changed in part.
         index = self.raft.applied_index

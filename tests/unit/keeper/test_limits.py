@@ -1,0 +1,204 @@
+"""A limit gets a clear sentence, and loses nothing."""
+
+import asyncio
+import shutil
+import time
+from pathlib import Path
+from types import SimpleNamespace
+
+import pytest
+from websockets.exceptions import InvalidStatus
+
+from tests.unit.keeper.running import keeper, last_refusal, until
+from tools.harness.keeper_client import KeeperClient
+from wraft.core.wire.entries import CONFIGURATION, NOOP
+from wraft.core.wire.messages import InstallSnapshot, RequestVote, SnapshotReply, VoteReply
+from wraft.introducer.options import parse
+from wraft.keeper import group_commit
+from wraft.transport.keeper.frames import SEAL_BYTES, Create, Delete, Ping, Refused
+
+
+def from_address(port: int, address: str, room: int) -> KeeperClient:
+    return KeeperClient(port, room, additional_headers={"X-Forwarded-For": address})
+
+
+async def refusal_of(client: KeeperClient, *items: bytes) -> Refused:
+    await client.post(client.next_entries(items))
+    return await client.expect(Refused)
+
+
+async def upload(client: KeeperClient, size: int) -> int:
+    """Send a snapshot of the whole log. Return how many bytes the copy has afterwards."""
+    name, data = size.to_bytes(8), bytes(size + SEAL_BYTES)
+    await client.post(InstallSnapshot(client.term, *client.last, size, name, 0, data))
+    assert (await client.reply(SnapshotReply)).offset == size
+    return (await client.ask(Ping())).used_bytes
+
+
+@pytest.mark.parametrize(
+    "option, reason, sentence",
+    [("copy", "quota", "limit of 10,000 bytes"), ("total", "full", "is full")],
+)
+async def test_without_space_members_still_read_elect_and_shrink(
+    option: str, reason: str, sentence: str, location: str
+) -> None:
+    async with (
+        keeper(location, f"--keep-{option}-bytes", "10000") as server,
+        KeeperClient(server.port) as ann,
+    ):
+        await ann.enter()
+        await ann.append(bytes(9000))
+        refusal = await refusal_of(ann, bytes(1000))
+        assert refusal.reason == reason
+        assert sentence in refusal.sentence
+        assert await ann.read() == [bytes(9000)]
+
+        ann.term = 2
+        await ann.post(RequestVote(2, 1, 1, pre=False))
+        assert (await ann.reply(VoteReply)).granted
+        await ann.append(bytes(1000), kind=NOOP)
+        await ann.append(bytes(1000), kind=CONFIGURATION)
+        assert await upload(ann, 2000) < 2200
+        await ann.append(bytes(1000))
+
+
+async def test_the_reserve_has_an_end(tmp_path: Path) -> None:
+    async with (
+        keeper(tmp_path, "--keep-copy-bytes", "10000") as server,
+        KeeperClient(server.port) as ann,
+    ):
+        await ann.enter()
+        await ann.append(bytes(1_000_000), kind=NOOP)
+        await ann.post(ann.next_entries([bytes(100_000)], NOOP))
+        assert (await ann.expect(Refused)).reason == "quota"
+
+
+async def test_a_snapshot_that_is_too_large_does_not_keep_a_smaller_one_out(tmp_path: Path) -> None:
+    async with (
+        keeper(tmp_path, "--keep-copy-bytes", "10000") as server,
+        KeeperClient(server.port) as ann,
+    ):
+        await ann.enter()
+        await ann.append(bytes(5000))
+        assert await upload(ann, 11_000) == 5064
+        assert await ann.read() == [bytes(5000)]
+        await ann.post(InstallSnapshot(1, 9, 1, 11_000, b"of entries that it lacks", 0, bytes(99)))
+        assert (await ann.expect(Refused)).reason == "quota"
+        assert await upload(ann, 100) < 200
+
+
+async def test_a_disk_that_is_nearly_full_takes_no_new_copy_and_no_command(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async with (
+        keeper(tmp_path) as server,
+        KeeperClient(server.port) as ann,
+        KeeperClient(server.port, room=1) as other,
+    ):
+        await ann.enter()
+        with monkeypatch.context() as patch:
+            patch.setattr(shutil, "disk_usage", lambda _: SimpleNamespace(free=50_000_000))
+            assert (await refusal_of(ann, b"milk")).reason == "full"
+            with pytest.raises(AssertionError, match="is full"):
+                await other.enter()
+            await ann.append(b"", kind=NOOP)
+        await ann.append(b"milk")
+
+
+async def test_an_address_starts_only_so_many_copies(tmp_path: Path) -> None:
+    async with keeper(tmp_path, "--keep-address-copies", "2") as server:
+        async with from_address(server.port, "192.0.2.1", room=0) as ann:
+            await ann.enter()
+            await ann.ask(Create())  # it has one already
+            await ann.ask(Delete(ann.keeper_id))
+            await ann.ask(Create())
+        async with from_address(server.port, "192.0.2.1", room=1) as ann:
+            with pytest.raises(AssertionError, match="started 2 copies on this server today"):
+                await ann.enter()
+        for address, room in ("192.0.2.1", 0), ("192.0.2.2", 1):
+            async with from_address(server.port, address, room) as bob:
+                await bob.enter()
+
+
+async def test_copies_that_nobody_uses_are_deleted(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def set_day(day: int) -> None:
+        clock = SimpleNamespace(time=lambda: day * 86_400, monotonic=time.monotonic)
+        monkeypatch.setattr(group_commit, "time", clock)
+
+    async def visit(room: int) -> None:
+        async with KeeperClient(server.port, room) as ann:
+            await ann.enter()
+
+    set_day(100)
+    async with keeper(tmp_path) as server:
+        await asyncio.gather(*map(visit, range(40)))
+        set_day(120)
+        await visit(0)
+    set_day(140)
+    async with keeper(tmp_path, "--keep-days", "30") as server:
+        await until(lambda: server.metrics.keeper["expired"] == 39)
+        for room in 0, 1:
+            async with KeeperClient(server.port, room) as ann:
+                assert ((await ann.ask(ann.hello())).keeper_id is None) == bool(room)
+
+
+@pytest.mark.parametrize(
+    "option, room, sentence",
+    [("--rooms=1", 1, "too busy"), ("--room-members=2", 0, "2 windows")],
+)
+async def test_rooms_and_their_members_are_limited(
+    option: str, room: int, sentence: str, tmp_path: Path
+) -> None:
+    async with (
+        keeper(tmp_path, option) as server,
+        KeeperClient(server.port) as ann,
+        KeeperClient(server.port, member="bob") as bob,
+        KeeperClient(server.port, room, "eve") as eve,
+    ):
+        await ann.enter()
+        await bob.enter()
+        await eve.send(eve.hello())
+        assert sentence in (await last_refusal(eve)).sentence
+
+
+async def test_the_introducer_counts_connections_and_checks_origins(tmp_path: Path) -> None:
+    async with (
+        keeper(tmp_path, "--address-connections=1", "--origin=https://a.example") as server,
+        from_address(server.port, "192.0.2.1", 0),
+    ):
+        second = from_address(server.port, "192.0.2.1", 0)
+        with pytest.raises(AssertionError, match="maximum of 1 connections"):
+            await second.__aenter__()
+        await second.__aexit__()
+        with pytest.raises(InvalidStatus, match="403"):
+            await KeeperClient(server.port, origin="https://b.example").__aenter__()
+
+
+@pytest.mark.slow
+async def test_an_address_that_sends_too_much_is_read_more_slowly(tmp_path: Path) -> None:
+    async with (
+        keeper(tmp_path, "--address-rate=1") as server,
+        from_address(server.port, "192.0.2.1", 0) as greedy,
+        from_address(server.port, "192.0.2.2", 1) as ann,
+    ):
+        await greedy.enter()
+        await greedy.post(greedy.next_entries([bytes(200_000)]))  # for more than two minutes
+        await ann.enter()
+        for _ in range(15):
+            await ann.append(b"milk")
+            await asyncio.sleep(0.01)
+        assert server.metrics.keeper["requests"] == 15
+        await greedy.__aexit__()
+
+
+@pytest.mark.parametrize(
+    "arguments", [["--keep-days", "3"], ["--keep", ""], ["--keep", "x", "--keep-days", "-1"]]
+)
+def test_wrong_options_are_refused(
+    arguments: list[str], capsys: pytest.CaptureFixture[str]
+) -> None:
+    with pytest.raises(SystemExit):
+        parse(arguments)
+    assert "--keep" in capsys.readouterr().err.splitlines()[-1]
