@@ -144,6 +144,10 @@ bench-members: python ## links, messages and processor time of 3 to 100 members;
 bench-introducer: python ## connections, joins and signals of the introducer, beside PeerJS's server; BENCH="--help"
 	@$(BIN)/python -m benchmarks.introducer $(BENCH)
 
+.PHONY: bench-keeper
+bench-keeper: python ## what stored lists, open lists and writes cost a keeper; BENCH="--postgresql", "--help"
+	@$(BIN)/python -m benchmarks.keeper $(BENCH)
+
 .PHONY: bench-startup
 bench-startup: python npm browser ## from a link to a usable window, beside bare Pyodide; BENCH="--megabits 20", "--help"
 	@$(BIN)/python -m benchmarks.startup $(BENCH)

@@ -1,9 +1,9 @@
-# An introducer, and a member that keeps a page's data when everybody leaves.
+# An introducer with a keeper for all pages, and a member of one page's cluster that is always there.
 #
 #   echo WRAFT_KEY=... > .env     the key is in the command under "Invite" on the page
 #   docker compose up --build --detach
 #
-# A web server with TLS passes /v1 on to port 8765: see ../nginx and ../caddy.
+# A web server with TLS passes /v1 and /keeper/v1 on to port 8765: see ../nginx and ../caddy.
 
 name: wraft
 
@@ -23,7 +23,8 @@ services:
     # The web server's connections arrive from the network of the containers.
     command: >-
       wraft introducer --host 0.0.0.0 --port 8765 --trusted-proxy 10.0.0.0/8
-      --trusted-proxy 172.16.0.0/12 --trusted-proxy 192.168.0.0/16
+      --trusted-proxy 172.16.0.0/12 --trusted-proxy 192.168.0.0/16 --keep /data
+    volumes: ["keeper:/data"]
     ports: ["127.0.0.1:8765:8765"]
     healthcheck:
       test: [CMD, python, -c, "import urllib.request as r; r.urlopen('http://127.0.0.1:8765/healthz')"]
@@ -43,4 +44,5 @@ services:
     volumes: ["member:/data"]
 
 volumes:
+  keeper:
   member:

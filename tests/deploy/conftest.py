@@ -35,7 +35,7 @@ def served(
     """The site under three host names, whose port is that of the web server."""
     folder = tmp_path_factory.mktemp(request.param)
     introducer = IntroducerProcess()
-    introducer.start()
+    introducer.start("--keep", str(folder / "copies"))
     port = next(port for port in free_ports(20) if port + 1 != introducer.port)
     setup = Setup(site_folder, self_signed(folder, *HOSTS), port, introducer.port)
     try:

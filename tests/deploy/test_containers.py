@@ -29,6 +29,9 @@ def test_the_services_run_commands_that_exist() -> None:
     services = yaml.safe_load((FOLDER / "compose.yaml").read_text())["services"]
     program, name, *arguments = shlex.split(services["introducer"]["command"])
     assert (program, name, parse(arguments).port) == ("wraft", "introducer", 8765)
+    keeping = parse(arguments).settings.keeping
+    assert keeping is not None
+    assert services["introducer"]["volumes"] == [f"keeper:{keeping.location}"]
     program, name, *arguments = shlex.split(services["member"]["command"])
     assert (program, name) == ("wraft", "run")
     options = run.parser().parse_args(arguments)

@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from tests.deploy.web_servers import Setup
+from tools.harness.keeper_client import KeeperClient
 from wraft.web.builder.serve import IMMUTABLE, REVALIDATE
 
 pytestmark = pytest.mark.slow
@@ -96,3 +97,13 @@ def test_websockets_are_passed_on_to_the_introducer(served: Setup) -> None:
     response, _ = get(served, "/v1", **upgrade)
     assert response.status == 101
     assert response.getheader("Sec-WebSocket-Accept") == "s3pPLMBiTxaQ9kYGzzhZRbK+xOo="
+
+
+async def test_the_keeper_is_reached_under_the_name_that_members_sign(served: Setup) -> None:
+    context = ssl.create_default_context(cafile=str(served.certificate.certificate))
+    ann = KeeperClient(served.port, ssl=context, host="127.0.0.1")
+    ann.url = ann.url.replace("ws://127.0.0.1", f"wss://{HOST}")
+    async with ann:
+        await ann.enter()
+        await ann.append(bytes(300_000))
+        assert await ann.read() == [bytes(300_000)]

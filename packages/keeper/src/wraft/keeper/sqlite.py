@@ -39,6 +39,7 @@ class SqliteDatabase:
             "journal_mode = WAL",
             "synchronous = FULL",
             "fullfsync = ON",  # macOS
+            "temp_store = MEMORY",  # A container may have no folder for temporary files.
             "journal_size_limit = 16777216",
         ):
             self.execute(f"PRAGMA {setting}")

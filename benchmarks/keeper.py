@@ -1,0 +1,244 @@
+"""What stored lists, open lists and writes cost a keeper. For Linux.
+
+The keeper is one process of `wraft introducer --keep`. An open list has one window, which leads and
+sends one heartbeat a second, as an idle leader does. A write is compared with its floor: a ping to
+the same process, and the sync of one page in a file.
+"""
+
+import argparse
+import asyncio
+import contextlib
+import math
+import os
+import random
+import statistics
+import tempfile
+import time
+from collections.abc import Awaitable, Callable, Iterator
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from benchmarks.introducer.servers import Process
+from tools.harness.introducer import IntroducerProcess
+from tools.harness.keeper_client import KeeperClient, room_key
+from tools.harness.postgresql import Postgresql
+from wraft.core.keeper import Keeper
+from wraft.core.wire.entries import COMMAND, Entry
+from wraft.core.wire.messages import AppendEntries, Header
+from wraft.introducer.process import raise_file_limit
+from wraft.keeper import Limits
+from wraft.keeper.copies import Transaction
+from wraft.keeper.group_commit import SECONDS_IN_DAY, open_database
+from wraft.transport.keeper.frames import room_of
+
+ENTRY_BYTES: Final = 150
+"""An item of a list, with its session and its encryption."""
+NETWORK_SECONDS: Final = 0.02
+"""A round trip to a server in the same country."""
+OPEN_PART: Final = 0.01
+"""Of a million lists, in the busiest moment."""
+
+_ROUNDS: Final = 300
+_LONGEST_SECONDS: Final = 10.0
+"""For all rounds of one measurement: a busy machine does fewer."""
+_BATCH: Final = 50
+_LIMITS: Final = Limits(
+    copy_bytes=10**9, total_bytes=10**15, address_copies=0, days=0, rooms=0, room_members=0
+)
+
+
+class Cost(NamedTuple):
+    """Of the keeper's process."""
+
+    memory: int
+    """Bytes."""
+    cores: float
+
+
+def fill(location: str, lists: int, with_keys: int, entries: int) -> int:
+    """Store lists; clients can open the first `with_keys`. Return the bytes of the database."""
+    data = os.urandom(ENTRY_BYTES)
+    log = tuple(Entry(index + 1, 1, COMMAND, data) for index in range(entries))
+    request, today = AppendEntries(1, 0, 0, entries, log), int(time.time() // SECONDS_IN_DAY)
+    is_sqlite = "://" not in location
+    batch = 1000 if is_sqlite else _BATCH
+    with contextlib.closing(open_database(location)) as database:
+        for first in range(0, lists, batch):
+            rooms = [
+                bytes.fromhex(room_of(room_key(number).public_key().public_bytes_raw()))
+                if number < with_keys
+                else os.urandom(32)
+                for number in range(first, min(first + batch, lists))
+            ]
+            transaction = Transaction(database, _LIMITS, rooms, today=today)
+            for room in rooms:
+                transaction.create(room).answer(Keeper(), "ann", Header("cluster"), request, 0)
+            transaction.commit(0)
+        ((size,),) = database.execute(
+            "SELECT page_count * page_size FROM pragma_page_count, pragma_page_size"
+            if is_sqlite
+            else "SELECT pg_database_size(current_database())"
+        )
+    return int(size)
+
+
+@contextlib.contextmanager
+def running(location: str, connections: int) -> Iterator[Process]:
+    """Run a keeper during the block."""
+    introducer, most = IntroducerProcess(), str(connections + 10)
+    introducer.start("--keep", location, "--connections", most, "--rooms", most)
+    try:
+        yield Process(introducer.pid, introducer.port)
+    finally:
+        introducer.kill()
+
+
+async def watch(process: Process, seconds: float) -> Cost:
+    """Return what the process uses during this time."""
+    began, used = time.monotonic(), process.processor_time()
+    await asyncio.sleep(seconds)
+    return Cost(process.memory(), (process.processor_time() - used) / (time.monotonic() - began))
+
+
+async def median_seconds(*actions: Callable[[], Awaitable[object]]) -> list[float]:
+    """Time actions in turn, so that all meet the same load of the machine."""
+    samples: list[list[float]] = [[] for _ in actions]
+    end = time.monotonic() + _LONGEST_SECONDS
+    while len(samples[0]) < _ROUNDS and time.monotonic() < end:
+        for action, taken in zip(actions, samples, strict=True):
+            began = time.perf_counter()
+            await action()
+            taken.append(time.perf_counter() - began)
+    return [*map(statistics.median, samples)]
+
+
+async def measure_write(port: int, room: int, folder: Path) -> str:
+    """Return a sentence on the time of a write."""
+    async with KeeperClient(port, room) as ann:
+        await ann.enter()
+        await ann.read()
+
+        async def ping() -> None:
+            await (await ann.socket.ping())
+
+        async def sync() -> None:
+            os.pwrite(file.fileno(), os.urandom(4096), 0)
+            os.fdatasync(file.fileno())
+
+        with tempfile.TemporaryFile(dir=folder) as file:
+            write, trip, disk = await median_seconds(
+                lambda: ann.append(bytes(ENTRY_BYTES)), ping, sync
+            )
+    far = (write + NETWORK_SECONDS) / (trip + disk + NETWORK_SECONDS)
+    return (
+        f"{write * 1000:.2f} ms; round trip {trip * 1000:.2f} ms, sync {disk * 1000:.2f} ms:"
+        f" {write / (trip + disk):.2f} times their sum. Calculated with"
+        f" {NETWORK_SECONDS * 1000:g} ms of network: {far:.2f} times"
+    )
+
+
+class OpenLists:
+    """Idle leaders. They connect at the beginning of `run`, and then send heartbeats."""
+
+    def __init__(self, port: int, count: int) -> None:
+        self.heartbeats = 0
+        self.all_open = asyncio.Event()
+        self._port = port
+        self._count = self._missing = count
+        self._entering = asyncio.Semaphore(_BATCH)
+
+    async def run(self) -> None:
+        async with asyncio.TaskGroup() as group:
+            for room in range(self._count):
+                group.create_task(self._lead(room))
+
+    async def _lead(self, room: int) -> None:
+        async with contextlib.AsyncExitStack() as stack:
+            async with self._entering:
+                ann = await stack.enter_async_context(KeeperClient(self._port, room))
+                await ann.enter()
+                await ann.read()
+            self._missing -= 1
+            if not self._missing:
+                self.all_open.set()
+            due = time.monotonic() + random.random()
+            while True:
+                await asyncio.sleep(due - time.monotonic())
+                due = max(due + 1, time.monotonic())
+                await ann.append()
+                self.heartbeats += 1
+
+
+async def measure(location: str, folder: Path, options: argparse.Namespace) -> None:
+    """Print all figures."""
+    lists, count, seconds = options.lists, options.open, options.seconds
+    with running(location, count) as process:
+        empty = await watch(process, seconds)
+    print(f"no list: {empty.memory / 1e6:.1f} MB, {empty.cores:.2%} of a core", flush=True)
+
+    disk = fill(location, lists, count, options.entries)
+    with running(location, count) as process:
+        closed = await watch(process, seconds)
+        print(
+            f"{lists:,} closed lists of {options.entries} entries: {closed.memory / 1e6:.1f} MB,"
+            f" {closed.cores:.2%} of a core, {disk / lists / 1000:.1f} KB of disk each"
+        )
+        print(f"a write: {await measure_write(process.port, lists, folder)}", flush=True)
+
+        async with asyncio.TaskGroup() as group:
+            leaders = OpenLists(process.port, count)
+            task = group.create_task(leaders.run())
+            await leaders.all_open.wait()
+            await asyncio.sleep(1)
+            before = leaders.heartbeats
+            opened = await watch(process, seconds)
+            rate = (leaders.heartbeats - before) / seconds
+            print(
+                f"{count:,} open lists: {opened.memory / 1e6:.1f} MB, {opened.cores:.0%} of a core,"
+                f" {rate:,.0f} heartbeats a second"
+            )
+            if rate < 0.9 * count:
+                print("  too few heartbeats: the machine is too busy for the keeper or its clients")
+            print(f"a write meanwhile: {await measure_write(process.port, lists, folder)}")
+            task.cancel()
+
+    windows = 1_000_000 * OPEN_PART
+    each_memory, each_cores = (opened.memory - closed.memory) / count, opened.cores / rate
+    processes = math.ceil(2 * windows * each_cores)
+    print(
+        f"a million lists, {OPEN_PART:.0%} of them open:\n"
+        f"  disk: 1,000,000 x {disk / lists / 1000:.1f} KB = {disk / lists / 1000:.1f} GB\n"
+        f"  processor: {windows:,.0f} heartbeats a second x {each_cores * 1e6:.0f} µs ="
+        f" {windows * each_cores:.1f} cores, so {processes} processes at half load\n"
+        f"  memory: {processes} x {closed.memory / 1e6:.0f} MB + {windows:,.0f} x"
+        f" {each_memory / 1000:.0f} KB ="
+        f" {(processes * closed.memory + windows * each_memory) / 1e6:.0f} MB"
+    )
+
+
+def main() -> None:
+    """Run the benchmark."""
+    parser = argparse.ArgumentParser(prog="python -m benchmarks.keeper", description=__doc__)
+    parser.add_argument("--lists", type=int, default=100_000, help="stored (%(default)s)")
+    parser.add_argument("--entries", type=int, default=10, help="in each list (%(default)s)")
+    parser.add_argument("--open", type=int, default=2000, help="open lists (%(default)s)")
+    parser.add_argument("--seconds", type=float, default=5, help="of each watch (%(default)s)")
+    parser.add_argument(
+        "--postgresql",
+        action="store_true",
+        help="in place of SQLite; its own memory and processor time are not counted",
+    )
+    options = parser.parse_args()
+    if not 1 <= options.open <= options.lists or options.seconds < 1:
+        parser.error("--open must be from 1 to --lists, and --seconds at least 1")
+    raise_file_limit(options.open + 100)
+    with contextlib.ExitStack() as stack:
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        location = str(folder)
+        if options.postgresql:
+            location = stack.enter_context(Postgresql(syncs=True)).new_database()
+        asyncio.run(measure(location, folder, options))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,63 @@
+"""Two processes with one PostgreSQL database are one keeper behind nginx."""
+
+import asyncio
+import ssl
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.deploy.balancers import NAME, Nginx
+from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.certificates import self_signed
+from tools.harness.introducer import IntroducerProcess
+from tools.harness.keeper_client import KeeperClient
+from tools.harness.postgresql import Postgresql
+from wraft.transport.keeper.frames import Peers
+
+pytestmark = pytest.mark.slow
+
+ROOMS = range(16)
+
+
+@pytest.fixture
+def processes() -> Iterator[list[IntroducerProcess]]:
+    made = [IntroducerProcess(), IntroducerProcess()]
+    yield made
+    for process in made:
+        process.kill()
+
+
+async def test_rooms_go_on_at_the_other_process_when_one_is_killed(
+    postgresql: Postgresql, processes: list[IntroducerProcess], tmp_path: Path
+) -> None:
+    def client(room: int, member: str) -> KeeperClient:
+        made = KeeperClient(nginx.port, room, member, ssl=context, host="127.0.0.1")
+        made.url = made.url.replace("ws://127.0.0.1", f"wss://{NAME}")
+        return made
+
+    async def write(room: int, item: bytes) -> list[bytes]:
+        async with client(room, "ann") as ann, client(room, "bob") as bob:
+            await ann.enter()
+            await ann.read()
+            await ann.append(item)
+            await bob.enter()
+            assert "ann" in (await bob.expect(Peers)).members
+            return await bob.read()
+
+    location, certificate = postgresql.new_database(), self_signed(tmp_path, NAME)
+    context = ssl.create_default_context(cafile=str(certificate.certificate))
+    for process in processes:
+        process.start("--keep", location)
+    ports = [process.port for process in processes]
+    nginx = Nginx(
+        tmp_path, certificate, next(one for one in free_ports(20) if one + 1 not in ports)
+    )
+    try:
+        nginx.start(ports)
+        await asyncio.gather(*(write(room, b"before") for room in ROOMS))
+        processes[0].kill()
+        logs = await asyncio.gather(*(write(room, b"after") for room in ROOMS))
+    finally:
+        nginx.kill()
+    assert logs == [[b"before", b"after"]] * len(ROOMS)
