@@ -7,6 +7,7 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import pytest
+from msgspec.structs import replace
 from websockets.exceptions import InvalidStatus
 
 from tests.unit.keeper.running import keeper, last_refusal, until
@@ -71,6 +72,28 @@ async def test_the_reserve_has_an_end(tmp_path: Path) -> None:
         await ann.append(bytes(1_000_000), kind=NOOP)
         await ann.post(ann.next_entries([bytes(100_000)], NOOP))
         assert (await ann.expect(Refused)).reason == "quota"
+
+
+@pytest.mark.parametrize("option", ["--keep-copy-bytes", "--keep-total-bytes"])
+async def test_commands_of_earlier_leaders_leave_space_for_the_next_one(
+    tmp_path: Path, option: str
+) -> None:
+    async with keeper(tmp_path, option, "10000") as server, KeeperClient(server.port) as ann:
+        await ann.enter()
+        await ann.append(bytes(500_000), kind=NOOP)
+        await ann.post(replace(ann.next_entries([bytes(100_000)]), term=2))
+        await ann.expect(Refused)
+        ann.term = 2
+        await ann.append(bytes(100_000), kind=CONFIGURATION)
+
+
+async def test_a_copy_that_has_grown_is_not_deleted(tmp_path: Path) -> None:
+    async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
+        await ann.enter()
+        await ann.append(b"one")
+        await ann.append(b"two")
+        await ann.send(Delete(ann.keeper_id, last_index=1))
+        assert await ann.read() == [b"one", b"two"]
 
 
 async def test_a_snapshot_that_is_too_large_does_not_keep_a_smaller_one_out(tmp_path: Path) -> None:

@@ -119,7 +119,7 @@ class Transaction:
 
         :raises RefusalError: the keeper is full
         """
-        self.take_space(COPY_BYTES, from_reserve=False)
+        self.take_space(COPY_BYTES, reserve=0)
         row = (secrets.randbits(63), _encode(KeeperState()), 0, self._today)
         self.database.execute("INSERT INTO keeper_copies VALUES (?, ?, ?, ?, ?)", (room, *row))
         self._added_copies += 1
@@ -165,11 +165,14 @@ class Transaction:
             self._totals = int(copies or 0), int(size or 0)
         return self._totals[0] + self._added_copies, self._totals[1] + self._added_bytes
 
-    def take_space(self, size: int, *, from_reserve: bool) -> None:
-        """:raises RefusalError: the keeper is full"""
+    def take_space(self, size: int, *, reserve: float) -> None:
+        """Count new bytes, which may use this part of the reserve.
+
+        :raises RefusalError: the keeper is full
+        """
         most = self.limits.total_bytes
-        if from_reserve:
-            most += max(most // 10, SMALLEST_RESERVE)
+        if reserve:
+            most += int(reserve * max(most // 10, SMALLEST_RESERVE))
         else:
             if self._free_bytes is None:
                 self._free_bytes = self.database.free_bytes()
@@ -290,10 +293,14 @@ class StoredCopy:
 
     def add_entries(self, entries: Sequence[Entry], /) -> None:
         size = sum(len(entry.data) + ROW_BYTES for entry in entries)
-        are_new = all(entry.kind == COMMAND and entry.term == self.state.term for entry in entries)
-        if self.used_bytes + size > (self._limit if are_new else self._with_reserve):
+        commands = [entry for entry in entries if entry.kind == COMMAND]
+        if len(commands) == len(entries) and commands[0].term == self.state.term:
+            reserve = 0.0
+        else:  # Commands never take all, or no later leader could store its no-op and commit.
+            reserve = 0.5 if commands else 1.0
+        if self.used_bytes + size > self._limit + reserve * (self._with_reserve - self._limit):
             raise self._quota_error()
-        self._grow(size, from_reserve=not are_new)
+        self._grow(size, reserve=reserve)
         self._transaction.database.execute_many(
             "INSERT INTO keeper_entries VALUES (?, ?, ?, ?, ?)",
             [(self.number, entry.index, entry.term, entry.kind, entry.data) for entry in entries],
@@ -316,7 +323,7 @@ class StoredCopy:
             self.size + size > 2 * self._with_reserve
         ):
             raise self._quota_error()
-        self._grow(size, from_reserve=True)
+        self._grow(size, reserve=1)
         self._execute(
             "INSERT INTO keeper_chunks VALUES (?, ?, ?, ?)", (self.number, name, offset, data)
         )
@@ -324,8 +331,8 @@ class StoredCopy:
     def delete_chunks(self, name: bytes, /) -> None:
         self._delete("keeper_chunks WHERE number = ? AND name = ?", name)
 
-    def _grow(self, size: int, *, from_reserve: bool) -> None:
-        self._transaction.take_space(size, from_reserve=from_reserve)
+    def _grow(self, size: int, *, reserve: float) -> None:
+        self._transaction.take_space(size, reserve=reserve)
         self.size += size
 
     def _delete(self, rows: str, *values: object) -> None:

@@ -229,7 +229,7 @@ class KeeperServer:
         elif isinstance(frame, frames.Create):
             self._add(connection, room, partial(self._create, room.name, connection.address))
         elif isinstance(frame, frames.Delete):
-            self._add(connection, room, partial(self._delete, room.name, frame.keeper_id))
+            self._add(connection, room, partial(self._delete, room.name, frame))
         else:
             self._add(connection, room, partial(_look, room.name))
 
@@ -320,9 +320,9 @@ class KeeperServer:
                 self._created[address] += 1
         return _describe(copy)
 
-    def _delete(self, room: bytes, keeper_id: NodeId, transaction: Transaction) -> _Outcome:
+    def _delete(self, room: bytes, frame: frames.Delete, transaction: Transaction) -> _Outcome:
         copy = transaction.find(room)
-        if copy is not None and copy.keeper_id == keeper_id:
+        if copy and copy.keeper_id == frame.keeper_id and copy.state.last_index <= frame.last_index:
             transaction.delete(room)
         return _look(room, transaction)
 

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 from enum import StrEnum
+from itertools import filterfalse
 from typing import TYPE_CHECKING, Final, NamedTuple
 
 from wraft.core.config import PROCESS
+from wraft.core.types import is_keeper
 
 if TYPE_CHECKING:
     from wraft.core.observability.status import Status
@@ -71,7 +73,7 @@ def _of_a_kept_cluster(status: Status) -> FaultTolerance:
 def _of_a_growing_cluster(status: Status) -> FaultTolerance:
     """A new member counts as soon as it is connected. Then it gets the data, and a vote."""
     strangers = status.other_clusters.keys() | status.incompatible.keys() | set(status.tombstones)
-    members = {status.node_id, *status.connected} - strangers
+    members = {status.node_id, *filterfalse(is_keeper, status.connected)} - strangers
     windows = {one for one in members if status.voter_priorities.get(one, PROCESS) < PROCESS}
     present = len(members)
     here = f"{min(present, status.target_size)} of {status.target_size} members here"

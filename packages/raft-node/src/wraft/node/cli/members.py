@@ -64,7 +64,7 @@ def add_members_arguments(parser: argparse.ArgumentParser) -> None:
         "--replace",
         action="store_true",
         help="delete a copy of another cluster with this key, or from before a forcing. Its writes "
-        "are lost",
+        "are lost. Also go on with fewer keepers than before",
     )
 
 

@@ -42,6 +42,7 @@ def advice_for_missing(status: Status, keepers: Sequence[KeeperInfo]) -> str:
     if status.leader is not None or 2 * len(lost) < len(status.keepers):
         return "Start the missing keeper. If it has lost its copy, run `wraft members keep`."
     return (
-        "Start the missing keepers. Only if their copies are lost for ever: stop this member, and "
-        "run `wraft force-new-cluster`. Then start it, and run `wraft members keep --replace`."
+        "Start the missing keepers. If another member has ended the keeping, run both together. "
+        "Only if the copies are lost for ever, and no other member has gone on: stop this member, "
+        "and run `wraft force-new-cluster`. Then start it, and run `wraft members keep`."
     )

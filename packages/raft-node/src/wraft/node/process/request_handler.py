@@ -166,10 +166,16 @@ class RequestHandler:
         node, transport = self._member.node, self._member.keeper_transport
         if transport is None:
             raise NodeError("this member knows no keeper: run it with --keeper URL")
+        voting, known = len(node.status().keepers), len(transport.keepers)
+        if known < voting and not (request.off or request.replace):
+            raise OperationRefused(
+                f"{voting} keepers vote, but this member knows {known}: give it the address of "
+                "each, with --keeper. To go on with fewer keepers, give --replace"
+            )
         try:
             async with asyncio.timeout(request.timeout):
                 if request.off:
-                    await transport.stop_keeping(node.admin)
+                    await transport.stop_keeping(node.admin, timeout=request.timeout / 2)
                 else:
                     await transport.keep(node.admin, replace=request.replace)
         except OtherCopy as error:

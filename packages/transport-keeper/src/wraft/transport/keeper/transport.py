@@ -219,14 +219,15 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         :raises NoLeader, OutcomeUnknown, Stopped: see `Admin.set_keepers`; no copy was deleted
         """
         mesh = self._running()
-        await admin.set_keepers(())
+        # A copy that gets later entries votes again: another member has just turned keeping on.
+        last_index = await admin.set_keepers(())
 
         async def delete(keeper: KeeperConnection) -> str:
             try:
                 async with _answer_of(keeper, timeout):
                     copy = await keeper.inquire()
                     if copy is not None and not _is_other(mesh.header, copy[1]):
-                        await keeper.delete_copy(copy[0])
+                        await keeper.delete_copy(copy[0], last_index)
             except OperationRefused as error:
                 return str(error)
             return ""
