@@ -10,6 +10,7 @@ from typing import Any
 
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site, serve_folder
+from wraft.transport.common.cluster_key import LINK_QUERY
 from wraft.web.development.local_cluster import member_hosts
 
 APPS = (
@@ -83,7 +84,8 @@ class Site:
             self._files[path] = content
 
     def url(self, fragment: str = "", number: int = 0, *, app: str = "counter") -> str:
-        return f"{self.origins[number]}/{app}/{fragment}"
+        """The address of an app, as its page shows it."""
+        return f"{self.origins[number]}/{app}/{LINK_QUERY if fragment else ''}{fragment}"
 
 
 def build_all() -> Path:

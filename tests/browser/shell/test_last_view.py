@@ -34,7 +34,7 @@ def fragment(site: Site, running: Page) -> str:
     """The fragment of a counter that showed 1 when its page was closed."""
     running.get_by_test_id("add-1").click()
     expect(running.get_by_test_id("total")).to_have_text("1")
-    fragment = running.url.removeprefix(site.url())
+    fragment = "#" + running.url.partition("#")[2]
     running.goto(f"{site.origins[0]}/licences.txt")
     return fragment
 

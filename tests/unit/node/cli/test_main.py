@@ -146,6 +146,7 @@ KEY = "0123456789abcdef0123456789abcdef"
         f"get a --server 127.0.0.1:9 --key-file {KEY}",
         f"get a --server 127.0.0.1:9 --key-file {KEY[:-1]}",
         f"get a --server 127.0.0.1:9 --key https://example.org/todo/#{KEY}/",
+        f"get a --server 127.0.0.1:9 --key https://example.org/todo/?shared%23{KEY}/",
         f"get a --server 127.0.0.1:9 {KEY}",
         f"get a --data {KEY}",
         f"get a --timeout {KEY}",

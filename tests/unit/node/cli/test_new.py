@@ -16,7 +16,7 @@ def test_it_prints_a_key_or_the_link_of_a_site(capsys: pytest.CaptureFixture[str
     assert is_key(capsys.readouterr().out.strip())
     assert main(["new", "--site", "https://example.org/todo/"]) == ExitCode.DONE
     link = capsys.readouterr().out.strip()
-    assert link == f"https://example.org/todo/#{parse_invitation(link)}/"
+    assert link == f"https://example.org/todo/?shared#{parse_invitation(link)}/"
 
 
 @pytest.mark.parametrize("durability", ["disk", "browser"])
@@ -27,7 +27,7 @@ def test_the_key_contains_the_durability_of_browser_windows(
     assert main(["new", "--json", "--durability", durability, *site]) == ExitCode.DONE
     created = json.loads(capsys.readouterr().out)
     assert durability_of(created["cluster_key"]) == created["durability"] == durability
-    assert created["link"] == f"http://localhost:8000/todo/#{created['cluster_key']}/"
+    assert created["link"] == f"http://localhost:8000/todo/?shared#{created['cluster_key']}/"
 
 
 def test_a_file_is_readable_only_by_its_owner_and_never_replaced(

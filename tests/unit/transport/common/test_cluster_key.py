@@ -64,6 +64,8 @@ def test_capital_letters_are_accepted_only_from_users() -> None:
         f"http://wraft1.localhost:8000/todo/#{KEY}/",
         f"https://example.org/todo/#{KEY}/active",
         f"Join us: <http://wraft1.localhost:8000/todo/#{KEY}/>.",
+        f"http://a/?shared%23{KEY}%2F",
+        f"http://a/?shared%2523{KEY}/",
         f"http://a/#{KEY}/ http://b/#{KEY}/",
     ],
 )
@@ -78,6 +80,7 @@ def test_the_key_is_found_in_a_link_or_a_text(text: str) -> None:
         ("  ", "Give the cluster key"),
         ("hello", "neither a cluster key nor a member's link"),
         (KEY[:-1], "neither"),
+        (f"http://a/?shared%23{KEY[:-2]}", "neither"),
         ("http://wraft1.localhost:8000/todo/", "neither"),
         (f"{KEY} {KEY[::-1]}", "more than one"),
     ],

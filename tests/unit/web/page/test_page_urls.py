@@ -11,8 +11,8 @@ HERE = PageAddress("http:", "wraft1.localhost", "8000", "/todo/")
 
 def test_the_sites_other_hosts_have_a_link_each() -> None:
     assert other_links(HERE, DEMO, KEY) == [
-        MemberLink("wraft0.localhost:8000", f"http://wraft0.localhost:8000/todo/#{KEY}/"),
-        MemberLink("wraft2.localhost:8000", f"http://wraft2.localhost:8000/todo/#{KEY}/"),
+        MemberLink("wraft0.localhost:8000", f"http://wraft0.localhost:8000/todo/?shared#{KEY}/"),
+        MemberLink("wraft2.localhost:8000", f"http://wraft2.localhost:8000/todo/?shared#{KEY}/"),
     ]
 
 
@@ -26,8 +26,8 @@ def test_links_keep_https_and_omit_its_default_port() -> None:
     address = PageAddress("https:", "a.example.org", "", "/apps/todo/")
     hosts = ("a.example.org:443", "B.example.org", "c.example.org:8443")
     assert [link.url for link in other_links(address, hosts, KEY)] == [
-        f"https://b.example.org/apps/todo/#{KEY}/",
-        f"https://c.example.org:8443/apps/todo/#{KEY}/",
+        f"https://b.example.org/apps/todo/?shared#{KEY}/",
+        f"https://c.example.org:8443/apps/todo/?shared#{KEY}/",
     ]
 
 
@@ -49,7 +49,7 @@ def test_a_repeated_host_has_one_link() -> None:
 
 def test_the_own_link_has_the_address_of_the_page() -> None:
     assert own_link(HERE, KEY) == MemberLink(
-        "wraft1.localhost:8000", f"http://wraft1.localhost:8000/todo/#{KEY}/"
+        "wraft1.localhost:8000", f"http://wraft1.localhost:8000/todo/?shared#{KEY}/"
     )
     assert own_link(PageAddress("http:", "[::1]", "8000", "/x/"), KEY).host == "[::1]:8000"
 

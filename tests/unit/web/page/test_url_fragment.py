@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.web.page.urls import Fragment, format_fragment, parse_fragment
+from wraft.web.page.urls import Fragment, format_fragment, parse_fragment, repair_link
 
 KEY = "0123456789abcdef0123456789abcdef"
 keys = st.binary(min_size=16, max_size=16).map(bytes.hex)
@@ -41,3 +41,49 @@ def test_a_formatted_fragment_is_parsed_back(key: str, route: str) -> None:
 def test_a_route_without_a_slash_is_refused() -> None:
     with pytest.raises(ValueError, match="must start with a slash"):
         format_fragment(KEY, "active")
+
+
+def repair(end: str) -> str | None:
+    """Repair what follows the path of a link."""
+    query, mark, fragment = end.partition("#")
+    return repair_link(query, mark + fragment if fragment else "")
+
+
+@pytest.mark.parametrize(
+    "end",
+    [
+        f"?shared%23{KEY}/",
+        f"?shared%23{KEY}%2F",
+        f"?shared%2523{KEY}%252F",
+        f"?shared%23{KEY}%2F=&fbclid={'f' * 32}x",
+        f"?shared#{KEY}%2F",
+        f"?shared#%23{KEY}/",
+        f"?shared#{KEY}?from=chat",
+        *(f"?shared#{KEY}{end}" for end in (".", "/.", "/).", "/%3E", "/%E2%80%9D,", "/%20", "/_")),
+    ],
+)
+def test_an_escaped_link_or_one_with_punctuation_is_repaired(end: str) -> None:
+    assert repair(end) == f"#{KEY}/"
+
+
+@pytest.mark.parametrize("end", ["?shared#{}.", "?shared%23{}"])
+def test_the_link_of_a_connection_code_is_repaired(end: str) -> None:
+    code = f"{KEY.upper()}-{'A' * 64}"
+    assert repair(end.format(code)) == f"#{code}"
+
+
+@pytest.mark.parametrize("mark", ["#", "%23", "%2523"])
+def test_a_link_that_is_cut_anywhere_in_its_query_or_key_opens_nothing(mark: str) -> None:
+    end = f"?shared{mark}{KEY}"
+    assert {repair(end[:length]) for length in range(2, len(end))} == {None}
+
+
+@pytest.mark.parametrize("query", ["", "?shared", "?utm_source=chat"])
+@pytest.mark.parametrize("fragment", [f"#{KEY}", f"#{KEY}/a_(b)", "#/active", "#overview"])
+def test_a_whole_link_stays_as_it_is(query: str, fragment: str) -> None:
+    assert repair(query + fragment) == fragment
+
+
+@pytest.mark.parametrize("query", ["", "?utm_source=chat", f"?id={KEY}"])
+def test_the_address_of_the_app_is_no_damaged_link(query: str) -> None:
+    assert repair(query) == ""

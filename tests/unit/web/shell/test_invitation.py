@@ -20,7 +20,7 @@ def make_invitation(browser: Browser, *, can_share: bool, **settings: Any) -> In
 def test_the_dialog_has_the_link_as_text_and_as_a_code() -> None:
     browser = Browser()
     page, hosts = browser.page, ("a.localhost", "b.localhost")
-    own, other = (f"http://{host}/counter/#{browser.key}/" for host in hosts)
+    own, other = (f"http://{host}/counter/?shared#{browser.key}/" for host in hosts)
     invitation = make_invitation(browser, can_share=True, hosts=hosts, state="counter")
     code = page.find("field", "code").attributes
     assert "src" not in code, "it is drawn when it is needed"

@@ -9,7 +9,7 @@ from pathlib import Path
 from wraft.node.cli.options import InvalidArgument, add_json_option, write_json, write_line
 from wraft.node.cli.subcommand import subcommand
 from wraft.node.errors import ExitCode
-from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.common.cluster_key import LINK_QUERY, Durability, new_key
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
@@ -56,7 +56,7 @@ def _link(site: str, key: str) -> str:
         raise InvalidArgument(
             f"--site: {site} is not the address of a page, like https://example.org/todo/"
         )
-    return f"{site}#{key}/"
+    return f"{site}{'' if '?' in site else LINK_QUERY}#{key}/"
 
 
 def _write_secret(path: Path, text: str) -> None:

@@ -2,15 +2,26 @@
 
 The cluster key is in the fragment, which browsers never send to a server. A connection code stands
 behind the key (`wraft.transport.webrtc.connection_codes`).
+
+Messengers damage links. So a link has `LINK_QUERY` before its fragment: `/todo/?shared#<key>/`. If
+the fragment is cut off, the page knows that there was one. If the `#` is escaped, the key is in the
+query and not in the path, so any static host still sends the page.
 """
 
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from wraft.transport.common.cluster_key import is_key
+from wraft.transport.common.cluster_key import (
+    LINK_QUERY,
+    InvalidInvitationError,
+    is_key,
+    parse_invitation,
+    unescape,
+)
 from wraft.transport.webrtc import CodeText, find_code
 
 # --- the fragment ---------------------------------------------------------------------------------
@@ -49,6 +60,35 @@ def parse_fragment(fragment: str) -> Fragment:
     if not is_key(head):
         return Fragment(None, invalid=True)
     return Fragment(head.lower(), slash + tail or "/")
+
+
+def repair_link(query: str, fragment: str) -> str | None:
+    """Undo what a messenger does to a link: it escapes characters, or adds those around the link.
+
+    :param query: `location.search`
+    :param fragment: `location.hash`
+    :returns: the fragment that the link had, which is `fragment` if nothing is wrong with it; None
+        if a part of its key is missing
+    """
+    parsed = parse_fragment(fragment)
+    if parsed.key is not None:
+        is_junk = parsed.route != "/" and all(map(_is_punctuation, unescape(parsed.route)))
+        return format_fragment(parsed.key, "/") if is_junk else fragment
+    if fragment.removeprefix("#") and not parsed.invalid:
+        return fragment
+    _, mark, text = unescape(query + fragment).partition("#")
+    if found := find_code(text):
+        return format_code(*found)
+    try:
+        return format_fragment(parse_invitation(text), "/")
+    except InvalidInvitationError:
+        # The link may also end within its query.
+        had_key = len(query) > 1 and LINK_QUERY.startswith(query[: len(LINK_QUERY)])
+        return None if had_key or (mark and text) else fragment
+
+
+def _is_punctuation(character: str) -> bool:
+    return character in "<>`~" or unicodedata.category(character)[0] in "PZC"
 
 
 def format_fragment(key: str, route: str) -> str:
@@ -113,7 +153,7 @@ def other_links(address: PageAddress, hosts: Sequence[str], key: str) -> list[Me
 
 def code_link(address: PageAddress, key: str, code: str) -> str:
     """The link that gives a connection code to the page of another device."""
-    return f"{address.protocol}//{address.host}{address.path}{format_code(key, code)}"
+    return f"{address.protocol}//{address.host}{address.path}{LINK_QUERY}{format_code(key, code)}"
 
 
 def introducer_urls(setting: str | Sequence[str], address: PageAddress) -> tuple[str, ...]:
@@ -142,4 +182,4 @@ def _normal(address: PageAddress, host: str) -> str:
 
 
 def _url(address: PageAddress, host: str, key: str) -> str:
-    return f"{address.protocol}//{host}{address.path}{format_fragment(key, '/')}"
+    return f"{address.protocol}//{host}{address.path}{LINK_QUERY}{format_fragment(key, '/')}"

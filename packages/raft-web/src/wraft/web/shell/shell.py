@@ -18,7 +18,7 @@ from wraft.core import StorageInUse
 from wraft.storage.indexeddb import Browser, this_browser
 from wraft.storage.localstorage import Area, MemberLock, local_area, lock_member
 from wraft.transport.common import LinkSettings
-from wraft.transport.common.cluster_key import new_key
+from wraft.transport.common.cluster_key import LINK_QUERY, new_key
 from wraft.transport.common.decoding import JsonDecoder
 from wraft.transport.keeper.browser import BrowserKeeperTransport
 from wraft.transport.webrtc import MeshSettings
@@ -37,7 +37,7 @@ from wraft.web.page.document import ShellDocument
 from wraft.web.page.messages import error_text
 from wraft.web.page.qr_scanner import QrScanner
 from wraft.web.page.settings import Settings
-from wraft.web.page.urls import PageAddress, format_fragment, parse_fragment
+from wraft.web.page.urls import OVERVIEW, PageAddress, format_fragment, parse_fragment, repair_link
 from wraft.web.runtime.pyodide_event_loop import FastWebLoop, install
 from wraft.web.services import Services
 from wraft.web.shell.code_dialog import CodeDialog
@@ -125,17 +125,23 @@ class Shell:
 
     async def _begin(self) -> None:
         self._area, self._browser = local_area(), this_browser()
-        fragment = parse_fragment(str(location.hash))
+        text = repair_link(str(location.search), str(location.hash))
+        if text is None:
+            self._messages.show(
+                "This link is not complete: its end was cut off. Copy the whole link and paste it "
+                "here, or ask for it again."
+            )
+            await self._show_overview()
+            return
+        if text != location.hash:
+            history.replaceState(None, "", LINK_QUERY + text)
+        fragment = parse_fragment(text)
         if fragment.key is not None:
+            history.replaceState(None, "", _with_query(text))
             await self._run(
                 fragment.key, fragment.route, bootstrap=False, entered=self._use_code_in_address
             )
-            return
-        if fragment.invalid:
-            self._messages.show(
-                "This link is not complete, so it leads nowhere. Copy the whole link and try again."
-            )
-        if fragment.overview or fragment.invalid:
+        elif fragment.overview:
             await self._show_overview()
         else:
             await self._open_last()
@@ -184,8 +190,10 @@ class Shell:
 
         def entered() -> None:
             # Not earlier: after an error, "try again" must not lead into the same one.
-            fragment = format_fragment(key, route)
+            fragment = _with_query(format_fragment(key, route))
             if self._document.screen == "overview":
+                # With another query, "back" would cause no `hashchange`.
+                history.replaceState(None, "", _with_query(f"#{OVERVIEW}"))
                 history.pushState(None, "", fragment)
             else:
                 history.replaceState(None, "", fragment)
@@ -355,6 +363,11 @@ class Shell:
 def _object(**fields: str) -> Any:
     """Make a JavaScript object."""
     return to_js(fields, dict_converter=Object.fromEntries)
+
+
+def _with_query(fragment: str) -> str:
+    """Return the address to show. People also send that, in place of the invitation."""
+    return (str(location.search) or LINK_QUERY) + fragment
 
 
 def _follow(fragment: str) -> None:

@@ -19,7 +19,8 @@
   // Finds the bookmark (storage/cluster_store.py) of what this address opens.
   function bookmark() {
     const [, key, rest] = /^#?([0-9a-f]{32}(?=\/|$))?(.*)/i.exec(location.hash);
-    if (!key && rest && !rest.startsWith("/")) return undefined;
+    // Without a key, a query may be what is left of a damaged link (page/urls.py).
+    if (!key && (rest || location.search) && !rest.startsWith("/")) return undefined;
     return Object.keys(localStorage)
       .filter((place) => place.startsWith(`raft-web/${name}/`) && !place.endsWith("/view"))
       .map((place) => ({ place, ...JSON.parse(localStorage[place]) }))

@@ -14,12 +14,18 @@ import re
 import secrets
 from enum import StrEnum
 from typing import Final
+from urllib.parse import unquote
 
 KEY_DIGITS: Final = 32
 """Hexadecimal digits of a cluster key: one bit for the durability, and 127 random ones."""
 
+LINK_QUERY: Final = "?shared"
+"""It stands before the `#` of a link. It tells the page that a key was cut off."""
+
 _KEY: Final = re.compile(rf"[0-9a-f]{{{KEY_DIGITS}}}", re.IGNORECASE)
-_KEY_IN_TEXT: Final = re.compile(rf"(?<![0-9a-z]){_KEY.pattern}(?![0-9a-z])", re.IGNORECASE)
+_KEY_IN_TEXT: Final = re.compile(
+    rf"(?:(?<![0-9a-z])|(?<=%23)|(?<=%2523)){_KEY.pattern}(?![0-9a-z])", re.IGNORECASE
+)
 
 
 class Durability(StrEnum):
@@ -96,6 +102,11 @@ def hide_keys(text: str) -> str:
     return _KEY_IN_TEXT.sub("<a key>", text)
 
 
+def unescape(link: str) -> str:
+    """Return a link without percent-encoding. Messengers and mail filters apply it up to twice."""
+    return unquote(unquote(link))
+
+
 def parse_invitation(text: str) -> str:
     """Find the cluster key in what a user pasted: the link of a member, or the key itself.
 
@@ -103,7 +114,7 @@ def parse_invitation(text: str) -> str:
     """
     if not text.strip():
         raise InvalidInvitationError("Give the cluster key, or the link of a member.")
-    found = {match.group().lower() for match in _KEY_IN_TEXT.finditer(text)}
+    found = {match.group().lower() for match in _KEY_IN_TEXT.finditer(unescape(text))}
     if len(found) > 1:
         raise InvalidInvitationError("This has more than one cluster key: give only one.")
     if not found:
