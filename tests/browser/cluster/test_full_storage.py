@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 import pytest
 from playwright.sync_api import expect
 
+from tests.browser.cluster.window import Window
+
 if TYPE_CHECKING:
     from tests.browser.cluster.conftest import Cluster
 
@@ -58,3 +60,42 @@ def test_the_cluster_continues_without_a_member_whose_storage_is_full(
             "before", "also before", "the last straw", "without it", "with it again"
         )
     full.errors.clear()  # an error is logged for each refused write
+
+
+@pytest.mark.parametrize(
+    "app, field", [("todo", ".new-todo"), ("booking", ".add input"), ("chat", "form input")]
+)
+def test_what_is_typed_while_the_storage_is_full_is_kept_and_saved_later(
+    windows: list[Window], app: str, field: str
+) -> None:
+    window = windows[0]
+    window.app = app
+    window.start_cluster("browser")
+    root = window.by_id("app-root")
+
+    def enter(text: str) -> None:
+        root.locator(field).fill(text)
+        root.locator(field).press("Enter")
+
+    def reload_and_expect(*texts: str) -> None:
+        window.reload()
+        window.wait_for("running")
+        expect(root.locator("li")).to_contain_text(list(texts))
+        expect(root.locator("li")).to_have_count(len(texts))
+
+    window.page.evaluate(FILL)
+    enter("milk")
+    expect(window.by_id("problem")).to_contain_text("full")
+    enter("bread")
+    expect(root.locator("li")).to_contain_text(["milk", "bread"])
+    reload_and_expect("milk", "bread")
+    expect(window.by_id("message")).to_contain_text("Only this tab has them")
+
+    window.page.evaluate("() => localStorage.removeItem('someone-else')")
+    reload_and_expect("milk", "bread")
+    expect(window.by_id("problem")).to_be_hidden()
+    window.page.wait_for_function(
+        "() => !Object.keys({...localStorage, ...sessionStorage}).join().includes('queue')"
+    )
+    expect(root.locator("li")).to_have_count(2)
+    window.errors.clear()  # an error is logged for each refused write

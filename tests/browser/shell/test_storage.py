@@ -198,8 +198,9 @@ def test_a_full_storage_stops_the_member_until_there_is_space(running_in_browser
     page.reload(wait_until="commit")
     wait_for(page, "running")
     expect(page.get_by_test_id("problem")).to_be_hidden()
+    expect(page.get_by_test_id("total")).to_have_text("2")  # the change has waited
     page.get_by_test_id("add-1").click()
-    expect(page.get_by_test_id("total")).to_have_text("2")
+    expect(page.get_by_test_id("total")).to_have_text("3")
 
 
 def test_no_cluster_is_started_with_a_full_storage(open_page: OpenPage, site: Site) -> None:

@@ -29,6 +29,7 @@ from wraft.core.errors import (
     RaftError,
     Stopped,
     StoppedMeanwhile,
+    StorageFailed,
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
@@ -301,6 +302,19 @@ async def test_queued_commands_survive_a_restart_without_a_majority() -> None:
         await eventually(lambda: items(other) == {"k": "2"})
         await eventually(lambda: results == [None, "1"])
         assert (node.queued, queue) == ((), {})
+
+
+async def test_a_halted_member_queues_commands_for_its_next_start() -> None:
+    queue: dict[int, bytes] = {}
+    storage = MemoryStorage()
+    async with member(A, storage=storage, queue=queue, bootstrap=True) as node:
+        node.halt(StorageFailed("the disk is full"))
+        node.enqueue(Put("k", "1"))
+        assert items(node) == {}
+    with pytest.raises(Stopped):
+        node.enqueue(Put("k", "2"))
+    async with member(A, storage=storage, queue=queue) as node:
+        await eventually(lambda: items(node) == {"k": "1"})
 
 
 async def test_a_refused_command_stays_queued_until_it_is_discarded() -> None:

@@ -17,7 +17,6 @@ from wraft.web.notices.errors import failed_write
             "was refused, so nothing has changed: no such item.",
         ),
         (errors.Stopped("stopped"), "Reload"),
-        (errors.Removed("removed"), "Join again"),
         (errors.RaftError("strange"), "unexpected error: strange."),
         (ValueError(), "unexpected error: ValueError."),
     ],

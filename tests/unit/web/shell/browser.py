@@ -92,6 +92,7 @@ class Browser:
 
     def __init__(self, *, durability: str = "disk", target_size: int = 1) -> None:
         self.area = FakeArea()
+        self.tab_area = FakeArea()
         self.databases = FakeIndexedDb()
         self.network = MemoryNetwork()
         self.key = new_key(Durability(durability))
@@ -113,6 +114,7 @@ class Browser:
             PageAddress("http:", "a.localhost", "", "/counter/"),
             StorageManager(None, None),
             SimpleNamespace(),
+            tab_area=self.tab_area,
         )
         store = ClusterStore(self.area, fake_browser(self.databases), "counter", self.key)
         self.runner = MemberRunner(

@@ -90,8 +90,10 @@ async def test_a_change_that_the_browser_has_no_space_for_is_made_with_a_warning
     window: Browser,
 ) -> None:
     window.area.quota = window.area.used
-    assert await window.app.member.propose(Add(1)) == 1
-    assert window.messages[0].startswith("This browser has no space for your latest changes.")
+    saved = window.app.member.propose(Add(1))
+    assert window.messages[-1].startswith("This browser has no space for your latest changes.")
+    assert await saved == 1
+    assert not any("no space" in message for message in window.messages)
 
 
 async def test_an_app_that_cannot_draw_does_not_stop_the_member(window: Browser) -> None:

@@ -1,4 +1,4 @@
-"""Changes that wait are kept in local storage, or in memory if that is full."""
+"""Changes that wait are kept in local storage, or in the tab's storage if that is full."""
 
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
@@ -13,25 +13,39 @@ def store(area: FakeArea, app: str = "todo") -> ClusterStore:
 
 async def test_changes_outlive_the_page_and_can_be_cleared() -> None:
     area = FakeArea()
-    errors: list[Exception] = []
-    changes = WaitingChanges(store(area), errors.append)
+    fragile: list[bool] = []
+    changes = WaitingChanges(store(area), FakeArea(), fragile.append)
     records = {number: bytes([number, 0, 255]) for number in (3, 20)}
     for number, record in records.items():
         changes[number] = record
     changes[4] = b"x"
     del changes[4]
-    again = WaitingChanges(store(area), errors.append)
+    again = WaitingChanges(store(area), FakeArea(), fragile.append)
     assert dict(again.items()) == records
-    WaitingChanges(store(area, "other"), errors.append)[1] = b"y"
+    WaitingChanges(store(area, "other"), FakeArea(), fragile.append)[1] = b"y"
     await delete_cluster(area, store(area).browser, "todo", store(area).name)
     assert not dict(again.items())
-    assert (area.length, errors) == (1, [])
+    assert (area.length, fragile) == (1, [])
 
 
-def test_a_full_storage_is_reported() -> None:
-    area = FakeArea(quota=10)
-    errors: list[Exception] = []
-    changes = WaitingChanges(store(area), errors.append)
-    changes[1] = b"record"
+def test_changes_that_do_not_fit_outlive_a_reload_and_move_when_there_is_space() -> None:
+    area, tab = FakeArea(quota=10), FakeArea()
+    fragile: list[bool] = []
+    changes = WaitingChanges(store(area), tab, fragile.append)
+    changes[1], changes[2] = b"one", b"two"
     del changes[1]
-    assert len(errors) == 1
+    assert dict(WaitingChanges(store(area), tab, fragile.append).items()) == {2: b"two"}
+    assert fragile == [True] * 4
+    area.quota = 1000
+    assert dict(WaitingChanges(store(area), tab, fragile.append).items()) == {2: b"two"}
+    assert (area.length, tab.length, len(fragile)) == (1, 0, 4)
+
+
+def test_changes_of_two_tabs_do_not_replace_each_other() -> None:
+    area, tab = FakeArea(quota=10), FakeArea()
+    changes = WaitingChanges(store(area), tab, lambda _: None)
+    changes[0], changes[1] = b"one", b"two"
+    area.quota = 1000
+    WaitingChanges(store(area), FakeArea(), lambda _: None)[0] = b"other"
+    found = sorted(WaitingChanges(store(area), tab, lambda _: None).items())
+    assert [record for _, record in found] == [b"other", b"one", b"two"]

@@ -133,6 +133,8 @@ class Node(Generic[Command, Result]):
         self._transport = transport
         self._bootstrap = bootstrap
         self._queue_storage: QueueStorage = {} if queue is None else queue
+        self._has_queue_storage = queue is not None
+        """False after the end of the block: the next node may use the storage."""
         self._refusal = refusal
         self._rng = rng or Random()
         self._clock = clock
@@ -312,7 +314,9 @@ class Node(Generic[Command, Result]):
         """Store ``command``, and apply it once, as soon as there is a majority.
 
         It has no timeout. It survives a restart if the node has a ``queue``. Queued commands are
-        applied in their order; ``driver.durable_queue`` explains how.
+        applied in their order; ``driver.durable_queue`` explains how. A member with a ``queue``
+        also takes commands after it has halted, for example because its journal is full. They wait
+        for its next start.
 
         :param done: called once, perhaps before this returns, when this member has applied the
             command, or with an error if it was refused: ``CommandFailed``,
@@ -322,9 +326,11 @@ class Node(Generic[Command, Result]):
         :raises StorageFailed: the ``queue`` refused the command; it is not applied
         """
         driver = self._started()
-        driver.require_running()
+        if not self._has_queue_storage:
+            driver.require_running()
         item = self._queue.add(command, done)
-        driver.propose_queued()
+        if driver.problem is None:
+            driver.propose_queued()
         return item
 
     @property
@@ -585,6 +591,7 @@ class Node(Generic[Command, Result]):
             self.admin.step_down()
 
     async def _halt_and_disconnect(self, driver: Driver) -> None:
+        self._has_queue_storage = False
         driver.halt(Stopped("this node was stopped"))
         await _complete(self._disconnect())
 

@@ -135,13 +135,15 @@ class Member(Protocol):
 
     @property
     def can_write(self) -> bool:
-        """Whether `propose` accepts changes: this member runs. Without a majority they wait."""
+        """Whether this member runs. If it has stopped, changes wait for its next start."""
 
     def propose(self, command: Any) -> Awaitable[Any]:
         """Replicate `command`; gives what `apply` returned, once this member has applied it.
 
         The call starts the replication, so you need not await the result. Without a majority the
-        command waits, also while the page is closed. It is applied once, after earlier ones.
+        command waits, also while the page is closed or the storage is full. It is applied once,
+        after earlier ones.
+
         Awaiting it raises `wraft.core.errors.RaftError` if the command was refused. The shell also
         shows this to the user, unless the app does: see `RefusalPage`.
         """

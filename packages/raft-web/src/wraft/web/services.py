@@ -12,6 +12,7 @@ from wraft.web.notices.errors import error_screen
 from wraft.web.page.messages import ConfirmDialog, MessageBar
 
 if TYPE_CHECKING:
+    from wraft.storage.localstorage import Area
     from wraft.web.page.document import ShellDocument
     from wraft.web.page.settings import Settings
     from wraft.web.page.urls import PageAddress
@@ -24,6 +25,7 @@ class Services:
     """One object for the whole page.
 
     :param persistent_storage: `{name: "persistent-storage"}`, as a JavaScript object
+    :param tab_area: the tab's `sessionStorage`
     :param can_share: whether the device has a dialog that sends a link
     """
 
@@ -35,12 +37,14 @@ class Services:
         storage_manager: StorageManager,
         persistent_storage: Any,
         *,
+        tab_area: Area,
         can_share: bool = False,
     ) -> None:
         self.settings = settings
         self.document = document
         self.address = address
         self.storage_manager = storage_manager
+        self.tab_area = tab_area
         self.can_share = can_share
         self.messages = MessageBar(document)
         self.dialog = ConfirmDialog(document)

@@ -134,10 +134,6 @@ _SENTENCES: Final[tuple[tuple[type[errors.RaftError], str], ...]] = (
         ),
     ),
     (errors.CommandFailed, "This change was refused, so nothing has changed: {error}."),
-    (  # A reload would not help.
-        errors.Removed,
-        "This change was not saved: this device was removed. Join again, then repeat it.",
-    ),
     (
         errors.Stopped,
         "This change was not saved: this device takes no part any more. Reload the page.",

@@ -56,6 +56,10 @@ if TYPE_CHECKING:
     from wraft.web.storage.cluster_store import ClusterStore, MemberStorage
 
 _WINDOW_NAME: Final = re.compile(r"raft-member (\S+) ([a-z0-9-]+)")
+_NO_SPACE: Final = (
+    "This browser has no space for your latest changes. Only this tab has them: do not close it "
+    "until they are saved."
+)
 
 
 class MemberRunner:
@@ -176,7 +180,7 @@ class MemberRunner:
                 commit_save_delay=0.1,
             ),
             bootstrap=bootstrap,
-            queue=WaitingChanges(store, self._on_change_not_stored),
+            queue=WaitingChanges(store, services.tab_area, self._on_fragile_changes),
             refusal=page.refusal if isinstance(page, RefusalPage) else lambda _command, _result: "",
             clock=freezable.clock,
         )
@@ -395,11 +399,10 @@ class MemberRunner:
         if all(change.error is not error for change in self._member.changes):  # The app shows them.
             self._services.messages.show(failed_write(error))
 
-    def _on_change_not_stored(self, error: Exception) -> None:
-        self._services.messages.show(
-            "This browser has no space for your latest changes. Keep this page open until they are "
-            f"saved ({error_text(error)})."
-        )
+    def _on_fragile_changes(self, exist: bool) -> None:  # noqa: FBT001  (a callback)
+        self._services.messages.dismiss(_NO_SPACE)
+        if exist:
+            self._services.messages.show(_NO_SPACE)
 
     def _on_storage_lost(self, error: Exception) -> None:
         """The browser deleted the journal. The member's promises are gone, so it must stop."""

@@ -19,6 +19,7 @@ from wraft.web.page.messages import Question, error_text, size_text
 from wraft.web.storage.cluster_store import (
     StoredCluster,
     delete_cluster,
+    delete_waiting_changes,
     stored_clusters,
 )
 
@@ -133,6 +134,7 @@ class Overview:
                 continue
             try:
                 await delete_cluster(self._area, self._browser, app, stored.name)
+                delete_waiting_changes(self._services.tab_area, app, stored.name)
             except StorageError as error:
                 messages.show(f"{error_text(error)}.")
             lock.release()

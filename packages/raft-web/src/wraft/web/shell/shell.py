@@ -95,6 +95,7 @@ class Shell:
                 getattr(navigator, "storage", None), getattr(navigator, "permissions", None)
             ),
             _object(name="persistent-storage"),
+            tab_area=window.sessionStorage,
             can_share=hasattr(navigator, "share"),
         )
         self._messages = self._services.messages

@@ -38,6 +38,7 @@ function checkBrowser() {
   }
   try {
     window.localStorage.getItem("wraft-web");
+    window.sessionStorage.length;
     window.indexedDB.open;
   } catch {
     throw new CannotRun(

@@ -150,28 +150,65 @@ class WaitingChanges:
     They belong to the cluster and not to its member: if the member is removed and the window joins
     as a new one, that one sends them.
 
-    :param on_refused: called with the browser's error if it refuses to store a change. The change
-        then waits in memory, until the page is closed
+    If local storage is full, a new change goes into `tab_area`, which has a quota of its own and
+    lasts until the tab is closed. If that is full as well, it waits in memory.
+
+    :param tab_area: the tab's `sessionStorage`
+    :param on_fragile: called with whether there are changes that local storage does not have
     """
 
-    def __init__(self, store: ClusterStore, on_refused: Callable[[Exception], None]) -> None:
+    def __init__(
+        self, store: ClusterStore, tab_area: Area, on_fragile: Callable[[bool], None]
+    ) -> None:
         self._area = store.area
+        self._tab_area = tab_area
         self._prefix = store.item_key(_QUEUE)
-        self._on_refused = on_refused
+        self._on_fragile = on_fragile
+        self._fragile: set[int] = set()
 
     def items(self) -> Iterable[tuple[int, bytes]]:
-        """Return all changes by number."""
-        for key in keys_under(self._area, self._prefix):
-            yield int(key.removeprefix(self._prefix)), self._area.getItem(key).encode("latin-1")
+        """Return all changes by number. Those of the tab move to local storage if they fit."""
+        found, of_tab = self._read(self._area), self._read(self._tab_area)
+        # Another tab may have given their numbers to its own changes meanwhile.
+        shift = max(*found, *of_tab) + 1 if found.keys() & of_tab.keys() else 0
+        for number, record in of_tab.items():
+            self._tab_area.removeItem(f"{self._prefix}{number}")
+            self[number + shift] = found[number + shift] = record
+        return found.items()
+
+    def _read(self, area: Area) -> dict[int, bytes]:
+        return {
+            int(key.removeprefix(self._prefix)): area.getItem(key).encode("latin-1")
+            for key in keys_under(area, self._prefix)
+        }
 
     def __setitem__(self, number: int, record: bytes) -> None:
-        try:
-            self._area.setItem(f"{self._prefix}{number}", record.decode("latin-1"))
-        except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-            self._on_refused(error)
+        key, text = f"{self._prefix}{number}", record.decode("latin-1")
+        if _put(self._area, key, text):
+            self._forget_fragile(number)
+        elif not self._area.getItem(key):  # JavaScript's null is not None
+            _put(self._tab_area, key, text)
+            self._fragile.add(number)
+            self._on_fragile(True)
 
     def __delitem__(self, number: int) -> None:
         self._area.removeItem(f"{self._prefix}{number}")
+        self._forget_fragile(number)
+
+    def _forget_fragile(self, number: int) -> None:
+        if number in self._fragile:
+            self._tab_area.removeItem(f"{self._prefix}{number}")
+            self._fragile.remove(number)
+            self._on_fragile(bool(self._fragile))
+
+
+def _put(area: Area, key: str, text: str) -> bool:
+    """Store an item; return False if the browser refuses."""
+    try:
+        area.setItem(key, text)
+    except Exception:  # noqa: BLE001  JsException exists only inside Pyodide
+        return False
+    return True
 
 
 class MemberNames:
@@ -195,10 +232,8 @@ class MemberNames:
             return
         known = {**{key: name for key, name in self._names.items() if key not in names}, **names}
         self._names = dict(list(known.items())[-MAX_NAMES:])
-        try:
-            self._area.setItem(self._key, msgspec.json.encode(self._names).decode())
-        except Exception:  # noqa: BLE001  JsException exists only inside Pyodide
-            return  # there is no space: they are known until the page is closed
+        # If there is no space, they are known until the page is closed.
+        _put(self._area, self._key, msgspec.json.encode(self._names).decode())
 
     def put_into(self, text: str) -> str:
         """Replace the ids of members in a text by names."""
@@ -262,10 +297,15 @@ async def clear_cluster(area: Area, browser: Browser, app: str, name: str) -> No
 async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
     """Remove all that this browser stores about a cluster. Raises as `clear_cluster`."""
     await clear_cluster(area, browser, app, name)
-    for key in keys_under(area, _QUEUE.format(app=app, name=name)):
-        area.removeItem(key)
+    delete_waiting_changes(area, app, name)
     for item in (_NAMES, REPLACED_DATA):
         area.removeItem(item.format(app=app, name=name))
+
+
+def delete_waiting_changes(area: Area, app: str, name: str) -> None:
+    """Remove the `WaitingChanges` of a cluster from one of their two areas."""
+    for key in keys_under(area, _QUEUE.format(app=app, name=name)):
+        area.removeItem(key)
 
 
 def _bookmarks(area: Area, app: str) -> dict[str, Bookmark]:
