@@ -53,6 +53,11 @@ def test_a_lost_member_is_replaced_and_the_user_forces_a_new_cluster(
     expect(other.items.first).to_have_text("first")
     assert violations(other.page, *NARROW) == []
     other.by_id("rejoin").click()
+    other.by_id("cancel").click()
+    expect(other.by_id("removed")).to_be_visible()
+    other.by_id("rejoin").click()
+    expect(other.by_id("question-text")).to_contain_text("lost for good")
+    other.by_id("confirm").click()
     other.expect_titles("first", "second", "third", "fourth")
     for window in windows:
         window.expect_fault_tolerance()

@@ -72,6 +72,8 @@ def test_the_user_chooses_one_part_of_a_split_cluster(
     saved = json.loads(Path(download.value.path()).read_text())
     assert "there" in json.dumps(saved)
     other.by_id("delete-replaced-data").click()
+    expect(other.by_id("question-text")).to_contain_text("lost for good")
+    other.by_id("confirm").click()
     expect(other.by_id("replaced-data")).to_be_hidden()
     other.reload()
     other.expect_titles("before", "here", "there")

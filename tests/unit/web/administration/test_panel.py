@@ -212,7 +212,10 @@ def test_a_removed_member_can_join_again() -> None:
     window = Window(make_status(leader=None, removed=True, problem="it was removed"))
     window.panel.draw(window.node.current)
     assert window.is_shown("removed")
-    window.click("rejoin")
+    for confirmed in (False, True):
+        window.click("rejoin")
+        assert window.restarts == []
+        window.panel._services.dialog.answer(confirmed=confirmed)
     assert window.restarts == [AfterStop.REJOIN]
 
 

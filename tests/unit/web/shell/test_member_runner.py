@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from base64 import b64decode
+import json
 from collections.abc import AsyncIterator, Iterator
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
@@ -245,11 +246,12 @@ async def open_other_part(window: Browser) -> tuple[Browser, asyncio.Task[bool]]
     return other, task
 
 
-def replaced_data(browser: Browser) -> bytes:
-    """Return the file that the page offers."""
+def replaced_data(browser: Browser) -> Any:
+    """Return the state in the file that the page offers."""
     assert browser.page.shell.is_shown("replaced-data")
-    link = browser.page.find("field", "replaced-link").attributes
-    return b64decode(link["href"].partition(",")[2])
+    with patch.object(browser.page.shell, "download") as download:
+        browser.runner.act("save-replaced-data", *browser.page.buttons("save-replaced-data"))
+    return json.loads(download.call_args.args[0])["state"]
 
 
 async def test_a_window_joins_the_chosen_part_and_offers_its_old_data(window: Browser) -> None:
@@ -262,9 +264,11 @@ async def test_a_window_joins_the_chosen_part_and_offers_its_old_data(window: Br
     task = await other.run(bootstrap=False)
     await other.until(lambda: other.page.shell.screen == "running")
     await other.until(lambda: other.app_text == "/ 1")
-    assert replaced_data(other) == b'{"total":2}'
+    assert replaced_data(other) == {"total": 2}
     (button,) = other.page.buttons("delete-replaced-data")
     other.runner.act("delete-replaced-data", button)
+    assert other.page.shell.is_shown("replaced-data"), "it asks first"
+    other.services.dialog.answer(confirmed=True)
     assert not other.page.shell.is_shown("replaced-data")
     other.runner._stop.set()
     await task
@@ -276,9 +280,10 @@ async def test_old_data_that_does_not_fit_is_offered_before_it_is_cleared(window
     other.area.quota = other.area.used
     await window.runner._node.admin.replace_cluster(other.app.member.status.cluster)
     await other.until(lambda: other.page.shell.is_shown("removed"))
-    assert replaced_data(other) == b'{"total":2}'
+    assert replaced_data(other) == {"total": 2}
     (button,) = other.page.buttons("rejoin")
     other.runner.act("rejoin", button)
+    other.services.dialog.answer(confirmed=True)
     assert await task is True
 
 
@@ -287,6 +292,7 @@ async def test_a_removed_member_clears_its_data_and_joins_again(window: Browser)
     window.area.setItem(change, "waits")
     (button,) = window.page.buttons("rejoin")
     window.runner.act("rejoin", button)
+    window.services.dialog.answer(confirmed=True)
     await window.until(lambda: window.runner._display is None)
     await window.until(lambda: window.databases.stored == {})
     # The person's name is for all clusters. The new member sends the changes that wait.

@@ -32,6 +32,7 @@ class Opened:
             self.browser.area,
             fake_browser(self.browser.databases),
             enter=lambda key, bootstrap: self.entered.append((key, bootstrap)),
+            make_state=self.browser.app.make_state,
             date_text=lambda seconds: f"at {seconds:.0f}",
         )
 

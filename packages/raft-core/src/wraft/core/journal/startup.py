@@ -8,19 +8,30 @@ latest starts, which the journal contains (``consensus.faults.clones``).
 """
 
 import asyncio
-from collections.abc import Sequence
-from typing import Final
+from collections.abc import Callable, Sequence
+from functools import partial
+from secrets import token_hex
+from typing import Any, Final
 
 from msgspec.structs import replace
 
 from wraft.core.consensus.configuration import Configuration, decode_configuration
-from wraft.core.consensus.log import Restored
+from wraft.core.consensus.effects import Checkpoint
+from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.errors import StorageError, StorageFailed, Superseded
-from wraft.core.interfaces import Journal, Storage, TearingStorage
-from wraft.core.journal.records import bootstrap_record, first_record, restore
+from wraft.core.interfaces import Journal, State, Storage, TearingStorage
+from wraft.core.journal.records import (
+    BOOTSTRAP_TERM,
+    bootstrap_record,
+    checkpoint_record,
+    first_record,
+    restore,
+    synced_record,
+)
+from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId
 from wraft.core.wire.entries import CONFIGURATION
-from wraft.core.wire.records import Step, encode_record
+from wraft.core.wire.records import Incarnation, Step, encode_record
 
 MAX_NONCES: Final = 8
 """How many starts a journal names. A peer that remembers an earlier one shows no clone."""
@@ -82,15 +93,40 @@ def latest_configuration(restored: Restored) -> Configuration:
     return Configuration() if restored.snapshot is None else restored.snapshot.configuration
 
 
-async def prepare_bootstrap(storage: Storage, node_id: NodeId) -> None:
+async def prepare_bootstrap(
+    storage: Storage, node_id: NodeId, state: State[Any, Any] | None = None
+) -> None:
     """Let a new member start a cluster when it starts next.
 
     :param storage: empty, and not loaded yet. It is closed on return
-    :raises StorageFailed: the storage refused the record
+    :param state: the cluster begins with this data. Members that join get it as a snapshot. After
+        an error or a crash, the member has none of it, and starts no cluster
+    :raises StorageFailed: the storage refused a record
+    :raises InvalidState: ``state`` cannot be saved
     """
     try:
+        machine = None if state is None else StateMachine(state)
         await storage.load()
-        await append_and_wait(storage, first_record(node_id, bootstraps=True))
+        await append_and_wait(storage, first_record(node_id, bootstraps=machine is None))
+        if machine is not None:
+            # The snapshot replaces the first entry. So no member can catch up without it.
+            version = machine.supported_version
+            first = Configuration((node_id,), cluster=token_hex(8), state_version=version)
+            snapshot = Snapshot(1, BOOTSTRAP_TERM, 1, first, machine.snapshot())
+            incarnation = Incarnation(configuration_index=1)
+            await append_and_wait(storage, synced_record(2, BOOTSTRAP_TERM, None, incarnation))
+            checkpoint = Checkpoint(
+                id=0,
+                term=BOOTSTRAP_TERM,
+                voted_for=None,
+                snapshot=snapshot,
+                base_index=1,
+                base_term=BOOTSTRAP_TERM,
+                entries=(),
+                commit_index=1,
+                incarnation=incarnation,
+            )
+            await _wait_for(partial(storage.checkpoint, checkpoint_record(3, node_id, checkpoint)))
     finally:
         await storage.close()
 
@@ -139,6 +175,10 @@ async def append_and_wait(storage: Storage, record: bytes, *, sync: bool = True)
 
     :raises StorageFailed: the storage refused it
     """
+    await _wait_for(lambda done: storage.append(record, done, sync=sync))
+
+
+async def _wait_for(write: Callable[[Callable[[Exception | None], None]], None]) -> None:
     written = asyncio.Event()
     errors: list[Exception] = []
 
@@ -147,7 +187,7 @@ async def append_and_wait(storage: Storage, record: bytes, *, sync: bool = True)
             errors.append(error)
         written.set()
 
-    storage.append(record, done, sync=sync)
+    write(done)
     await written.wait()
     if errors:
         raise StorageFailed(f"the storage refused a record: {errors[0]}") from errors[0]

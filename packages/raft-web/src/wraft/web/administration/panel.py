@@ -27,7 +27,7 @@ from wraft.web.administration.split_cluster import (
 )
 from wraft.web.notices.recovering_members import CatchUpNotices
 from wraft.web.notices.status_panel import member_rows, storage_rows, storage_warning
-from wraft.web.page.messages import Message
+from wraft.web.page.messages import Message, Question
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
@@ -36,13 +36,22 @@ if TYPE_CHECKING:
     from wraft.web.dom import JsElement
     from wraft.web.notices.status_panel import MemberRow, Row
     from wraft.web.page.document import ShellDocument
-    from wraft.web.page.messages import Question
     from wraft.web.services import Services
 
 STORAGE_INTERVAL: Final = 30.0
 """Seconds between two updates of the storage's free space."""
 BRIEF: Final = 8.0
 """Seconds for which good news is shown."""
+
+_REJOIN: Final = Question(
+    "Delete this device's copy?",
+    (
+        "You get a new copy when another device is here. Your changes that wait are sent then.",
+        "What only this copy has is lost for good. “Details” can save it as a file first.",
+    ),
+    confirm="Delete and join",
+    cancel="Keep the copy",
+)
 
 
 class AfterStop(Enum):
@@ -212,7 +221,7 @@ class AdministrationPanel:
             case "start-here":
                 self._restart(AfterStop.START)
             case "rejoin":
-                self._restart(AfterStop.REJOIN)
+                self._ask(_REJOIN, lambda: self._restart(AfterStop.REJOIN))
             case "keep":
                 self._services.request_persistence()
 

@@ -2,17 +2,20 @@
 
 `page.html` has every element of the shell. Attributes name them: `data-screen` (one screen is
 visible at a time), `data-part` (visible or hidden), `data-field` and `data-testid` (filled from
-Python) and `data-action` (what a click or a submit does).
+Python) and `data-action` (what a click or a submit does; `data-change` for a chosen file).
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Sequence
-from typing import Any, Literal, Protocol
+from typing import Any, Final, Literal, Protocol
 
 from wraft.web.dom import JsElement, JsEvent
 
 Screen = Literal["loading", "overview", "opening", "running", "error"]
+
+_MAX_FILE_NAME: Final = 40  # characters
 
 
 class Make(Protocol):
@@ -119,7 +122,7 @@ class ShellDocument:
             self.find("field", name).replaceChildren(*make())
 
     def on_action(self, act: Callable[[str, JsElement], None]) -> None:
-        """Call `act` with the action and its element at each click and submit."""
+        """Call `act` with the action and its element at each click, submit and change."""
 
         def clicked(event: JsEvent) -> None:
             target = event.target.closest("[data-action]")
@@ -130,8 +133,23 @@ class ShellDocument:
             event.preventDefault()
             act(str(event.target.dataset.action), event.target)
 
+        def changed(event: JsEvent) -> None:
+            if event.target.matches("[data-change]"):
+                act(str(event.target.dataset.change), event.target)
+
         self.listen(self._root, "click", clicked)
         self.listen(self._root, "submit", submitted)
+        self.listen(self._root, "change", changed)
+
+    def download(self, text: str) -> None:
+        """Let the browser save JSON as a file, named after the title of the page."""
+        window = self._document.defaultView
+        options = window.JSON.parse('{"type": "application/json"}')
+        url = window.URL.createObjectURL(window.Blob.new(window.Array.of(text), options))
+        name = "-".join(re.findall(r"\w+", self.title))[:_MAX_FILE_NAME] or "data"
+        self.make("a", "", href=url, download=f"{name}.json").click()
+        # Not at once: the browser may first ask the user where to save it.
+        window.setTimeout(window.URL.revokeObjectURL, 600_000, url)
 
     def show_screen(self, screen: Screen) -> None:
         """Show one screen; "running" is the app."""

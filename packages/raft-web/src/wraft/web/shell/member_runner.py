@@ -45,6 +45,7 @@ from wraft.web.storage.cluster_store import (
     WaitingChanges,
     clear_cluster,
 )
+from wraft.web.storage.data_file import encode_file
 
 if TYPE_CHECKING:
     from wraft.transport.keeper import KeeperEvent, KeeperTransport
@@ -103,7 +104,7 @@ class MemberRunner:
         self._names = MemberNames(store)
         self._asked_to_keep = False
         self._saved_title = ""
-        self._replaced_data = ReplacedDataBanner(services.document, store)
+        self._replaced_data = ReplacedDataBanner(services, store)
         self.transport: BrowserTransport | None = None
         self._storage: MemberStorage | None = None
         self._storage_loss: Exception | None = None
@@ -290,15 +291,28 @@ class MemberRunner:
     def act(self, action: str, target: JsElement) -> None:
         """The user has clicked something that only a running member offers."""
         if action == "delete-replaced-data":
-            self._replaced_data.delete()
+            self._replaced_data.ask_to_delete()
+        elif action == "save-replaced-data":
+            self._replaced_data.download()
         elif self._display is None:
             return
+        elif action == "save-file":
+            self._save_file()
         elif action == "invite":
             self._display.open_invitation()
         elif action == "close-invite":
             self._display.invitation.close()
         elif not (self._display.keeping and self._display.keeping.act(action)):
             self._panel.act(action, lambda name: str(getattr(target.dataset, name)))
+
+    def _save_file(self) -> None:
+        """Save what the user sees: also changes that wait, perhaps because the storage is full."""
+        try:
+            text = encode_file(self._store.app, self._member.optimistic_state)
+        except Exception as error:  # noqa: BLE001  (the app's code)
+            self._services.messages.show(f"The file could not be made: {error_text(error)}.")
+        else:
+            self._services.document.download(text)
 
     def poll(self) -> None:
         """Update what no event reports. Call it now and then."""

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import secrets
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
-from wraft.core import StorageError, StorageInUse
+from wraft.core import StorageError, StorageInUse, prepare_bootstrap
 from wraft.storage.indexeddb import Browser
 from wraft.storage.localstorage import Area, lock_member
+from wraft.transport.common import new_member_id
 from wraft.transport.common.cluster_key import (
     Durability,
     InvalidInvitationError,
@@ -17,11 +19,13 @@ from wraft.transport.common.cluster_key import (
 )
 from wraft.web.page.messages import Question, error_text, size_text
 from wraft.web.storage.cluster_store import (
+    ClusterStore,
     StoredCluster,
     delete_cluster,
     delete_waiting_changes,
     stored_clusters,
 )
+from wraft.web.storage.data_file import MAX_FILE_BYTES, BadFile, decode_file
 
 if TYPE_CHECKING:
     from wraft.web.dom import JsElement
@@ -34,6 +38,7 @@ class Overview:
     """The elements of the overview.
 
     :param enter: enters the cluster with this key; true if the user starts it
+    :param make_state: the app's
     :param date_text: formats seconds since 1970 as the user is used to
     """
 
@@ -44,6 +49,7 @@ class Overview:
         browser: Browser,
         *,
         enter: Callable[[str, bool], None],
+        make_state: Callable[[], Any],
         date_text: Callable[[float], str],
     ) -> None:
         self._services = services
@@ -51,6 +57,7 @@ class Overview:
         self._area = area
         self._browser = browser
         self._enter_cluster = enter
+        self._make_state = make_state
         self._entered = False
         self._date_text = date_text
         self._select(services.settings.durability)
@@ -70,7 +77,11 @@ class Overview:
         """Handle a click or submit."""
         match action:
             case "start":
-                self._start()
+                self._enter(self._new_key(), bootstrap=True)
+            case "choose-file":
+                self._document.find("field", "file").click()
+            case "open-file":
+                self._services.spawn(self._open_file(target))
             case "join":
                 self._join()
             case "continue":
@@ -84,9 +95,35 @@ class Overview:
         self._entered = True
         self._enter_cluster(key, bootstrap)
 
-    def _start(self) -> None:
+    def _new_key(self) -> str:
         selected = (one for one in Durability if self._document.find("testid", _radio(one)).checked)
-        self._enter(new_key(next(selected)), bootstrap=True)
+        return new_key(next(selected))
+
+    async def _open_file(self, field: Any) -> None:
+        """Start a cluster with the data in the chosen file."""
+        file = field.files.item(0)
+        field.value = ""  # or choosing the same file again would be no change
+        if not file:
+            return
+        app, messages = self._services.settings.name, self._services.messages
+        messages.clear()  # messages about earlier attempts
+        try:
+            state = decode_file(await _read(file), app, self._make_state())
+        except BadFile as error:
+            messages.show(f"{error} Nothing was changed.")
+            return
+        store = ClusterStore(self._area, self._browser, app, self._new_key())
+        member = new_member_id(secrets.token_hex(4))  # with a name: see `identify_member`
+        try:
+            await prepare_bootstrap(store.open(member), member, state)
+        except StorageError as error:
+            await delete_cluster(self._area, self._browser, app, store.name)
+            messages.show(
+                "This browser cannot store this file. Delete what you do not need, then try again "
+                f"({error_text(error)}). Nothing was changed."
+            )
+            return
+        self._enter(store.key, bootstrap=True)
 
     def _join(self) -> None:
         field, messages = self._document.find("testid", "join-input"), self._services.messages
@@ -185,6 +222,16 @@ class Overview:
         text = make("span", "", make("b", "", title), make("small", "", note))
         row = make("li", "", text, make("span", "actions", button, delete))
         return row
+
+
+async def _read(file: Any) -> str:
+    """:raises BadFile: it is too large, or the browser cannot read it"""
+    if file.size > MAX_FILE_BYTES:
+        raise BadFile(f"This file is too large: the limit is {size_text(MAX_FILE_BYTES)}.")
+    try:
+        return str(await file.text())
+    except Exception as error:  # JsException exists only inside Pyodide
+        raise BadFile(f"This browser cannot read this file ({error_text(error)}).") from error
 
 
 def _radio(durability: Durability) -> str:

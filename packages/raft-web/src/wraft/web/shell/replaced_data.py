@@ -1,57 +1,66 @@
 """The last state of a window whose part of a split cluster was given up, until the user deletes it.
 
-It is JSON in local storage, so that the user can save a file.
+Local storage has the text of its file (`storage.data_file`).
 """
 
 from __future__ import annotations
 
-from base64 import b64encode
 from typing import TYPE_CHECKING, Any
 
-import msgspec
-
+from wraft.web.page.messages import Question
 from wraft.web.storage.cluster_store import REPLACED_DATA, ClusterStore
+from wraft.web.storage.data_file import encode_file
 
 if TYPE_CHECKING:
-    from wraft.web.page.document import ShellDocument
+    from wraft.web.services import Services
 
 
 class ReplacedDataBanner:
-    """The banner with a link to the data, as a file, and a button that deletes it."""
+    """The banner with buttons that save the data as a file, and delete it."""
 
-    def __init__(self, document: ShellDocument, store: ClusterStore) -> None:
-        self._document = document
-        self._area = store.area
+    def __init__(self, services: Services, store: ClusterStore) -> None:
+        self._services = services
+        self._store = store
         self._key = store.item_key(REPLACED_DATA)
-        self._file_name = f"{store.app}-{store.name}.json"
+        self._text = ""
 
     def show_saved(self) -> None:
         """Offer what `save` has stored; hide the banner if there is nothing."""
-        text = self._area.getItem(self._key)
-        self._show(str(text).encode() if text else b"")  # JavaScript's null is not None
+        self._show(str(self._store.area.getItem(self._key) or ""))  # JavaScript's null is not None
 
     def save(self, state: Any, empty: Any) -> bool:
         """Store the state for the next start, in place of an earlier one, unless it is `empty`.
 
-        Returns False if it is no JSON, or too large. The user can then save a large one now.
+        Returns False if it cannot be encoded, or is too large. The user can save a large one now.
         """
-        text = b""
+        text = ""
         try:
-            text = msgspec.json.encode(state)
-            if text != msgspec.json.encode(empty):
-                self._area.setItem(self._key, text.decode())
+            text = encode_file(self._store.app, state)
+            if text != encode_file(self._store.app, empty):
+                self._store.area.setItem(self._key, text)
         except Exception:  # noqa: BLE001  any State, and JsException exists only inside Pyodide
             self._show(text)
             return False
         return True
 
-    def delete(self) -> None:
-        """Delete the data: the user has decided so."""
-        self._area.removeItem(self._key)
-        self._show(b"")
+    def download(self) -> None:
+        """Let the browser save the file."""
+        self._services.document.download(self._text)
 
-    def _show(self, text: bytes) -> None:
-        self._document.show_part("replaced-data", shown=bool(text))
-        link = self._document.find("field", "replaced-link")
-        link.setAttribute("href", f"data:application/json;base64,{b64encode(text).decode()}")
-        link.setAttribute("download", self._file_name)
+    def ask_to_delete(self) -> None:
+        """Delete the data if the user confirms it."""
+        question = Question(
+            f"Delete the old version of this {self._services.settings.noun}?",
+            ("What only that version has is lost for good, unless you have saved it as a file.",),
+            confirm="Delete",
+            cancel="Keep it",
+        )
+        self._services.dialog.ask(question, self._delete)
+
+    def _delete(self) -> None:
+        self._store.area.removeItem(self._key)
+        self._show("")
+
+    def _show(self, text: str) -> None:
+        self._text = text
+        self._services.document.show_part("replaced-data", shown=bool(text))

@@ -169,6 +169,7 @@ class Shell:
             enter=lambda key, bootstrap: self._services.spawn(
                 self._enter(key, bootstrap=bootstrap)
             ),
+            make_state=lambda: _load(self._settings.entry, self._settings.name).make_state(),
             date_text=_date_text,
         )
         self._entering = False

@@ -1,0 +1,89 @@
+"""An app's state as a JSON file, which people can read, keep, and open as a new cluster.
+
+    {"app": "todo", "state_version": 2, "state": {"todos": {...}, "name": "Shopping"}}
+
+`state` has the fields of the State. If JSON cannot hold them exactly, or the State makes its own
+snapshots, the file has `snapshot` instead: the State's bytes in Base64. It never has the cluster
+key, the members or the log.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Any, Final
+
+import msgspec
+
+from wraft.core import MsgpackDecoder, SnapshotState
+from wraft.transport.common.decoding import Count, JsonDecoder
+from wraft.web.page.messages import error_text
+
+MAX_FILE_BYTES: Final = 128 * 1024 * 1024
+"""Twice the default quota of a state. A larger file, such as a video, could end the page."""
+
+_MAX_QUOTED: Final = 100
+"""Characters of a file's text in a sentence."""
+
+
+class BadFile(Exception):
+    """A file cannot be opened. The message is a sentence for the user."""
+
+
+class _File(msgspec.Struct, frozen=True, omit_defaults=True):
+    app: str
+    state_version: Count
+    state: msgspec.Raw = msgspec.Raw()
+    snapshot: bytes | None = None
+
+
+def encode_file(app: str, state: Any) -> str:
+    """Return the text of a file with this state. Raises what the State's `snapshot` raises."""
+    version = getattr(state, "state_version", 0)
+    if isinstance(state, SnapshotState):
+        file = _File(app, version, snapshot=state.snapshot())
+    elif fields := _exact_json(state):
+        file = _File(app, version, state=msgspec.Raw(fields))
+    else:
+        file = _File(app, version, snapshot=msgspec.msgpack.encode(state))
+    return msgspec.json.format(msgspec.json.encode(file), indent=2).decode() + "\n"
+
+
+def _exact_json(state: Any) -> bytes | None:
+    """JSON has no infinite numbers, for example, and no tuples as keys."""
+    with suppress(TypeError, msgspec.MsgspecError):
+        fields = msgspec.json.encode(state)
+        if JsonDecoder(type(state)).decode(fields) == state:
+            return fields
+    return None
+
+
+def decode_file(text: str, app: str, empty: Any) -> Any:
+    """Return the state in a file. The text may be anything.
+
+    :param empty: a new state of the app; this may change it
+    :raises BadFile: it is no file of this app, or is damaged
+    """
+    try:
+        file = JsonDecoder(_File).decode(text)
+    except msgspec.DecodeError:
+        raise BadFile("This file was not saved by this page, or a part of it is missing.") from None
+    if file.app != app:
+        other = file.app[:_MAX_QUOTED]
+        raise BadFile(f"This file belongs to another app, “{other}”. Open it there.")
+    if file.state_version > getattr(empty, "state_version", 0):
+        raise BadFile("A newer version of this page saved this file. Reload the page first.")
+    try:
+        return _decode_state(file, empty)
+    except Exception as error:
+        raise BadFile(f"This file is damaged ({error_text(error)[:_MAX_QUOTED]}).") from error
+
+
+def _decode_state(file: _File, empty: Any) -> Any:
+    if file.snapshot is None:
+        state = JsonDecoder(type(empty)).decode(bytes(file.state))
+        msgspec.msgpack.encode(state)  # JSON has larger integers than a snapshot.
+        return state
+    if isinstance(empty, SnapshotState):
+        empty.restore(file.snapshot)
+        return empty
+    return MsgpackDecoder(type(empty)).decode(file.snapshot)

@@ -1,0 +1,80 @@
+"""People save a list as a file, and open that as a new list."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.shell.test_storage import stored
+
+if TYPE_CHECKING:
+    from tests.browser.cluster.window import Window
+
+pytestmark = pytest.mark.slow
+
+
+def open_file(window: Window, file: Path) -> None:
+    with window.page.expect_file_chooser() as chooser:
+        window.by_id("open-file").click()
+    chooser.value.set_files(file)
+
+
+@pytest.mark.parametrize("durability", ["disk", "browser"])
+def test_a_saved_file_opens_as_a_new_list_that_others_can_join(
+    windows: list[Window], durability: str, tmp_path: Path
+) -> None:
+    first, second, _ = windows
+    first.start_cluster()
+    first.add("Käse")
+    first.add("milk")
+    first.by_id("panel-toggle").click()
+    with first.page.expect_download() as download:
+        first.by_id("save-file").click()
+    assert download.value.suggested_filename == "Käse-milk.json"
+    download.value.save_as(file := tmp_path / "list.json")
+    text, old = file.read_text(encoding="utf-8"), first.fragment
+    assert '"title": "Käse"' in text
+    assert old[1:33] not in text
+
+    first.by_id("overview").click()
+    first.by_id("options").click()
+    first.by_id(f"durability-{durability}").check()
+    open_file(first, file)
+    first.expect_titles("Käse", "milk")
+    assert first.fragment != old
+    first.reload()
+    first.wait_for("running")
+    second.open(first.fragment)
+    second.expect_titles("Käse", "milk")
+    second.add("bread")
+    first.expect_titles("Käse", "milk", "bread")
+
+
+def test_a_bad_file_gets_a_sentence_and_changes_nothing(
+    windows: list[Window], tmp_path: Path
+) -> None:
+    window = windows[0]
+    window.open("#overview")
+    window.by_id("options").click()
+    window.by_id("durability-browser").check()
+    before = stored(window.page)
+
+    def saved(app: str, **state: object) -> bytes:
+        return json.dumps({"app": app, "state_version": 0, "state": state}).encode()
+
+    for content, sentence in (
+        (b"\x89PNG\xff\x00", "was not saved by this page"),
+        (saved("booking"), "belongs to another app, “booking”"),
+        (b"[" * 100_000, "was not saved by this page"),
+        (saved("todo", todos=5), "is damaged"),
+        (saved("todo", name="x" * 12_000_000), "cannot store this file"),
+    ):
+        (file := tmp_path / "list.json").write_bytes(content)
+        open_file(window, file)
+        expect(window.by_id("message")).to_contain_text(sentence)
+        expect(window.by_id("message")).to_contain_text("Nothing was changed.")
+        assert stored(window.page) == before

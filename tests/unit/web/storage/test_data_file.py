@@ -1,0 +1,85 @@
+"""Any State can be saved as a file and opened again. Other files are refused."""
+
+import json
+from dataclasses import dataclass, field
+from math import inf
+from typing import Any
+
+import pytest
+from msgspec import Struct
+
+from booking.state import Plan, Slot
+from todo.state import Todo, TodoState
+from wraft.web.storage.data_file import BadFile, decode_file, encode_file
+
+
+@dataclass
+class Numbers:
+    values: list[float] = field(default_factory=list)
+
+
+class Grid(Struct):
+    cells: dict[tuple[int, int], str] = {}
+
+
+@dataclass
+class OwnSnapshots:
+    data: bytes = b""
+
+    def snapshot(self) -> bytes:
+        return self.data[::-1]
+
+    def restore(self, data: bytes) -> None:
+        self.data = data[::-1]
+
+
+@pytest.mark.parametrize(
+    "state, part",
+    [
+        (TodoState({"b": Todo("Käse", completed=True), "a": Todo("🥛")}, 7, "Shop"), "state"),
+        (Plan("Tools", {3: Slot("Saw", "a", "Ada")}, 3), "state"),
+        (Numbers([0.1]), "state"),
+        (Numbers([inf]), "snapshot"),
+        (Grid({(1, 2): "x"}), "snapshot"),
+        (OwnSnapshots(b"\xff\x00"), "snapshot"),
+    ],
+)
+def test_a_file_gives_back_its_state(state: Any, part: str) -> None:
+    text = encode_file("app", state)
+    assert json.loads(text).keys() == {"app", "state_version", part}
+    assert repr(decode_file(text, "app", type(state)())) == repr(state)
+
+
+def test_people_can_read_it() -> None:
+    assert '\n        "title": "Käse",\n' in encode_file("todo", TodoState({"a": Todo("Käse")}))
+
+
+def file(**changes: object) -> str:
+    return json.dumps({"app": "todo", "state_version": 2, "state": {"name": "Shop"}, **changes})
+
+
+def test_a_file_of_an_older_version_gets_the_defaults_of_new_fields() -> None:
+    assert decode_file(file(state_version=0, state={}), "todo", TodoState()) == TodoState()
+
+
+@pytest.mark.parametrize(
+    "text, sentence",
+    [
+        ("", "not saved by this page"),
+        ("\ud800", "not saved by this page"),
+        ('{"name": "other"}', "not saved by this page"),
+        (file()[:-5], "a part of it is missing"),
+        pytest.param(file().replace('"Shop"', "[" * 30_000), "not saved by this", id="deep"),
+        (file(app="booking"), "another app, “booking”"),
+        pytest.param(file(app="x" * 10_000), "another app", id="long"),
+        (file(state_version=3), "A newer version"),
+        ('{"app": "todo", "state_version": 2}', "damaged"),
+        (file(state={"todos": []}), "damaged .Expected `object`, got `array` - at `..todos`"),
+        (file(state={"revision": 2**64}), "damaged"),
+        (file(snapshot="AAAA"), "damaged"),
+    ],
+)
+def test_another_file_gets_a_short_sentence(text: str, sentence: str) -> None:
+    with pytest.raises(BadFile, match=sentence) as raised:
+        decode_file(text, "todo", TodoState())
+    assert len(str(raised.value)) < 200
