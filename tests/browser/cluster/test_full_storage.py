@@ -72,6 +72,7 @@ def test_what_is_typed_while_the_storage_is_full_is_kept_and_saved_later(
     window.app = app
     window.start_cluster("browser")
     root = window.by_id("app-root")
+    rows = root.locator("li:not(footer li)")
 
     def enter(text: str) -> None:
         root.locator(field).fill(text)
@@ -80,14 +81,14 @@ def test_what_is_typed_while_the_storage_is_full_is_kept_and_saved_later(
     def reload_and_expect(*texts: str) -> None:
         window.reload()
         window.wait_for("running")
-        expect(root.locator("li")).to_contain_text(list(texts))
-        expect(root.locator("li")).to_have_count(len(texts))
+        expect(rows).to_contain_text(list(texts))
+        expect(rows).to_have_count(len(texts))
 
     window.page.evaluate(FILL)
     enter("milk")
     expect(window.by_id("problem")).to_contain_text("full")
     enter("bread")
-    expect(root.locator("li")).to_contain_text(["milk", "bread"])
+    expect(rows).to_contain_text(["milk", "bread"])
     reload_and_expect("milk", "bread")
     expect(window.by_id("message")).to_contain_text("Only this tab has them")
 
@@ -97,5 +98,5 @@ def test_what_is_typed_while_the_storage_is_full_is_kept_and_saved_later(
     window.page.wait_for_function(
         "() => !Object.keys({...localStorage, ...sessionStorage}).join().includes('queue')"
     )
-    expect(root.locator("li")).to_have_count(2)
+    expect(rows).to_have_count(2)
     window.errors.clear()  # an error is logged for each refused write
