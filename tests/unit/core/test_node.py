@@ -308,6 +308,16 @@ async def test_a_member_whose_storage_is_full_halts_and_the_others_continue() ->
         await eventually(lambda: all(len(one.status().connected) == 1 for one in others))
 
 
+async def test_the_only_member_shows_its_data_if_it_starts_with_a_full_storage() -> None:
+    storage = MemoryStorage()
+    async with member(bootstrap=True, storage=storage) as node:
+        await node.propose(Put("k", "v"))
+    storage.quota = 0
+    async with member(storage=storage) as node:
+        assert "refused a write" in str(node.status().problem)
+        assert items(node) == {"k": "v"}
+
+
 async def test_the_only_member_continues_after_a_loss_and_warns(
     caplog: pytest.LogCaptureFixture,
 ) -> None:

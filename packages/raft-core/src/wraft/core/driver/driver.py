@@ -134,6 +134,7 @@ class Driver:
         self._machine = machine
         self._proposals = proposals
         self._queue = queue
+        self._has_stepped = False
         self.clients = RemoteClients()
         self._timers = StateTimers(config, raft, machine, proposals)
         self.quota = QuotaAlarm(raft, machine)
@@ -621,6 +622,7 @@ class Driver:
         self._inbox.extend(self._queue.retry(self.clock(), self.raft))
 
     def _carry_out(self, out: Output) -> None:
+        is_first, self._has_stepped = not self._has_stepped, True
         self.deadline = out.deadline
         self._outbox.send_when_durable(out.sends)
         write = out.write
@@ -628,6 +630,8 @@ class Driver:
             snapshot_index = write.snapshot.index if isinstance(write, Checkpoint) else 0
             self._journal.write(write, partial(self._on_written, write.id, snapshot_index))
             if self.problem is not None:
+                if is_first:  # It applies the journal, so the halted member can be read.
+                    self._apply(out)
                 return
         if out.apply or out.install is not None:
             self._apply(out)
