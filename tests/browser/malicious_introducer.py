@@ -34,6 +34,7 @@ class MaliciousIntroducer:
         self.attack: Attack = relay_unchanged
         self._real_url = url
         self._members: dict[str, ClientConnection] = {}
+        self._sockets: list[ServerConnection] = []
         self._server = serve(self._serve, "127.0.0.1", 0)
         self._thread = threading.Thread(target=self._server.serve_forever)
         self._thread.start()
@@ -46,12 +47,19 @@ class MaliciousIntroducer:
         """Send a signal that its sender has not sent."""
         self._members[sender].send(json.dumps({"type": "signal", "to": to, "body": body}))
 
+    def send_to_all(self, text: str) -> None:
+        """Send any frame to all members that are connected."""
+        for socket in tuple(self._sockets):
+            with suppress(ConnectionClosed):
+                socket.send(text)
+
     def close(self) -> None:
         """Close all connections."""
         self._server.shutdown()
         self._thread.join()
 
     def _serve(self, member: ServerConnection) -> None:
+        self._sockets.append(member)
         with connect(self._real_url) as real, suppress(ConnectionClosed):
             relay = threading.Thread(target=self._relay_to_member, args=(real, member))
             relay.start()

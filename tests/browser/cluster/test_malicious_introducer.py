@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from typing import TYPE_CHECKING
 
 import pytest
@@ -45,3 +46,21 @@ def test_changed_signals_are_explained_and_members_connect_afterwards(
     for window in windows:
         window.wait_for("running")
         window.expect_fault_tolerance()
+
+
+def test_huge_frames_do_not_freeze_a_page(
+    windows: list[Window], malicious: MaliciousIntroducer
+) -> None:
+    window = windows[0]
+    window.start_cluster()
+    expect(window.by_id("introducer-state")).to_have_text("connected")
+    servers = [{"urls": f"stun:{number}.invalid"} for number in range(30_000)]
+    for frame in (
+        {"type": "ice_servers", "ice_servers": servers},
+        {"type": "signal", "sender": "0" * 16, "body": [[]] * 2_000_000},
+        *({"type": "joined", "member": member} for member in ("0" * 16, "z-00000000")),
+        {"type": "refused", "code": "replaced", "message": "", "fatal": False},
+    ):
+        malicious.send_to_all(json.dumps(frame))
+    expect(window.by_id("message")).to_contain_text("has seen this device twice")
+    window.add("still working")

@@ -326,3 +326,16 @@ def test_a_frame_before_the_welcome_is_ignored() -> None:
 @given(st.text())
 def test_no_text_raises(text: str) -> None:
     make_joined().on_received(1.0, text)
+
+
+@pytest.mark.parametrize(
+    "frame",
+    [
+        {"type": "signal", "sender": ME, "body": [{}] * 300_000},
+        {"type": "ice_servers", "ice_servers": [{"urls": "stun:a"}] * 17},
+        {"type": "ice_servers", "ice_servers": [{"urls": ["stun:a"] * 65}]},
+    ],
+)
+def test_a_frame_that_would_keep_the_member_busy_is_ignored(frame: object) -> None:
+    (action,) = make_joined().on_received(0.0, json.dumps(frame))
+    assert isinstance(action, InvalidFrame)

@@ -3,6 +3,7 @@
 import enum
 import re
 from collections.abc import Iterable, Iterator
+from typing import Annotated
 
 import msgspec
 
@@ -12,7 +13,7 @@ from wraft.transport.common.decoding import JsonDecoder
 class IceServer(msgspec.Struct, frozen=True, omit_defaults=True):
     """A STUN or TURN server, with the fields of WebRTC's RTCIceServer."""
 
-    urls: str | list[str]
+    urls: str | Annotated[list[str], msgspec.Meta(max_length=64)]
     username: str | None = None
     credential: str | None = None
 

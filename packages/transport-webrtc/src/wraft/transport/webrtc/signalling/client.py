@@ -15,6 +15,7 @@ from wraft.transport.common import retry_delay
 from wraft.transport.webrtc.events import IntroducerState
 from wraft.transport.webrtc.settings import SignallingSettings
 from wraft.transport.webrtc.signalling.frames import (
+    MAX_FRAME_LENGTH,
     PROTOCOL,
     RETRY_SOON,
     IceServers,
@@ -117,6 +118,8 @@ class IntroducerClient:
 
     def on_received(self, now: float, text: str) -> Sequence[Action]:
         """Take a text frame. An invalid one is ignored."""
+        if len(text) > MAX_FRAME_LENGTH:
+            return [InvalidFrame(f"a frame of {len(text)} characters")]
         try:
             frame = decode(text)
         except msgspec.DecodeError as error:

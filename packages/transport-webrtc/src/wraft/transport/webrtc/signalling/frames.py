@@ -14,13 +14,19 @@ from wraft.transport.webrtc.ice import IceServer
 PROTOCOL = 1
 """The version of the introducer's protocol."""
 
+MAX_FRAME_LENGTH = 2**20 + 1024
+"""Characters of a frame: the largest signal that an introducer can allow, with its sender. A
+browser accepts frames of any size, and a member does nothing else while it reads one."""
+
+_IceServerList = Annotated[list[IceServer], msgspec.Meta(max_length=16)]
+
 
 class Welcome(msgspec.Struct, frozen=True, tag_field="type", tag="welcome"):
     """This member has joined the room."""
 
     members: Annotated[list[MemberId], msgspec.Meta(max_length=1024)]
     """The others in the room."""
-    ice_servers: list[IceServer] = []
+    ice_servers: _IceServerList = []
     resumed: bool = False
     """The member's place in the room was kept since `Reconnect`, and no signal was lost."""
 
@@ -28,7 +34,7 @@ class Welcome(msgspec.Struct, frozen=True, tag_field="type", tag="welcome"):
 class IceServers(msgspec.Struct, frozen=True, tag_field="type", tag="ice_servers"):
     """The STUN and TURN servers for new connections. The credentials of the old ones expire."""
 
-    ice_servers: list[IceServer]
+    ice_servers: _IceServerList
 
 
 class Joined(msgspec.Struct, frozen=True, tag_field="type", tag="joined"):
