@@ -16,6 +16,9 @@ if TYPE_CHECKING:
 
 pytestmark = pytest.mark.slow
 
+OVERFLOWING = """() => [...document.querySelectorAll("html, dialog[open]")]
+    .filter(one => one.scrollWidth > one.clientWidth).map(one => one.tagName)"""
+
 
 def open_file(window: Window, file: Path) -> None:
     with window.page.expect_file_chooser() as chooser:
@@ -78,3 +81,21 @@ def test_a_bad_file_gets_a_sentence_and_changes_nothing(
         expect(window.by_id("message")).to_contain_text(sentence)
         expect(window.by_id("message")).to_contain_text("Nothing was changed.")
         assert stored(window.page) == before
+
+
+def test_the_text_of_others_stays_text_and_fits_a_phone(
+    windows: list[Window], tmp_path: Path
+) -> None:
+    window, text = windows[0], "<img src=x>" + "W" * 400
+    state = {"name": text, "todos": {'"]': {"title": text}}}
+    file = tmp_path / "list.json"
+    file.write_text(json.dumps({"app": "todo", "state_version": 0, "state": state}))
+    window.open("#overview")
+    window.page.set_viewport_size({"width": 390, "height": 700})
+    open_file(window, file)
+    window.expect_titles(text)
+    for button in ("overview", "delete", "cancel"):
+        assert window.page.locator("img[src=x]").count() == 0
+        assert window.page.evaluate(OVERFLOWING) == []
+        window.by_id(button).click()
+        window.wait_for("overview")

@@ -23,6 +23,7 @@ FILL = """() => {
         catch (error) { size = Math.floor(size / 2); }
     }
 }"""
+NOTHING_WAITS = "() => !Object.keys({...localStorage, ...sessionStorage}).join().includes('queue')"
 
 
 @pytest.mark.parametrize("role", ["leader", "follower"])
@@ -84,19 +85,23 @@ def test_what_is_typed_while_the_storage_is_full_is_kept_and_saved_later(
         expect(rows).to_contain_text(list(texts))
         expect(rows).to_have_count(len(texts))
 
+    enter("tea")
+    window.page.wait_for_function(NOTHING_WAITS)
+    window.by_id("overview").click()  # a clean stop stores that "tea" is committed
+    window.by_id("continue").click()
+    expect(rows).to_contain_text(["tea"])
     window.page.evaluate(FILL)
     enter("milk")
     expect(window.by_id("problem")).to_contain_text("full")
     enter("bread")
-    expect(rows).to_contain_text(["milk", "bread"])
-    reload_and_expect("milk", "bread")
+    expect(rows).to_contain_text(["tea", "milk", "bread"])
+    reload_and_expect("tea", "milk", "bread")
+    expect(window.by_id("message")).not_to_contain_text("cannot remember")
     expect(window.by_id("message")).to_contain_text("Only this tab has them")
 
     window.page.evaluate("() => localStorage.removeItem('someone-else')")
-    reload_and_expect("milk", "bread")
+    reload_and_expect("tea", "milk", "bread")
     expect(window.by_id("problem")).to_be_hidden()
-    window.page.wait_for_function(
-        "() => !Object.keys({...localStorage, ...sessionStorage}).join().includes('queue')"
-    )
-    expect(rows).to_have_count(2)
+    window.page.wait_for_function(NOTHING_WAITS)
+    expect(rows).to_have_count(3)
     window.errors.clear()  # an error is logged for each refused write

@@ -86,7 +86,7 @@ async def test_an_unknown_command_is_a_type_error(
 ) -> None:
     with pytest.raises(TypeError):
         member.propose("add three")
-    assert failures == []
+    assert [type(error) for error in failures] == [CommandFailed], "the user learns of it"
 
 
 async def test_a_stopped_member_fails_like_others(failures: list[RaftError]) -> None:

@@ -49,3 +49,13 @@ def test_changes_of_two_tabs_do_not_replace_each_other() -> None:
     WaitingChanges(store(area), FakeArea(), lambda _: None)[0] = b"other"
     found = sorted(WaitingChanges(store(area), tab, lambda _: None).items())
     assert [record for _, record in found] == [b"other", b"one", b"two"]
+
+
+def test_damaged_changes_are_left_out() -> None:
+    area = FakeArea()
+    changes = WaitingChanges(store(area), FakeArea(), lambda _: None)
+    changes[1] = b"one"
+    (key,) = area.items
+    area.setItem(f"{key}x", "no number")
+    area.setItem(f"{key}0", "€")
+    assert dict(changes.items()) == {1: b"one"}

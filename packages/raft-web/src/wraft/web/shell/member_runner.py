@@ -343,12 +343,13 @@ class MemberRunner:
         self._saved_title = title
         try:
             self._store.save_bookmark(time.time(), title)
-        except Exception as error:  # noqa: BLE001  JsException exists only inside Pyodide
-            self._services.messages.show(
-                f"This browser cannot remember this {self._services.settings.noun}. Keep the link: "
-                f"only it leads back here ({error_text(error)}).",
-                "note",
-            )
+        except Exception:  # noqa: BLE001  JsException exists only inside Pyodide
+            if self._store.find_bookmark() is None:  # Otherwise only its title or time is old.
+                self._services.messages.show(
+                    f"This browser cannot remember this {self._services.settings.noun}. Keep the "
+                    "link: only it leads back here.",
+                    "note",
+                )
 
     # --- called by the member and its parts -----------------------------------------------------
 

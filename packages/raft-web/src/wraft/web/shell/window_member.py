@@ -9,7 +9,7 @@ from copy import deepcopy
 from itertools import islice
 from typing import TYPE_CHECKING, Any
 
-from wraft.core import Config, Node, RaftError, Status
+from wraft.core import CommandFailed, Config, Node, RaftError, Status
 from wraft.web.app import Link
 from wraft.web.page.urls import format_fragment
 from wraft.web.presence.people import MARK
@@ -131,6 +131,9 @@ class WindowMember:
             self._node.enqueue(command, done)
         except RaftError as error:
             done(error)
+        except TypeError as error:  # Also a user can cause it: by text with half of an emoji.
+            self._on_failure(CommandFailed(str(error)))
+            raise
         return future
 
     def _on_end(self, outcome: Any) -> None:

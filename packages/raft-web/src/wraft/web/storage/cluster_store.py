@@ -177,10 +177,11 @@ class WaitingChanges:
         return found.items()
 
     def _read(self, area: Area) -> dict[int, bytes]:
-        return {
-            int(key.removeprefix(self._prefix)): area.getItem(key).encode("latin-1")
-            for key in keys_under(area, self._prefix)
-        }
+        found = {}
+        for key in keys_under(area, self._prefix):
+            with suppress(ValueError):  # A damaged change must not keep the page from opening.
+                found[int(key.removeprefix(self._prefix))] = area.getItem(key).encode("latin-1")
+        return found
 
     def __setitem__(self, number: int, record: bytes) -> None:
         key, text = f"{self._prefix}{number}", record.decode("latin-1")
