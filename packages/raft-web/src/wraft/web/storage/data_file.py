@@ -16,7 +16,6 @@ import msgspec
 
 from wraft.core import MsgpackDecoder, SnapshotState
 from wraft.transport.common.decoding import Count, JsonDecoder
-from wraft.web.page.messages import error_text
 
 MAX_FILE_BYTES: Final = 128 * 1024 * 1024
 """Twice the default quota of a state. A larger file, such as a video, could end the page."""
@@ -75,7 +74,7 @@ def decode_file(text: str, app: str, empty: Any) -> Any:
     try:
         return _decode_state(file, empty)
     except Exception as error:
-        raise BadFile(f"This file is damaged ({error_text(error)[:_MAX_QUOTED]}).") from error
+        raise BadFile(f"This file is damaged ({str(error)[:_MAX_QUOTED]}).") from error
 
 
 def _decode_state(file: _File, empty: Any) -> Any:
