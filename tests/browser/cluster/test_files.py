@@ -20,12 +20,6 @@ OVERFLOWING = """() => [...document.querySelectorAll("html, dialog[open]")]
     .filter(one => one.scrollWidth > one.clientWidth).map(one => one.tagName)"""
 
 
-def open_file(window: Window, file: Path) -> None:
-    with window.page.expect_file_chooser() as chooser:
-        window.by_id("open-file").click()
-    chooser.value.set_files(file)
-
-
 @pytest.mark.parametrize("durability", ["disk", "browser"])
 def test_a_saved_file_opens_as_a_new_list_that_others_can_join(
     windows: list[Window], durability: str, tmp_path: Path
@@ -35,18 +29,15 @@ def test_a_saved_file_opens_as_a_new_list_that_others_can_join(
     first.add("Käse")
     first.add("milk")
     first.by_id("panel-toggle").click()
-    with first.page.expect_download() as download:
-        first.by_id("save-file").click()
-    assert download.value.suggested_filename == "Käse-milk.json"
-    download.value.save_as(file := tmp_path / "list.json")
-    text, old = file.read_text(encoding="utf-8"), first.fragment
+    text, old = first.save_file("save-file"), first.fragment
+    (file := tmp_path / "list.json").write_text(text, encoding="utf-8")
     assert '"title": "Käse"' in text
     assert old[1:33] not in text
 
     first.by_id("overview").click()
     first.by_id("options").click()
     first.by_id(f"durability-{durability}").check()
-    open_file(first, file)
+    first.open_file(file)
     first.expect_titles("Käse", "milk")
     assert first.fragment != old
     first.reload()
@@ -77,7 +68,7 @@ def test_a_bad_file_gets_a_sentence_and_changes_nothing(
         (saved("todo", name="x" * 12_000_000), "cannot store this file"),
     ):
         (file := tmp_path / "list.json").write_bytes(content)
-        open_file(window, file)
+        window.open_file(file)
         expect(window.by_id("message")).to_contain_text(sentence)
         expect(window.by_id("message")).to_contain_text("Nothing was changed.")
         assert stored(window.page) == before
@@ -92,7 +83,7 @@ def test_the_text_of_others_stays_text_and_fits_a_phone(
     file.write_text(json.dumps({"app": "todo", "state_version": 0, "state": state}))
     window.open("#overview")
     window.page.set_viewport_size({"width": 390, "height": 700})
-    open_file(window, file)
+    window.open_file(file)
     window.expect_titles(text)
     for button in ("overview", "delete", "cancel"):
         assert window.page.locator("img[src=x]").count() == 0

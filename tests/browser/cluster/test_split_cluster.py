@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
@@ -66,10 +65,8 @@ def test_the_user_chooses_one_part_of_a_split_cluster(
 
     other.expect_titles("before", "here", "there")
     expect(one.by_id("split")).to_be_hidden()
-    with other.page.expect_download() as download:
-        other.by_id("save-replaced-data").click()
+    saved = json.loads(other.save_file("save-replaced-data"))
     assert violations(other.page, 360, "light") == []
-    saved = json.loads(Path(download.value.path()).read_text())
     assert "there" in json.dumps(saved)
     other.by_id("delete-replaced-data").click()
     expect(other.by_id("question-text")).to_contain_text("lost for good")

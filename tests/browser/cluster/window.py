@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 from playwright.sync_api import expect
@@ -11,6 +12,11 @@ from tests.browser.processes import kill
 
 if TYPE_CHECKING:
     from playwright.sync_api import BrowserContext, Locator, Page
+
+NOTE_SAVED = """() => {
+    const create = URL.createObjectURL;
+    URL.createObjectURL = (blob) => { window.saved = blob.text(); return create(blob); };
+}"""
 
 
 class Window:
@@ -79,6 +85,32 @@ class Window:
     def by_id(self, name: str) -> Locator:
         """The element with this `data-testid`."""
         return self.page.get_by_test_id(name)
+
+    @property
+    def _is_firefox(self) -> bool:
+        """Its driver reports no download of a blob, and not every file dialog."""
+        return "Firefox" in self.page.evaluate("navigator.userAgent")
+
+    def save_file(self, button: str) -> str:
+        """Click a button that saves a file; return the file's text."""
+        if self._is_firefox:
+            self.page.evaluate(NOTE_SAVED)
+            self.by_id(button).click()
+            return str(self.page.evaluate("saved"))
+        with self.page.expect_download() as download:
+            self.by_id(button).click()
+        assert download.value.suggested_filename.endswith(".json")
+        return Path(download.value.path()).read_text(encoding="utf-8")
+
+    def open_file(self, file: Path) -> None:
+        """Open a saved file in the overview."""
+        self.wait_for("overview")
+        if self._is_firefox:
+            self.page.locator("input[type=file]").set_input_files(file)
+            return
+        with self.page.expect_file_chooser() as chooser:
+            self.by_id("open-file").click()
+        chooser.value.set_files(file)
 
     # --- the cluster ---------------------------------------------------------------------------
 
