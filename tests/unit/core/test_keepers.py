@@ -255,7 +255,7 @@ async def test_a_member_stops_at_a_second_history_and_keeps_its_own(
     backup = deepcopy(people.keepers[0].storage)
     async with people.visit("ann") as ann:
         for _ in range(writes[0]):
-            own = await ann.propose("from ann")
+            await ann.propose("from ann")
     people.keepers[0].storage = backup
     people.network.disconnect("ann", "@0" if meets == "leader" else "bob")
     async with people.visit("bob") as bob:
@@ -264,4 +264,4 @@ async def test_a_member_stops_at_a_second_history_and_keeps_its_own(
         async with people.visit("ann") as ann:
             await until(lambda: ann.status().problem)
             assert "another history" in str(ann.status().problem)
-            assert vars(ann.state)["items"] == own
+            assert vars(ann.state)["items"] == ["first", *["from ann"] * writes[0]]

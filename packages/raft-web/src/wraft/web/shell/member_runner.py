@@ -227,7 +227,9 @@ class MemberRunner:
             compare=self._compare,
             propose=self._member.propose,
         )
-        keepers = self._keepers
+        keeping = None
+        if self._keepers is not None:
+            keeping = Keeping(self._services, self._node, self._keepers, self._redraw)
         return MemberDisplay(
             self._services,
             self._page,
@@ -236,7 +238,7 @@ class MemberRunner:
             panel=self._panel,
             connection=self._connection,
             invitation=Invitation(self._services, self.key),
-            keeping=keepers and Keeping(self._services, self._node, keepers, self._redraw),
+            keeping=keeping,
             is_new=is_new,
             on_shown=self._on_shown,
         )
