@@ -97,7 +97,10 @@ def test_loading_and_error_screen(context: BrowserContext, open_page: OpenPage) 
 
 @pytest.mark.parametrize(
     "screen, elements",
-    [("overview", ["start", "options", "join-input", "join"]), ("error", ["try-again"])],
+    [
+        ("overview", ["start", "open-file", "options", "join-input", "join"]),
+        ("error", ["try-again"]),
+    ],
 )
 def test_the_tab_key_reaches_every_control(
     open_page: OpenPage, screen: str, elements: list[str]
