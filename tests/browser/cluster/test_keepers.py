@@ -268,7 +268,8 @@ def test_a_full_list_says_so_and_keeps_the_change(make_world: MakeWorld) -> None
     (keeper,) = world.keepers
     keeper.process.kill()
     keeper.start("--keep-total-bytes", "1")
-    world.open(ann).type("Two")
+    expect(world.open(ann).by_id("saving")).to_contain_text("Saved on a server.")
+    ann.type("Two")  # Not with the leader's first entry, which may use a reserve.
     expect(ann.by_id("keeper-problem")).to_contain_text("is full")
     expect(ann.by_id("saving")).to_have_text("Changes wait here. The server does not save.")
     picture(ann, "full")

@@ -130,7 +130,7 @@ STALE_LEADER: Final = Lesson(
             both(lacks("12345", "y"), settled),
             "S1 and S2 have learned of the newer term. They have removed y, which was never "
             "committed, and taken what the majority has. All five logs are the same.",
-            source="wraft.core.consensus.follower:_merge",
+            source="wraft.core.consensus.follower:merge",
         ),
     ),
     seed=92,

@@ -117,7 +117,7 @@ OLD_TERM: Final = Lesson(
             "S5 has replaced x by its own entries. What was on a majority is gone! But no promise "
             "is broken, because nobody had said that x was committed. Let S1 and S2 return.",
             do=(Action("start", "1"), Action("start", "2")),
-            source="wraft.core.consensus.follower:_merge",
+            source="wraft.core.consensus.follower:merge",
         ),
         Moment(
             both(lacks("12345", "x"), settled),
