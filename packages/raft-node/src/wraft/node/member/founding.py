@@ -12,6 +12,7 @@ from random import SystemRandom
 from typing import Any, Final
 
 from wraft.core import (
+    PROCESS,
     Node,
     OperationRefused,
     OutcomeUnknown,
@@ -115,7 +116,13 @@ def _obstacle(status: Status, transport: Transport, size: int, *, is_patient: bo
                 return f"only the keeper {keeper.url} shows whether there is one already. {why}"
     for peer, problem in status.incompatible.items():
         return f"{peer} may be in one: {problem}"
-    if (present := 1 + sum(not is_keeper(peer) for peer in status.connected)) < size:
+    # Beside a process no window gets a vote.
+    processes = [
+        peer
+        for peer in status.connected
+        if not is_keeper(peer) and status.voter_priorities.get(peer, PROCESS) >= PROCESS
+    ]
+    if (present := 1 + len(processes)) < size:
         return (
             f"{present} of {size} members are here. Start the others: they may have a cluster "
             "already. If they come later, and there has never been a cluster, give --alone"
