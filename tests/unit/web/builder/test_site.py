@@ -102,7 +102,7 @@ def check_packages(site: dict[str, bytes]) -> None:
     files += json.loads(zlib.decompress(site[rest]).partition(b"\n")[0])["sizes"]
     names = {name.partition("/")[0] for name in files}
     distributions = {name.partition("-")[0] for name in names if name.endswith(".dist-info")}
-    ours = {"cli", "core", "web", "transport_common", "transport_webrtc"}
+    ours = {"cli", "core", "web", "transport_common", "transport_keeper", "transport_webrtc"}
     ours |= {"storage_localstorage", "storage_indexeddb"}
     others = {"tiny", "msgspec", "anyio", "idna", "segno"}
     assert distributions == {*(f"wraft_{name}" for name in ours), *others, "typing_extensions"}
