@@ -341,7 +341,7 @@ class StoredCopy:
             self._execute("SAVEPOINT request")
         values = (self.number, *values)
         ((count, data),) = self._execute(f"SELECT COUNT(*), SUM(LENGTH(data)) FROM {rows}", values)  # noqa: S608  constants
-        self._execute(f"DELETE FROM {rows}", values)  # noqa: S608
+        self._execute(f"DELETE FROM {rows}", values)  # noqa: S608  constants
         size = count * ROW_BYTES + (data or 0)
         self._transaction.free_space(size)
         self.size -= size

@@ -105,7 +105,7 @@ class GroupCommit:
         for job, result in zip(jobs, results, strict=True):
             try:
                 job.done(result)
-            except Exception:
+            except Exception:  # The other jobs must still get their answers.
                 logger.exception("the keeper has failed to answer")
         if not is_running:
             if self._waiting:

@@ -440,7 +440,7 @@ class KeeperServer:
                 expire = partial(Transaction.expire, room=name)
                 self._jobs.add(Job(name, expire, partial(on_expired, name, name is rooms[-1])))
 
-        def on_expired(name: bytes, is_last: bool, is_deleted: bool | RefusalError) -> None:  # noqa: FBT001
+        def on_expired(name: bytes, is_last: bool, is_deleted: bool | RefusalError) -> None:  # noqa: FBT001  a callback
             if is_deleted is True:
                 self._statistics.expired += 1
                 if (room := self._rooms.get(name)) is not None:

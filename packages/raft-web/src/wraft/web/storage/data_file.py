@@ -73,7 +73,7 @@ def decode_file(text: str, app: str, empty: Any) -> Any:
         raise BadFile("A newer version of this page saved this file. Reload the page first.")
     try:
         return _decode_state(file, empty)
-    except Exception as error:
+    except Exception as error:  # The app's `restore` may raise anything.
         raise BadFile(f"This file is damaged ({str(error)[:_MAX_QUOTED]}).") from error
 
 
