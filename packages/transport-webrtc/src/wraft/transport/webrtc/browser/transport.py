@@ -4,7 +4,7 @@ import asyncio
 from collections.abc import Sequence
 
 import js
-from pyodide.ffi import JsException
+from pyodide.ffi import JsException, create_proxy
 
 from wraft.transport.webrtc.browser.connection import BrowserConnection
 from wraft.transport.webrtc.browser.event_handlers import EventHandlers
@@ -25,12 +25,16 @@ class _Backend(AsyncioBackend):
     def __init__(self, cluster_key: str) -> None:
         super().__init__()
         self._cluster_key = cluster_key
-        self._network = EventHandlers()
-        self._network.on(_window, "ononline", self._on_online)
+        # Not `window.ononline`, which the page or another member in it may use.
+        self._online = create_proxy(self._on_online)
+        js.addEventListener("online", self._online)
 
     def stop(self) -> None:
         super().stop()
-        self._network.clear()
+        if self._online is not None:
+            js.removeEventListener("online", self._online)
+            self._online.destroy()
+            self._online = None
 
     def open_socket(self, address: str, owner: SocketOwner) -> Socket:
         if is_broker_address(address):

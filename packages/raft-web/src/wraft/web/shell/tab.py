@@ -1,0 +1,318 @@
+"""Runs a member in this tab, for the shell and for `wraft.web.join`.
+
+Here is what a member needs from the browser, whoever owns the page and its address.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager, suppress
+from enum import Enum, auto
+from functools import partial
+from typing import Any, Final
+
+from js import BroadcastChannel, Object, document, location, navigator, window
+from pyodide.ffi import JsException, create_proxy, to_js
+
+from wraft.core import StorageInUse
+from wraft.storage.indexeddb import this_browser
+from wraft.storage.localstorage import MemberLock, local_area, lock_member
+from wraft.transport.common import LinkSettings
+from wraft.transport.common.cluster_key import new_key
+from wraft.transport.keeper.browser import BrowserKeeperTransport
+from wraft.transport.webrtc import MeshSettings
+from wraft.transport.webrtc.browser.transport import BrowserTransport
+from wraft.web.app import Page
+from wraft.web.dom import JsElement
+from wraft.web.page.document import ShellDocument
+from wraft.web.page.messages import error_text
+from wraft.web.page.settings import Settings
+from wraft.web.page.urls import PageAddress
+from wraft.web.services import Services
+from wraft.web.shell.member_runner import MemberRunner
+from wraft.web.storage.cluster_store import ClusterStore, last_bookmark
+from wraft.web.storage.storage_manager import StorageManager
+
+POLL_INTERVAL: Final = 1.0  # seconds
+HIDDEN_POLL_INTERVAL: Final = 5.0
+"""Seconds in a hidden window. Nobody sees it, and each poll takes power."""
+
+TRANSPORT_SETTINGS: Final = MeshSettings(link=LinkSettings(ping_interval=2.0))
+"""Each ping wakes an idle page, which takes power."""
+
+
+class Ending(Enum):
+    """Why a member has stopped."""
+
+    STOPPED = auto()  # the user or the app asked for it
+    MOVED = auto()  # another tab goes on with the cluster
+    RESTART = auto()  # its data was changed for a new start
+
+
+class Listeners:
+    """Event listeners that end together."""
+
+    def __init__(self) -> None:
+        self._added: list[tuple[Any, str, Any]] = []
+
+    def add(self, target: Any, kind: str, handler: Callable[[Any], object]) -> None:
+        """Call `handler` with each event of this kind, until `clear`."""
+        proxy = create_proxy(handler)
+        target.addEventListener(kind, proxy)
+        self._added.append((target, kind, proxy))
+
+    def clear(self) -> None:
+        """Remove all listeners. Do not call it from one of them."""
+        for target, kind, proxy in self._added:
+            target.removeEventListener(kind, proxy)
+            proxy.destroy()
+        self._added.clear()
+
+
+class Tab:
+    """Runs one member at a time, between `open` and `close`."""
+
+    def __init__(self, settings: Settings, shell_document: ShellDocument) -> None:
+        self.services = Services(
+            settings,
+            shell_document,
+            PageAddress(
+                str(location.protocol),
+                str(location.hostname),
+                str(location.port),
+                str(location.pathname),
+            ),
+            StorageManager(
+                getattr(navigator, "storage", None), getattr(navigator, "permissions", None)
+            ),
+            js_object(name="persistent-storage"),
+            tab_area=window.sessionStorage,
+            can_share=hasattr(navigator, "share"),
+        )
+        self.runner: MemberRunner | None = None
+        self.listeners = Listeners()
+        self.other_tabs: OtherTabs
+        """Those with the cluster that was given to `run` last."""
+        self._document = shell_document
+        self._messages = self.services.messages
+        self._has_moved = False
+        self._on_poll: Callable[[], None]
+        self._on_code: Callable[[str], None]
+        self._next_poll: asyncio.TimerHandle
+
+    def open(
+        self, *, on_poll: Callable[[], None], on_code: Callable[[str], None] = lambda _: None
+    ) -> None:
+        """Listen to the page's events.
+
+        :param on_poll: called about once a second while a member runs
+        :param on_code: called with the connection code that another tab was opened with
+        """
+        self._on_poll, self._on_code = on_poll, on_code
+        # Firefox may abort the first listener of a tab that is being closed, without an exception.
+        # The second one then does the work; to do it twice is harmless.
+        for _ in range(2):
+            self.listeners.add(window, "pagehide", self._on_page_hide)
+        self.listeners.add(document, "visibilitychange", self._on_visibility_change)
+        self._poll()
+
+    def close(self) -> None:
+        """Leave nothing behind in the page. Call it after `run` has ended."""
+        self._next_poll.cancel()
+        self.listeners.clear()
+        self.other_tabs.close()
+
+    async def run(
+        self,
+        page: Page,
+        key: str,
+        route: str,
+        *,
+        bootstrap: bool,
+        entered: Callable[[], None],
+        take_over: bool = False,
+    ) -> Ending:
+        """Run a member of the cluster until it stops. See `MemberRunner.run`.
+
+        :param take_over: if another tab runs the member, ask it to stop
+        :raises StorageInUse: another tab runs the member
+        """
+        settings = self.services.settings
+        store = ClusterStore(local_area(), this_browser(), settings.name, key)
+        self.other_tabs = OtherTabs(store.app, store.name, self._leave_to_other_tab, self._on_code)
+        # Lock the cluster before looking for a journal: two tabs that open at once would both find
+        # none, and both create one.
+        taken = await self.other_tabs.take_over() if take_over else None
+        lock = taken or await self.other_tabs.lock()
+        try:
+            token = partial(_fetch_token, settings.token_url) if settings.token_url else None
+            self.runner = MemberRunner(
+                *(self.services, page, store, route),
+                window=window,
+                connect=partial(BrowserTransport, settings=TRANSPORT_SETTINGS, access_token=token),
+                connect_keepers=partial(BrowserKeeperTransport, token=token),
+            )
+            if await self.runner.run(bootstrap=bootstrap, entered=entered):
+                return Ending.RESTART
+            return Ending.MOVED if self._has_moved else Ending.STOPPED
+        finally:
+            self.runner = None
+            lock.release()
+
+    def _leave_to_other_tab(self) -> None:
+        if self.runner is not None:
+            self._has_moved = True
+            self.runner.stop()
+
+    def _poll(self) -> None:
+        if self.runner is not None:
+            self.runner.poll()
+            self._on_poll()
+        interval = HIDDEN_POLL_INTERVAL if self._document.is_hidden() else POLL_INTERVAL
+        self._next_poll = asyncio.get_event_loop().call_later(interval, self._poll)
+
+    def _on_visibility_change(self, _event: Any) -> None:
+        if not self._document.is_hidden():
+            self._next_poll.cancel()
+            self._poll()
+
+    def _on_page_hide(self, _event: Any) -> None:
+        if self.runner is not None:
+            self.runner.on_page_close()
+
+    def act(self, action: str, target: JsElement) -> bool:
+        """Handle a click on the bar, a message or a dialog. False: it is not for the tab."""
+        spawn, data = self.services.spawn, target.dataset
+        match action:
+            case "confirmed" | "cancelled":
+                self.services.dialog.answer(confirmed=action == "confirmed")
+            case "copy":
+                spawn(self._copy(str(data.text), target))
+            case "share":
+                spawn(self._share(str(self._document.find("testid", "invite-link").value)))
+            case "panel":
+                self._document.expand("panel", expanded=not self._document.is_shown("panel"))
+                if self.runner is not None:
+                    self.runner.on_panel_opened()
+            case "dismiss":
+                self._messages.dismiss(str(data.text))
+            case _ if self.runner is not None:
+                self.runner.act(action, target)
+            case _:
+                return False
+        return True
+
+    async def _share(self, url: str) -> None:
+        """Open the device's dialog that sends a link. Closing it is no error."""
+        with suppress(JsException):
+            await navigator.share(js_object(title=self._document.title, url=url))
+
+    async def _copy(self, text: str, button: JsElement) -> None:
+        label = button.textContent
+        button.disabled = True  # a second click would take "Copied" for the label
+        try:
+            await navigator.clipboard.writeText(text)
+        except JsException as error:
+            button.disabled = False
+            self._messages.show(f"The browser refused to copy: {error_text(error)}.", "note")
+            return
+        button.textContent = "Copied"
+        await asyncio.sleep(1.5)
+        button.textContent = label
+        button.disabled = False
+
+
+def js_object(**fields: str) -> Any:
+    """Make a JavaScript object."""
+    return to_js(fields, dict_converter=Object.fromEntries)
+
+
+async def _fetch_token(url: str) -> str:
+    """Get a token for the introducers; "" if the site's server gives this visitor none."""
+    response = await window.fetch(url, js_object(cache="no-store", credentials="include"))
+    return str(await response.text()).strip() if response.ok else ""
+
+
+# --- other tabs -----------------------------------------------------------------------------------
+
+_FIRST: Final = "0" * 16
+"""The lock has the form of a member's, and no cluster has this name."""
+_RELEASE: Final = "release"
+_ATTEMPTS: Final = 50
+_INTERVAL: Final = 0.1
+"""Seconds between two attempts. The other tab needs a moment to store everything."""
+
+
+class OtherTabs:
+    """Lets another tab of this browser go on with a cluster: only one may run its member.
+
+    :param name: the cluster name
+    :param release: called when another tab wants to go on: stop the member and release its lock
+    :param use_code: called with the connection code that another tab was opened with
+    """
+
+    def __init__(
+        self,
+        app: str,
+        name: str,
+        release: Callable[[], None],
+        use_code: Callable[[str], None],
+    ) -> None:
+        self._names = (app, name, name)  # those of a member with the cluster name
+        self._channel = BroadcastChannel.new(f"raft-web/{app}/{name}")
+
+        def take(event: Any) -> None:
+            text = str(event.data)
+            release() if text == _RELEASE else use_code(text)
+
+        self._listeners = Listeners()
+        self._listeners.add(self._channel, "message", take)
+
+    async def lock(self) -> MemberLock:
+        """Lock the cluster for this tab.
+
+        :raises StorageInUse: another tab has it
+        """
+        # A lock that was just released is free a moment later.
+        return await _lock_soon(self._names, attempts=2) or await lock_member(*self._names)
+
+    async def take_over(self) -> MemberLock | None:
+        """Ask the other tab to stop, then lock the cluster; None if it does not stop."""
+        self._channel.postMessage(_RELEASE)
+        return await _lock_soon(self._names)
+
+    def pass_on(self, code: str) -> None:
+        """Give a connection code to the tab that runs the member."""
+        self._channel.postMessage(code)
+
+    def close(self) -> None:
+        """Do not listen to the other tabs any more."""
+        self._channel.close()
+        self._listeners.clear()
+
+
+@asynccontextmanager
+async def last_or_new(settings: Settings) -> AsyncIterator[tuple[str, bool, Callable[[], None]]]:
+    """Choose the cluster for a page without a link: the one used last, or else a new one.
+
+    Other tabs wait meanwhile. Otherwise two that open at once would both start something new.
+
+    :returns: its key, whether it is new, and a function that lets the other tabs go on
+    """
+    lock = await _lock_soon((settings.name, _FIRST, _FIRST))
+    release = lock.release if lock else lambda: None
+    try:
+        last = last_bookmark(local_area(), settings.name)
+        yield new_key(settings.durability) if last is None else last.key, last is None, release
+    finally:
+        release()
+
+
+async def _lock_soon(names: tuple[str, str, str], attempts: int = _ATTEMPTS) -> MemberLock | None:
+    for _ in range(attempts):
+        try:
+            return await lock_member(*names)
+        except StorageInUse:
+            await asyncio.sleep(_INTERVAL)
+    return None
