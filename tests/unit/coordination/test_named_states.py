@@ -12,7 +12,7 @@ from msgspec import Struct
 
 from tests.unit.coordination.client.members import member
 from wraft.coordination import Cluster, Coordination, NamedNode, NamedStates
-from wraft.core import CommandFailed, OutcomeUnknown
+from wraft.core import CommandFailed, Context, OutcomeUnknown
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.testing.conformance import StateConformance
@@ -27,11 +27,11 @@ class Versions(Struct):
 
     seen: list[int] = []
 
-    def apply(self, _command: New | int, version: int = 0) -> int:
+    def apply(self, _command: New | int, context: Context) -> int:
         if len(self.seen) == 3:
             raise ValueError("full")
-        self.seen.append(version)
-        return version
+        self.seen.append(context.version)
+        return context.version
 
 
 def states() -> NamedStates:
@@ -97,7 +97,7 @@ def test_commands_keep_the_version_that_they_need() -> None:
 def test_a_copy_is_independent_and_can_be_shown() -> None:
     original = states()
     copy = deepcopy(original)
-    copy.apply(copy.wrap("shop", Put("a", "1")))
+    copy.apply(copy.wrap("shop", Put("a", "1")), Context())
     assert copy["shop"].items == {"a": "1"}
     assert original["shop"].items == {}
     assert msgspec.to_builtins(copy)["states"]["shop"] == {"items": {"a": "1"}}

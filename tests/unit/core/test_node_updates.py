@@ -10,6 +10,7 @@ from msgspec import Struct
 from msgspec.structs import asdict
 
 from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from wraft.core import Context
 from wraft.core.config import Config
 from wraft.core.errors import (
     ClusterVersionTooLow,
@@ -57,14 +58,14 @@ class New(Struct):
     state_version: ClassVar[int] = 2
     total: int = 0
 
-    def apply(self, command: Add | Double, version: int = 2) -> int:
+    def apply(self, command: Add | Double, context: Context) -> int:
         if command == Add(ENDLESS):
             raise ValueError("this number is not allowed")
         if isinstance(command, Double):
             self.total *= 2
         else:
             self.total += command.number
-            if version >= 2:
+            if context.version >= 2:
                 self.total = max(self.total, 0)
         return self.total
 

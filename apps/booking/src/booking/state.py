@@ -4,6 +4,8 @@ from typing import ClassVar
 
 from msgspec import Struct
 
+from wraft.core import Context
+
 MAX_LENGTH = 80
 
 
@@ -59,7 +61,7 @@ class Plan(Struct):
     slots: dict[int, Slot] = {}
     last: int = 0
 
-    def apply(self, command: Command, version: int = 1) -> Slot | None:
+    def apply(self, command: Command, context: Context = Context(version=1)) -> Slot | None:  # noqa: B008 - only read
         """Apply `command`, and return its slot as it is afterwards.
 
         All members apply the commands in the same order. So if two people take a slot at the same
@@ -78,7 +80,9 @@ class Plan(Struct):
         slot = self.slots.get(command.slot)
         if slot is None:
             return None
-        is_holder = version >= 1 and isinstance(command, Take) and slot.holder == command.holder
+        is_holder = (
+            context.version >= 1 and isinstance(command, Take) and slot.holder == command.holder
+        )
         if isinstance(command, Take) and (is_holder or not slot.holder):
             slot = Slot(slot.label, command.holder, command.name)
         elif isinstance(command, GiveBack) and slot.holder == command.holder:

@@ -5,8 +5,9 @@ from typing import Any
 
 import pytest
 
+from wraft.core import Context
 from wraft.core.errors import InvalidState
-from wraft.core.state_machine.introspection import supported_version, takes_version, types_of_apply
+from wraft.core.state_machine.introspection import supported_version, takes_context, types_of_apply
 
 
 class Right:
@@ -17,8 +18,8 @@ class Right:
 class Versioned:
     state_version = 3
 
-    def apply(self, command: int, version: int = 3) -> str:
-        return f"{command} in version {version}"
+    def apply(self, command: int, context: Context) -> str:
+        return f"{command} in version {context.version}"
 
 
 class NoApply:
@@ -69,8 +70,8 @@ def test_annotations() -> None:
 
 
 def test_versions_are_optional() -> None:
-    assert (supported_version(Right()), takes_version(Right())) == (0, False)
-    assert (supported_version(Versioned()), takes_version(Versioned())) == (3, True)
+    assert (supported_version(Right()), takes_context(Right())) == (0, False)
+    assert (supported_version(Versioned()), takes_context(Versioned())) == (3, True)
 
 
 @pytest.mark.parametrize("version", [-1, "2", True])

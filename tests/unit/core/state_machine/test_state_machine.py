@@ -5,6 +5,7 @@ from typing import Any, ClassVar
 import pytest
 from msgspec import Struct
 
+from wraft.core import Context
 from wraft.core.errors import (
     CommandFailed,
     InvalidState,
@@ -218,8 +219,8 @@ class Versioned(Struct):
 
     state_version: ClassVar[int] = 2
 
-    def apply(self, command: Add | Later, version: int = 2) -> int:
-        return version
+    def apply(self, command: Add | Later, context: Context) -> int:
+        return context.version
 
 
 def test_apply_gets_the_version_in_force() -> None:

@@ -12,8 +12,22 @@ from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar, cast
 import msgspec
 from msgspec import Raw, Struct
 
-from wraft.core import ForcedState, ManyTimersState, MsgpackDecoder, SizedState, State, TimedState
-from wraft.core.state_machine.introspection import serializer_of, takes_version, types_of_apply
+from wraft.core import (
+    Context,
+    ForcedState,
+    ManyTimersState,
+    MsgpackDecoder,
+    SizedState,
+    State,
+    TimedState,
+)
+from wraft.core.state_machine.introspection import (
+    apply_function,
+    result_decoder,
+    serializer_of,
+    takes_context,
+    types_of_apply,
+)
 
 if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
     from wraft.core import Node
@@ -35,7 +49,7 @@ class _Part:
         self.known_timers: Mapping[Any, float] = {}
         """The latest ``timers`` of a state that does not say which have changed."""
         self.sized = state if isinstance(state, SizedState) else None
-        self.takes_version = takes_version(state)
+        self.apply = apply_function(state)
         self.serializer = serializer_of(state)
         self.first_snapshot = self.serializer.save()
         self.wrapper = _wrapper(name, command)
@@ -93,21 +107,27 @@ class NamedStates:
         self.uncounted_size = 0
         """See `SizedState`: what the other parts had in the latest snapshot."""
 
-        def apply(command: Any, version: int = 0) -> Raw:
+        def apply_in_context(command: Any, context: Context) -> Raw:
             part = parts[type(command)]
-            state: Any = part.state
-            if part.takes_version:
-                result = state.apply(command.command, version)
-            else:
-                result = state.apply(command.command)
+            result = part.apply(command.command, context)
+            for number, timer in context.timers.items():
+                if timer is not None:
+                    context.timers[number] = timer[0], part.wrapper(timer[1])
             try:
                 return Raw(_encode(result))
             except (TypeError, ValueError, OverflowError):
                 # An exception would say that the command has failed. The member reports this one.
                 return cast("Raw", result)
 
+        no_context = Context()
+
+        def apply_plainly(command: Any) -> Raw:
+            return apply_in_context(command, no_context)
+
+        # With a context a member keeps a saved copy of all parts, to take back refused commands.
+        apply: Any = apply_in_context if any(map(takes_context, states.values())) else apply_plainly
         apply.__annotations__["command"] = functools.reduce(operator.or_, parts)
-        self.apply: Callable[[Any], Raw] = apply
+        self.apply: Callable[..., Raw] = apply
         """See `State`. Its types are those of the parts."""
 
     def __deepcopy__(self, memo: dict[int, Any]) -> Self:
@@ -125,9 +145,9 @@ class NamedStates:
         """Return a command of the state with this name as one of this State."""
         return self._part(name).wrapper(command)
 
-    def decode_result(self, name: str, result: Raw) -> Any:
+    def decode_result(self, name: str, result: Raw, command: object = None) -> Any:
         """Return the result of a command of the state with this name."""
-        return self._part(name).decode_result(bytes(result))
+        return result_decoder(command, self._part(name).decode_result)(bytes(result))
 
     def _part(self, name: str) -> _Part:
         if name not in self._parts:
@@ -213,7 +233,7 @@ class NamedNode(Generic[Command, Result]):
         """See `Node.propose`."""
         wrapped = self._states.wrap(self._name, command)
         result: Result = self._states.decode_result(
-            self._name, await self._node.propose(wrapped, timeout=timeout)
+            self._name, await self._node.propose(wrapped, timeout=timeout), command
         )
         return result
 

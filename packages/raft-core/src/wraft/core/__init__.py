@@ -23,6 +23,7 @@ from wraft.core.errors import (
     Overloaded,
     QuotaExceeded,
     RaftError,
+    Refused,
     Removed,
     StateFailed,
     Stopped,
@@ -39,7 +40,9 @@ from wraft.core.errors import (
     WrongThread,
 )
 from wraft.core.interfaces import (
+    ApplyState,
     BoundedStorage,
+    ContextState,
     FencingTransport,
     ForcedState,
     Journal,
@@ -57,6 +60,8 @@ from wraft.core.interfaces import (
     Transport,
     VersionedState,
 )
+from wraft.core.state_machine.commands import Call, command
+from wraft.core.state_machine.context import Context
 from wraft.core.types import NodeId, Role, generation_of, is_keeper, name_of
 
 if TYPE_CHECKING:
@@ -92,11 +97,15 @@ else:
 __all__ = [
     "PROCESS",
     "Admin",
+    "ApplyState",
     "BlockingNode",
     "BoundedStorage",
+    "Call",
     "ClusterVersionTooLow",
     "CommandFailed",
     "Config",
+    "Context",
+    "ContextState",
     "Diverged",
     "FencingTransport",
     "ForcedState",
@@ -123,6 +132,7 @@ __all__ = [
     "QuotaExceeded",
     "QuotaUsage",
     "RaftError",
+    "Refused",
     "Removed",
     "Role",
     "SelectiveTransport",
@@ -148,6 +158,7 @@ __all__ = [
     "VersionedState",
     "WrongJournal",
     "WrongThread",
+    "command",
     "generation_of",
     "is_keeper",
     "name_of",

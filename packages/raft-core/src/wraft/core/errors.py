@@ -10,6 +10,7 @@ RaftError
 |-- OperationRefused           an operator's request was refused
 |-- ClusterVersionTooLow       a member must be updated before the cluster can take this command
 |-- CommandFailed              State.apply raised an exception for this command
+|   |-- Refused                the State said no: an ordinary answer
 |   `-- QuotaExceeded          the state is full, and this command would make it larger
 |-- StateFailed                this member cannot apply an entry, so it answers no reads
 |-- OutcomeUnknown             the command may be applied or not
@@ -77,6 +78,15 @@ class CommandFailed(RaftError):
     """
 
 
+class Refused(CommandFailed):
+    """A command says no: ``raise Refused("This slot is taken.")``.
+
+    The proposer gets a ``Refused`` with this text. It is an ordinary answer, and is not logged. The
+    state and its timers are as before, also if the command has changed them. Only a command that
+    has a ``Context`` can refuse.
+    """
+
+
 class QuotaExceeded(CommandFailed):
     """The state has reached its quota, so no member has applied this command.
 
@@ -90,6 +100,8 @@ def command_failure(message: bytes) -> RaftError:
     if text.startswith(("applied, but ", "a repeated command ")):  # No exception has such a name.
         return OutcomeUnknown(text)
     name, _, rest = text.partition(": ")
+    if name == Refused.__name__:
+        return Refused(rest)
     return QuotaExceeded(rest) if name == QuotaExceeded.__name__ else CommandFailed(text)
 
 

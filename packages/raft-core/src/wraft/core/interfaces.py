@@ -5,16 +5,19 @@ a test suite for each. Protocols with fewer methods below them are optional addi
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Any, Protocol, TypeVar, runtime_checkable
+from typing import Any, ClassVar, Protocol, TypeAlias, TypeVar, runtime_checkable
 
 from msgspec import Struct
 
 from wraft.core.checks import check_flag, check_type
 from wraft.core.errors import InvalidConfig
+from wraft.core.state_machine.context import Context
 from wraft.core.types import NodeId
 
 Command_contra = TypeVar("Command_contra", contravariant=True)
 Command_co = TypeVar("Command_co", covariant=True)
+Command = TypeVar("Command")
+Result = TypeVar("Result")
 Result_co = TypeVar("Result_co", covariant=True)
 
 # --- transport ---------------------------------------------------------------------------------
@@ -281,32 +284,35 @@ class QueueStorage(Protocol):
 # --- state -------------------------------------------------------------------------------------
 
 
-class State(Protocol[Command_contra, Result_co]):
-    """The replicated state machine.
-
-    Its snapshots contain the fields of a ``msgspec.Struct`` or a dataclass. Any other State must
-    also be a ``SnapshotState``. To change its code while a cluster runs, make it a
-    ``VersionedState``.
-    """
+class ApplyState(Protocol[Command_contra, Result_co]):
+    """A ``State`` with one method for all commands, and no ``Context``. It is the fastest kind."""
 
     def apply(self, command: Command_contra, /) -> Result_co:
         """Change the state and return a result.
 
         It must be deterministic: the same commands in the same order must give the same state and
         results on every member, and again after a restart. So it must not use clocks, random
-        numbers or I/O; put such values into the command.
+        numbers or I/O. A ``Context`` has the time and random numbers.
 
-        If it raises an exception, the caller of ``Node.propose`` gets ``CommandFailed``, and the
-        state stays as ``apply`` left it. So raise before you change anything.
+        If it raises an exception, the caller of ``Node.propose`` gets ``CommandFailed``. The
+        changes of a command with a ``Context`` are taken back. Without one the state stays as
+        ``apply`` left it, so raise before you change anything.
         ``MemoryError`` and ``RecursionError`` are no results: whether they occur, and how much was
         changed before, depends on the machine and on Python's version. The member applies nothing
         more (``StateFailed``), and tries again when it is restarted. If no member can apply a
         command, also because ``apply`` never returns or ends the process, the cluster stops until
         an operator skips it (``docs/how_to/skip_an_entry.md``).
 
-        Annotate the command and the result with types that msgspec can encode. ``apply`` can have
-        a second parameter with a default, ``version: int = 0``: see ``VersionedState``.
+        Annotate the command and the result with types that msgspec can encode.
         """
+        ...
+
+
+class ContextState(Protocol[Command_contra, Result_co]):
+    """A ``State`` with one method for all commands, which gets a ``Context``."""
+
+    def apply(self, command: Command_contra, context: Context, /) -> Result_co:
+        """See ``ApplyState.apply``. It may raise ``Refused``."""
         ...
 
 
@@ -316,11 +322,11 @@ class VersionedState(Protocol):
 
     Increase ``state_version`` with each change of the commands, of what ``apply`` does, or of the
     snapshots. The cluster uses the highest version that all of its members can apply. Until then a
-    newer member must behave like the older ones: ``apply(self, command, version)`` gets the version
-    in force at this command, which is the same on every member.
+    newer member must behave like the older ones: ``Context.version`` is the version
+    in force at a command, which is the same on every member.
 
-    A new type of command says from which version on it exists, also with ``state_version: ClassVar
-    [int] = 2``. If only some commands of a type need a version, make that a property. Until the
+    A new type of command says from which version on it exists: ``@command(since=2)``, or in a type
+    ``state_version: ClassVar[int] = 2``, which may be a property. Until the
     cluster has this version, ``Node.propose`` refuses such a command with ``ClusterVersionTooLow``.
     """
 
@@ -428,3 +434,21 @@ class SnapshotState(Protocol):
         then stops.
         """
         ...
+
+
+class _Dataclass(Protocol):
+    __dataclass_fields__: ClassVar[dict[str, Any]]
+
+
+State: TypeAlias = (
+    ApplyState[Command, Result]
+    | ContextState[Command, Result]
+    | Struct
+    | _Dataclass
+    | SnapshotState
+)
+"""The replicated state machine: an object with ``@command`` methods, or with ``apply``.
+
+Its snapshots contain the fields of a ``msgspec.Struct`` or a dataclass. Any other State must also
+be a ``SnapshotState``. To change its code while a cluster runs, make it a ``VersionedState``.
+"""

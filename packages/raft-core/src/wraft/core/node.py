@@ -265,7 +265,7 @@ class Node(Generic[Command, Result]):
             raise
         if isinstance(answer, RaftError):
             raise driver.add_advice(answer)
-        return self._machine.decode_result(answer)
+        return self._machine.decode_result(answer, command)
 
     def submit(
         self,
@@ -288,7 +288,7 @@ class Node(Generic[Command, Result]):
                 result = self._started().add_advice(outcome)
             else:
                 try:
-                    result = self._machine.decode_result(outcome)
+                    result = self._machine.decode_result(outcome, command)
                 except RaftError as error:
                     result = error
             _call_logged("submit", done, result)

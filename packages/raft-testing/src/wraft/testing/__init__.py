@@ -1,5 +1,6 @@
 """Tools to test storages, transports and states, and the algorithm itself.
 
+- ``Replica``: applies commands to your ``State`` without a cluster.
 - ``conformance``: test suites for your own ``Storage``, ``Transport`` and ``State``.
 - ``simulate``: runs one random history of a simulated cluster with faults, and checks the
   invariants of Raft after every step. ``python -m wraft.testing`` does so from a command line.
@@ -10,6 +11,7 @@
 """
 
 from wraft.testing.invariants import Invariant, Invariants, InvariantViolated
+from wraft.testing.replica import Replica
 from wraft.testing.simulation.profiles import PROFILES, Profile, profile_of
 from wraft.testing.simulation.run import SimulationFailed, simulate
 
@@ -19,6 +21,7 @@ __all__ = [
     "InvariantViolated",
     "Invariants",
     "Profile",
+    "Replica",
     "SimulationFailed",
     "profile_of",
     "simulate",

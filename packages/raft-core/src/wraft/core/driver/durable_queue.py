@@ -304,7 +304,7 @@ class DurableQueue:
             error = command_failure(outcome.data)
             return error, None if isinstance(error, OutcomeUnknown) else outcome
         try:
-            result = self._machine.decode_result(outcome)
+            result = self._machine.decode_result(outcome, command)
             reason = self._refusal(command, result)
         except Exception as error:  # noqa: BLE001 - the user's code; the member must not stop for it
             _log.exception("the result of a queued command cannot be judged")

@@ -6,17 +6,21 @@ A snapshot is made with the State's own methods, or of its fields.
 import inspect
 from collections.abc import Callable
 from dataclasses import fields, is_dataclass
-from typing import Any, Final, Protocol, get_type_hints
+from typing import Any, Final, Protocol, Union, cast, get_type_hints
 
 import msgspec
 
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
+from wraft.core.state_machine.commands import Call, commands_of
+from wraft.core.state_machine.context import Context
 from wraft.core.wire.decoding import MsgpackDecoder, may_be_deep, require_shallow
 
 
 def types_of_apply(state: State[Any, Any]) -> tuple[Any, Any]:
     """Return the types of commands and of results.
+
+    For a State with ``@command`` the second is ``Any``: see ``result_decoder``.
 
     :raises InvalidState: ``apply`` is missing, is not a plain function, or is not annotated
     """
@@ -24,8 +28,19 @@ def types_of_apply(state: State[Any, Any]) -> tuple[Any, Any]:
     if isinstance(state, type):
         raise InvalidState(f"{state.__name__} is a class: pass an instance of it")
     apply = getattr(state, "apply", None)
+    if methods := commands_of(type(state)):
+        if apply is not None and "apply" not in methods:
+            raise InvalidState(f"{name} has both apply and @command: use one of them")
+        for method in methods.values():
+            _ = method.decode_result  # Checks its type.
+            if method.latest_version > supported_version(state):
+                raise InvalidState(
+                    f"the command {name}.{method.name} needs version {method.latest_version}: add "
+                    f"state_version: ClassVar[int] = {method.latest_version} to {name}"
+                )
+        return Union[tuple(method.call_type for method in methods.values())], Any  # noqa: UP007 - of a tuple
     if not callable(apply):
-        raise InvalidState(f"{name} has no method apply(self, command)")
+        raise InvalidState(f"{name} has no method apply(self, command), and none with @command")
     if inspect.iscoroutinefunction(apply) or inspect.isgeneratorfunction(apply):
         raise InvalidState(f"{name}.apply must be a plain function, without async or yield")
     try:
@@ -36,19 +51,35 @@ def types_of_apply(state: State[Any, Any]) -> tuple[Any, Any]:
             "define its types at the top level of a module"
         ) from error
     parameters = list(inspect.signature(apply).parameters)
-    is_right = len(parameters) == 1 or parameters[1:] == ["version"]
+    is_right = len(parameters) == 1 or [hints.get(p) for p in parameters[1:]] == [Context]
     if not is_right or parameters[0] not in hints or "return" not in hints:
         raise InvalidState(
             f"{name}.apply must take one command and annotate it and the result: "
             "def apply(self, command: MyCommand) -> MyResult. "
-            "A second parameter must be version: int = 0"
+            "A second parameter must be context: Context"
         )
     return hints[parameters[0]], hints["return"]
 
 
-def takes_version(state: State[Any, Any]) -> bool:
-    """Whether ``apply`` also takes the version in force."""
-    return len(inspect.signature(state.apply).parameters) == 2
+def takes_context(state: State[Any, Any]) -> bool:
+    """Whether the commands of this State get a ``Context``."""
+    apply: Any = getattr(state, "apply", None)
+    return bool(commands_of(type(state))) or len(inspect.signature(apply).parameters) == 2
+
+
+def apply_function(state: State[Any, Any]) -> Callable[[Any, Context], Any]:
+    """Return ``apply(command, context)`` for any kind of State. It rolls nothing back."""
+    untyped: Any = state
+    if methods := commands_of(type(state)):
+        return lambda call, context: methods[call.__command__.name].apply(state, call, context)
+    if takes_context(state):
+        return cast("Callable[[Any, Context], Any]", untyped.apply)
+    return lambda command, _context: untyped.apply(command)
+
+
+def result_decoder(command: object, default: Callable[[bytes], Any]) -> Callable[[bytes], Any]:
+    """Return what decodes the result of a ``@command``, and ``default`` for any other command."""
+    return command.__command__.decode_result if isinstance(command, Call) else default
 
 
 def supported_version(state: State[Any, Any]) -> int:

@@ -59,6 +59,7 @@ class SessionCommands(Struct, frozen=True, array_like=True, gc=False):
     first_pending: Count
     commands: tuple[bytes, ...]
     proposed_at: Count = 0
+    sender: str = ""
 
     @property
     def sequences(self) -> range:

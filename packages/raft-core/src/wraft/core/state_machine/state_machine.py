@@ -1,8 +1,9 @@
 """The replicated state machine: a user's State behind bytes, with each command applied once."""
 
-from collections.abc import Callable, Iterable
+import logging
+from collections.abc import Callable, Collection, Iterable
 from functools import partial
-from typing import Any, Final, Generic, TypeVar
+from typing import Final, Generic, TypeVar, cast
 
 import msgspec
 
@@ -11,17 +12,22 @@ from wraft.core.errors import (
     InvalidState,
     OutcomeUnknown,
     QuotaExceeded,
+    Refused,
     StateFailed,
     UnsupportedVersion,
     command_failure,
 )
-from wraft.core.interfaces import ForcedState, SizedState, State
+from wraft.core.interfaces import ApplyState, ForcedState, SizedState, State
+from wraft.core.state_machine.context import Context
 from wraft.core.state_machine.introspection import (
+    apply_function,
+    result_decoder,
     serializer_of,
     supported_version,
-    takes_version,
+    takes_context,
     types_of_apply,
 )
+from wraft.core.state_machine.rollback import Rollback
 from wraft.core.state_machine.sessions import (
     MAX_CLIENTS,
     MAX_RESULT_BYTES,
@@ -29,12 +35,15 @@ from wraft.core.state_machine.sessions import (
     Sessions,
     decode_session_commands,
 )
+from wraft.core.state_machine.timeline import Timeline, Timer
 from wraft.core.types import Index
 from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED
 
 Command = TypeVar("Command")
 Result = TypeVar("Result")
+
+_log = logging.getLogger("wraft.core")
 
 MAX_ERROR_CHARACTERS: Final = 1000
 """The length of an exception's message in a reply. It may quote a whole command."""
@@ -47,9 +56,20 @@ _SKIPPED: Final = Outcome(
 )
 
 
+_CANNOT_REFUSE: Final = (
+    "apply raised Refused, but its changes cannot be taken back: add the parameter "
+    "context: Context."
+)
+
+
+class _Fatal(Exception):
+    """Carries a ``StateFailed`` past the handler for the exceptions of commands."""
+
+
 class _Snapshot(msgspec.Struct, frozen=True, array_like=True):
     sessions: Sessions
     state: bytes
+    timeline: Timeline = msgspec.field(default_factory=Timeline)
 
 
 _decode_snapshot = MsgpackDecoder(_Snapshot).decode
@@ -66,6 +86,7 @@ class StateMachine(Generic[Command, Result]):
         command_type, result_type = types_of_apply(state)
         self.state = state
         self.sessions = Sessions(max_clients=max_clients)
+        self.timeline = Timeline()
         self.supported_version = supported_version(state)
         """The latest version of the state that this member can apply."""
         self.version = 0
@@ -82,6 +103,8 @@ class StateMachine(Generic[Command, Result]):
         """Its one item is the entry whose commands are being applied now; otherwise 0."""
         self.on_applied: Callable[[Command, Result], None] | None = None
         """Called after each applied command, but not for failed or repeated ones."""
+        self.on_failed: Callable[[Exception], None] | None = None
+        """Called with what a command or a timer raises, unless that is ``Refused``."""
         self._encode = msgspec.msgpack.Encoder().encode
         try:
             self._commands: MsgpackDecoder[Command] = MsgpackDecoder(command_type)
@@ -91,7 +114,11 @@ class StateMachine(Generic[Command, Result]):
                 f"msgspec cannot decode the types of {type(state).__name__}.apply: {error}"
             ) from error
         self._serializer = serializer_of(state)
-        self._takes_version = takes_version(state)
+        self._apply_in_context = apply_function(state)
+        self._rollback: Rollback | None = None
+        """Only for a State that takes a context: others shall not pay for it."""
+        if takes_context(state):
+            self._rollback = Rollback(self._serializer, self._serializer.save())
 
     def encode_command(self, command: Command) -> bytes:
         """Encode a command, and check that every member can decode it.
@@ -125,8 +152,8 @@ class StateMachine(Generic[Command, Result]):
             )
         return needed
 
-    def decode_result(self, outcome: Outcome) -> Result:
-        """Return the result of ``apply``.
+    def decode_result(self, outcome: Outcome, command: object = None) -> Result:
+        """Return the result of ``apply``. A ``@command`` has its own type of results.
 
         :raises CommandFailed: ``apply`` raised an exception
         :raises OutcomeUnknown: it did not, but its result is lost or has another type than it says
@@ -135,7 +162,7 @@ class StateMachine(Generic[Command, Result]):
         if outcome.status == FAILED:
             raise command_failure(data)
         try:
-            result: Result = self._decode_result(data)
+            result: Result = result_decoder(command, self._decode_result)(data)
         except msgspec.DecodeError as error:
             raise OutcomeUnknown(
                 f"applied, but the result does not have the type that apply says: {error}"
@@ -158,9 +185,12 @@ class StateMachine(Generic[Command, Result]):
         self._decode_commands(batch.commands)
         return None
 
-    def apply(self, data: bytes, *, skipped: bool = False) -> tuple[str, int, list[Outcome]]:
-        """Apply the data of a COMMAND entry.
+    def apply(
+        self, data: bytes, time: float = 0.0, *, skipped: bool = False
+    ) -> tuple[str, int, list[Outcome]]:
+        """Run the timers that are due, and apply the data of a COMMAND entry.
 
+        :param time: that of the entry, in seconds since 1970
         :param skipped: the entry is SKIPPED, so all of its commands fail
 
         Returns the client, the sequence number of its first command, and all outcomes. An exception
@@ -171,16 +201,20 @@ class StateMachine(Generic[Command, Result]):
             member, or ``apply`` called ``sys.exit``
         """
         batch = decode_session_commands(data)
+        timeline = self.timeline
+        timeline.now = max(timeline.now, time)
         known = self.sessions.find_outcomes(batch)
+        if not batch.commands and timeline.timers:  # The leader has appended it for the timers.
+            self._report(self._run_timers(skipped=skipped))
         apply_all = _skip_all if skipped else self._apply_all
         if not known and batch.commands:  # The usual case.
-            all_new = apply_all(batch.commands)
+            all_new = apply_all(batch.commands, batch.sender)
             self.sessions.record(batch, enumerate(all_new, batch.first))
             return batch.client, batch.first, all_new
         commands = dict(zip(batch.sequences, batch.commands, strict=True))
         for sequence in known:
             del commands[sequence]
-        applied = apply_all(commands.values())
+        applied = apply_all(commands.values(), batch.sender)
         new = dict(zip(commands, applied, strict=True))
         if new:
             self.sessions.record(batch, new.items())
@@ -199,7 +233,7 @@ class StateMachine(Generic[Command, Result]):
         if not isinstance(state, bytes):
             kind = type(state).__name__
             raise TypeError(f"{type(self.state).__name__}.snapshot must return bytes, not {kind}")
-        return self._encode(_Snapshot(self.sessions, state))
+        return self._encode(_Snapshot(self.sessions, state, self.timeline))
 
     def use_version(self, version: int) -> None:
         """Apply the next commands in this version of the state.
@@ -225,6 +259,8 @@ class StateMachine(Generic[Command, Result]):
                 self.state.on_forced(forced_at)
             except Exception as error:
                 raise StateFailed(f"on_forced has raised {error!r}: correct it") from error
+            if self._rollback is not None:
+                self._rollback.record(partial(self.state.on_forced, forced_at))
 
     def restore(self, data: bytes, version: int = 0) -> None:
         """Replace the state and the sessions with a snapshot, perhaps of another member.
@@ -242,6 +278,9 @@ class StateMachine(Generic[Command, Result]):
                 f"a snapshot cannot be read by this version of the state: {error}"
             ) from error
         self.sessions = snapshot.sessions
+        self.timeline = snapshot.timeline
+        if self._rollback is not None:
+            self._rollback.reset(snapshot.state)
 
     def _decode_commands(self, encoded: Iterable[bytes]) -> list[Command]:
         try:
@@ -251,16 +290,27 @@ class StateMachine(Generic[Command, Result]):
                 f"a command in the log cannot be read by this version of the state: {error}"
             ) from error
 
-    def _apply_all(self, encoded: Iterable[bytes]) -> list[Outcome]:
+    def _apply_all(self, encoded: Collection[bytes], sender: str) -> list[Outcome]:
         commands = self._decode_commands(encoded)
-        apply, encode, on_applied = self.state.apply, self._encode, self.on_applied
-        if self._takes_version:
-            apply = partial(_apply_in_version, apply, self.version)
+        encode, on_applied = self._encode, self.on_applied
+        outcomes: list[Outcome] = []
+        applied: list[tuple[Command, Result]] = []
+        apply: Callable[[Command], Result]
+        if self._rollback is None:
+            apply = cast("ApplyState[Command, Result]", self.state).apply
+        else:
+            all_data, count = tuple(encoded), self.sessions.command_count
+
+            def apply(command: Command) -> Result:
+                place = len(outcomes)
+                return self._apply_or_roll_back(command, all_data[place], sender, count + place)
+
         if self.sized is not None and self.is_full():
             apply = partial(self._apply_at_quota, apply, self.sized)
-        outcomes = []
-        applied = []
+        timers = self.timeline.timers
         for command in commands:
+            if timers:
+                applied += self._run_timers()
             try:
                 result = apply(command)
                 try:
@@ -269,13 +319,8 @@ class StateMachine(Generic[Command, Result]):
                     message = f"applied, but its result cannot be encoded: {type(error).__name__}"
                     outcomes.append(Outcome(FAILED, message.encode()))
                     continue
-            except (MemoryError, RecursionError, SystemExit) as error:
-                raise StateFailed(
-                    f"a command could not be applied here: {type(error).__name__}: {error}"
-                ) from error
-            except Exception as error:  # noqa: BLE001 - the user's code; see apply()
-                message = f"{type(error).__name__}: {error}"[:MAX_ERROR_CHARACTERS]
-                outcomes.append(Outcome(FAILED, message.encode(errors="backslashreplace")))
+            except (Exception, SystemExit) as error:  # noqa: BLE001 - the user's code; see apply()
+                outcomes.append(self._failure(error))
                 continue
             if on_applied is not None:
                 applied.append((command, result))
@@ -285,10 +330,91 @@ class StateMachine(Generic[Command, Result]):
                 outcomes.append(Outcome(FAILED, message.encode()))
             else:
                 outcomes.append(Outcome(APPLIED, data))
-        if on_applied is not None:  # Not before: an entry that fails may be skipped whole.
-            for command, result in applied:
-                on_applied(command, result)
+        if applied:  # Not before: an entry that fails may be skipped whole.
+            self._report(applied)
         return outcomes
+
+    def _report(self, applied: Iterable[tuple[Command, Result]]) -> None:
+        if self.on_applied is not None:
+            for command, result in applied:
+                self.on_applied(command, result)
+
+    def _failure(self, error: Exception | SystemExit) -> Outcome:
+        """Return the outcome of a command that has raised this.
+
+        :raises StateFailed: other members may not have this error
+        """
+        name, text = type(error).__name__, str(error)
+        if isinstance(error, _Fatal):
+            raise StateFailed(str(error)) from error.__cause__
+        if isinstance(error, MemoryError | RecursionError | SystemExit):
+            raise StateFailed(f"a command could not be applied here: {name}: {text}") from error
+        if isinstance(error, Refused) and self._rollback is not None:
+            name = Refused.__name__
+        else:
+            if isinstance(error, Refused):
+                name, text = InvalidState.__name__, f"{_CANNOT_REFUSE} It said: {text}"
+            elif name == Refused.__name__:
+                name = f"{type(error).__module__}.{name}"
+            if self.on_failed is not None:
+                self.on_failed(error)
+        message = f"{name}: {text}"[:MAX_ERROR_CHARACTERS]
+        return Outcome(FAILED, message.encode(errors="backslashreplace"))
+
+    def _apply_or_roll_back(
+        self, command: Command, data: bytes, sender: str, number: int
+    ) -> Result:
+        """Apply a command with its context. If it raises an exception, nothing has changed.
+
+        :param number: no other command or timer has it
+        """
+        timeline, rollback = self.timeline, cast("Rollback", self._rollback)
+        seed = timeline.cluster, number, round(timeline.now * 1e6)
+        arguments = sender, timeline.now, self.version, seed, timeline.next_timer
+        context = Context(*arguments)
+        try:
+            result: Result = self._apply_in_context(command, context)
+            if context.timers:
+                timers = context.timers.items()
+                timeline.update(
+                    {key: timer and self._encode_timer(*timer) for key, timer in timers}
+                )
+        except (MemoryError, RecursionError):
+            raise
+        except Exception:
+            try:
+                rollback.roll_back()
+            except StateFailed as error:
+                raise _Fatal(error) from error.__cause__
+            raise
+        # From its bytes: the state may keep a part of the command, and change it.
+        rollback.record(partial(self._apply_again, data, arguments), len(data))
+        return result
+
+    def _apply_again(self, data: bytes, arguments: tuple[str, float, int, object, int]) -> None:
+        self._apply_in_context(self._commands.decode(data), Context(*arguments))
+
+    def _encode_timer(self, when: float, command: Command) -> Timer:
+        if self.version_needed_by(command) > self.version:
+            raise ValueError(f"{command!r} does not exist in version {self.version} of the state")
+        return Timer(when, self.encode_command(command))
+
+    def _run_timers(self, *, skipped: bool = False) -> list[tuple[Command, Result]]:
+        """Apply the commands of the timers that are due, or drop them. Returns what was applied."""
+        applied = []
+        for timer, data in self.timeline.take_due():
+            if skipped:
+                continue
+            if self._rollback is None:
+                raise UnsupportedVersion("the state has timers, but this program takes no context")
+            command = self.decode_command(data)
+            try:
+                applied.append((command, self._apply_or_roll_back(command, data, "", -timer)))
+            except (Exception, SystemExit) as error:  # noqa: BLE001 - the user's code; see apply()
+                self._failure(error)
+                if not isinstance(error, Refused):  # Nobody waits for its outcome.
+                    _log.exception("the timer %r has failed", command)
+        return applied
 
     def counted_size(self) -> int | None:
         """Return the size that is compared with the quota; None if the state does not tell it."""
@@ -312,9 +438,5 @@ class StateMachine(Generic[Command, Result]):
         return apply(command)
 
 
-def _skip_all(commands: Iterable[bytes]) -> list[Outcome]:
+def _skip_all(commands: Collection[bytes], _sender: str) -> list[Outcome]:
     return [_SKIPPED for _ in commands]
-
-
-def _apply_in_version(apply: Callable[..., Any], version: int, command: object) -> Any:
-    return apply(command, version)

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, Final
 
 from wraft.core import State
+from wraft.core.state_machine.commands import commands_of
 from wraft.node.errors import UnknownState
 
 GROUP: Final = "wraft.states"
@@ -55,8 +56,10 @@ def load_state(name: str) -> State[Any, Any]:
         raise UnknownState(
             f"{reference} cannot be called without arguments: {_describe(error)}"
         ) from error
-    if not callable(getattr(state, "apply", None)):
-        raise UnknownState(f"{reference} is not a State: it has no method apply(self, command)")
+    if not callable(getattr(state, "apply", None)) and not commands_of(type(state)):
+        raise UnknownState(
+            f"{reference} is not a State: it has no method apply(self, command), and no @command"
+        )
     made: State[Any, Any] = state
     return made
 

@@ -1,12 +1,15 @@
 """Tests of the guarantees of ``interfaces.State``."""
 
 from collections.abc import Sequence
-from typing import Any, TypeAlias, get_type_hints
+from typing import Any, TypeAlias
 
 import msgspec
 
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import State
+from wraft.core.state_machine.commands import Call
+from wraft.core.state_machine.context import Context
+from wraft.core.state_machine.introspection import apply_function, supported_version, types_of_apply
 from wraft.core.state_machine.state_machine import StateMachine
 
 Outcome: TypeAlias = tuple[str, Any]
@@ -40,6 +43,13 @@ class StateConformance:
         """
         raise NotImplementedError("define some commands: def commands(self) -> Sequence[Command]")
 
+    def sender(self, number: int) -> str:  # noqa: ARG002 - for subclasses
+        """Return ``Context.sender`` for the command at this place in ``commands``, from 0 on.
+
+        The commands are a second apart. Timers do not run: list their commands, with the sender "".
+        """
+        return "me"
+
     def encode(self, state: State[Any, Any]) -> bytes:
         """Return the content of a state. Override this if msgspec cannot encode it."""
         try:
@@ -63,8 +73,10 @@ class StateConformance:
     def test_results_can_be_encoded(self) -> None:
         _, result_type = self._types()
         state = self.make()
-        for command in self._decoded():
-            how, result = _apply(state, command)
+        for number, command in enumerate(self._decoded()):
+            if isinstance(command, Call):
+                result_type = command.__command__.result_type
+            how, result = self._apply(state, command, number)
             if how == "raised":
                 continue
             try:
@@ -84,8 +96,8 @@ class StateConformance:
 
     def test_apply_is_deterministic(self) -> None:
         one, other = self.make(), self.make()
-        first = [_apply(one, command) for command in self._decoded()]
-        second = [_apply(other, command) for command in self._decoded()]
+        first = [self._apply(one, command, n) for n, command in enumerate(self._decoded())]
+        second = [self._apply(other, command, n) for n, command in enumerate(self._decoded())]
         for command, result, another in zip(self.commands(), first, second, strict=True):
             assert result == another, (
                 f"{command!r} had the result {result!r}, and {another!r} on another member"
@@ -124,8 +136,10 @@ class StateConformance:
             assert self.encode(restored) == self.encode(original), (
                 f"after {saved} commands the restored state differs from the original"
             )
-            for one, other in zip(self._decoded()[saved:], self._decoded()[saved:], strict=True):
-                expected, result = _apply(original, one), _apply(restored, other)
+            later = zip(self._decoded()[saved:], self._decoded()[saved:], strict=True)
+            for number, (one, other) in enumerate(later, saved):
+                expected = self._apply(original, one, number)
+                result = self._apply(restored, other, number)
                 assert result == expected, (
                     f"{one!r} has the result {expected!r}, and {result!r} after a restore"
                 )
@@ -146,9 +160,7 @@ class StateConformance:
             StateMachine(state)
         except InvalidState as error:
             raise AssertionError(str(error)) from error
-        hints = get_type_hints(state.apply)
-        result = hints.pop("return")
-        return next(iter(hints.values())), result
+        return types_of_apply(state)
 
     def _decoded(self) -> list[Any]:
         """Return new copies of the commands, as a member gets them from its log."""
@@ -165,14 +177,15 @@ class StateConformance:
     def _replay(self, commands: Sequence[Any]) -> State[Any, Any]:
         """Return a new state after these commands."""
         state = self.make()
-        for command in commands:
-            _apply(state, command)
+        for number, command in enumerate(commands):
+            self._apply(state, command, number)
         return state
 
-
-def _apply(state: State[Any, Any], command: Any) -> Outcome:
-    """Apply a command. An exception is a result too, and must be the same on every member."""
-    try:
-        return "returned", state.apply(command)
-    except Exception as error:  # noqa: BLE001 - the state may raise anything
-        return "raised", f"{type(error).__name__}: {error}"
+    def _apply(self, state: State[Any, Any], command: Any, number: int) -> Outcome:
+        """Apply a command. An exception is a result too, and must be the same on every member."""
+        now, version = 1_800_000_000.0 + number, supported_version(state)
+        context = Context(self.sender(number), now, version, number, 1 + number * 1000)
+        try:
+            return "returned", apply_function(state)(command, context)
+        except Exception as error:  # noqa: BLE001 - the state may raise anything
+            return "raised", f"{type(error).__name__}: {error}"

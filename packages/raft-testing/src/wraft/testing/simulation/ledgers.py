@@ -8,6 +8,7 @@ from typing import ClassVar, Final
 
 from msgspec import Struct
 
+from wraft.core.state_machine.context import Context
 from wraft.testing.invariants.base import InvariantViolated
 
 
@@ -134,8 +135,8 @@ class FirstProgram(VersionedLedger):
 
     state_version: ClassVar[int] = 1
 
-    def apply(self, command: First, version: int = 0) -> int:  # type: ignore[override]  # fewer commands
-        return self.append(command, version)
+    def apply(self, command: First, context: Context) -> int:  # type: ignore[override]  # fewer commands
+        return self.append(command, context.version)
 
 
 class SecondProgram(VersionedLedger):
@@ -143,8 +144,8 @@ class SecondProgram(VersionedLedger):
 
     state_version: ClassVar[int] = 2
 
-    def apply(self, command: First | Second, version: int = 0) -> int:  # type: ignore[override]  # fewer commands
-        return self.append(command, version)
+    def apply(self, command: First | Second, context: Context) -> int:  # type: ignore[override]  # fewer commands
+        return self.append(command, context.version)
 
 
 class ThirdProgram(VersionedLedger):
@@ -152,8 +153,8 @@ class ThirdProgram(VersionedLedger):
 
     state_version: ClassVar[int] = 3
 
-    def apply(self, command: First | Second | Third, version: int = 0) -> int:  # type: ignore[override]  # fewer commands
-        return self.append(command, version)
+    def apply(self, command: First | Second | Third, context: Context) -> int:  # type: ignore[override]  # fewer commands
+        return self.append(command, context.version)
 
 
 PROGRAMS: Final = (FirstProgram, SecondProgram, ThirdProgram)

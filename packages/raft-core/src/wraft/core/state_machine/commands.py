@@ -1,0 +1,271 @@
+"""``@command``: the methods of a State as its commands.
+
+Each method gets a frozen Struct with its parameters as fields and its name as the tag. So the log
+has ``{"type": "play", "card": 7}``, as for a State that defines such types and ``apply`` itself.
+"""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Awaitable, Callable, Mapping
+from copy import deepcopy
+from functools import cached_property, partial, update_wrapper
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    ClassVar,
+    Concatenate,
+    Generic,
+    ParamSpec,
+    Protocol,
+    TypeVar,
+    get_type_hints,
+    overload,
+)
+
+import msgspec
+
+from wraft.core.errors import InvalidState
+from wraft.core.state_machine.context import Context
+from wraft.core.wire.decoding import MsgpackDecoder
+
+P = ParamSpec("P")
+R = TypeVar("R")
+R_co = TypeVar("R_co", covariant=True)
+
+
+class Call(msgspec.Struct, Generic[R_co], frozen=True):
+    """A command as a value, such as ``Table.play(7)``. Its fields are the arguments."""
+
+    __command__: ClassVar[Any]
+    """Its ``CommandMethod``."""
+
+
+class BoundCommand(Protocol[P, R_co]):
+    """A command of a state, or of an object that stands in for one and proposes its commands."""
+
+    @overload
+    def __call__(self, context: Context, /, *args: P.args, **kwargs: P.kwargs) -> R_co: ...
+    @overload
+    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Awaitable[R_co]: ...
+
+
+class CommandMethod(Generic[P, R]):
+    """What ``command`` makes of a method."""
+
+    def __init__(self, function: Callable[..., R], since: int | Mapping[str, int]) -> None:
+        if not inspect.isfunction(function):
+            raise InvalidState(f"@command needs a plain method, not {function!r}")
+        update_wrapper(self, function)
+        self.function: Callable[..., R] = function
+        self.name = function.__name__
+        self._title = function.__qualname__.rpartition("<locals>.")[2]
+        self._owner: type | None = None
+        if inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function):
+            raise self._invalid("must be a plain function, without async or yield")
+        parameters = list(inspect.signature(function).parameters.values())
+        if len(parameters) < 2 or parameters[1].kind > inspect.Parameter.POSITIONAL_OR_KEYWORD:
+            raise self._lacks_context()
+        self._context = parameters[1].name
+        self._signature = inspect.Signature(parameters[2:])
+        for parameter in parameters[2:]:
+            if parameter.kind not in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY):
+                raise self._invalid(f"cannot take {parameter}: each argument is sent by its name")
+            if parameter.name == "state_version":
+                raise self._invalid("cannot take state_version: give it another name")
+        self._since = since
+        for name, version in since.items() if isinstance(since, Mapping) else [("", since)]:
+            if type(version) is not int or version < 0:
+                raise self._invalid(f"has since={since!r}, but a version is a whole number")
+            known = self._signature.parameters.get(name)
+            if name and (known is None or known.default is known.empty):
+                raise self._invalid(f"has since={since!r}, but no parameter {name} with a default")
+
+    def __set_name__(self, owner: type, name: str) -> None:
+        self._owner = owner
+
+    @overload
+    def __get__(self, state: None, owner: type, /) -> Callable[P, Call[R]]: ...
+    @overload
+    def __get__(self, state: object, owner: type | None = None, /) -> BoundCommand[P, R]: ...
+    def __get__(self, state: object, owner: type | None = None, /) -> Any:
+        return self if state is None else partial(self._call_method, state)
+
+    def __call__(self, *args: P.args, **kwargs: P.kwargs) -> Call[R]:
+        """Return the command as a value. :raises TypeError: the arguments do not fit."""
+        try:
+            arguments = self._signature.bind(*args, **kwargs).arguments
+        except TypeError as error:
+            raise TypeError(f"{self._title}({', '.join(self._names)}): {error}") from None
+        return self.call_type(**arguments)
+
+    def _call_method(self, state: object, /, *args: Any, **kwargs: Any) -> R:
+        if not isinstance(args[0] if args else kwargs.get(self._context), Context):
+            raise TypeError(
+                f"{self.name} of a state needs a context: pass it on from another command. "
+                f"To propose it or to set a timer, take it from the class: {self._title}"
+            )
+        return self.function(state, *args, **kwargs)
+
+    def apply(self, state: object, call: Call[R], context: Context) -> R:
+        """Call the method with the arguments in ``call``."""
+        return self.function(state, context, **msgspec.structs.asdict(call))
+
+    @cached_property
+    def call_type(self) -> type[Call[R]]:
+        """The type of its values. :raises InvalidState: msgspec cannot decode a parameter."""
+        fields: list[Any] = []
+        for name, parameter in self._signature.parameters.items():
+            default = parameter.default
+            if default is parameter.empty:
+                fields.append((name, self._hints[name]))
+            elif default.__hash__ is None:
+                copy = msgspec.field(default_factory=partial(deepcopy, default))
+                fields.append((name, self._hints[name], copy))
+            else:
+                fields.append((name, self._hints[name], default))
+            self._decoder(self._hints[name], name)
+        since = self._since
+        made: Any = msgspec.defstruct(
+            self.name,
+            fields,
+            bases=(Call,),
+            module=self.function.__module__,
+            namespace={
+                "__command__": staticmethod(self),
+                "state_version": since if isinstance(since, int) else property(self._version_of),
+            },
+            tag=self.name,
+            rename={"type": "type_"},  # "type" has the tag.
+            kw_only=True,
+            # An older program can read a command that does not use a new parameter, and no other.
+            omit_defaults=True,
+            forbid_unknown_fields=True,
+        )
+        return made  # type: ignore[no-any-return]  # made at run time
+
+    @cached_property
+    def result_type(self) -> Any:
+        """The annotation of its result."""
+        return self._hints["return"]
+
+    @cached_property
+    def decode_result(self) -> Callable[[bytes], R]:
+        """Decodes its results. :raises InvalidState: msgspec cannot decode their type."""
+        return self._decoder(self.result_type, "its result").decode
+
+    @property
+    def latest_version(self) -> int:
+        """The highest version in ``since``."""
+        since = self._since
+        return since if isinstance(since, int) else max(since.values(), default=0)
+
+    def _version_of(self, call: Call[R]) -> int:
+        assert not isinstance(self._since, int)  # noqa: S101 - see call_type
+        sent = msgspec.to_builtins(call)
+        used = (v for name, v in self._since.items() if {"type": "type_"}.get(name, name) in sent)
+        return max(used, default=0)
+
+    @property
+    def _names(self) -> list[str]:
+        return list(self._signature.parameters)
+
+    @cached_property
+    def _hints(self) -> dict[str, Any]:
+        """Resolved at the first use: an annotation may name a class further down in its module."""
+        owner = {} if self._owner is None else {self._owner.__name__: self._owner}
+        try:
+            hints = get_type_hints(self.function, localns=owner, include_extras=True)
+        except NameError as error:
+            raise self._invalid(
+                f"has annotations that cannot be resolved ({error}): define or import its types "
+                "at the top level of the module"
+            ) from error
+        if hints.get(self._context) is not Context:
+            raise self._lacks_context()
+        for name in self._names:
+            if name not in hints:
+                raise self._invalid(f"must annotate its parameter {name}, such as {name}: str")
+        if "return" not in hints:
+            raise self._invalid("must annotate its result, such as -> None")
+        return hints
+
+    def _decoder(self, kind: Any, what: str) -> MsgpackDecoder[Any]:
+        try:
+            decoder = MsgpackDecoder(kind)
+            info = msgspec.inspect.type_info(kind)
+        except TypeError as error:
+            raise self._invalid(f"has a type for {what} that cannot be sent: {error}") from error
+        if isinstance(info, msgspec.inspect.CustomType) and info.cls is not msgspec.Raw:
+            raise self._invalid(
+                f"has a type for {what} that cannot be sent: make {info.cls.__name__} a "
+                "msgspec.Struct or a dataclass"
+            )
+        return decoder
+
+    def _lacks_context(self) -> InvalidState:
+        return self._invalid(f"must begin so: def {self.name}(self, context: Context, ...)")
+
+    def _invalid(self, problem: str) -> InvalidState:
+        return InvalidState(f"the command {self._title} {problem}")
+
+
+if TYPE_CHECKING:
+
+    class _Decorator(Protocol):
+        def __call__(
+            self, method: Callable[Concatenate[Any, Context, P], R], /
+        ) -> CommandMethod[P, R]: ...
+
+
+@overload
+def command(method: Callable[Concatenate[Any, Context, P], R], /) -> CommandMethod[P, R]: ...
+@overload
+def command(*, since: int | Mapping[str, int]) -> _Decorator: ...
+def command(method: Any = None, /, *, since: int | Mapping[str, int] = 0) -> Any:
+    """Make a method of a State one of its commands. Such a State has no ``apply``.
+
+    For example::
+
+        @command
+        def play(self, context: Context, card: int) -> bool: ...
+
+    ``Table.play(7)`` is then the command as a value, for ``Node.propose``. Another command calls
+    the method with ``self.play(context, 7)``. The rules of ``ApplyState.apply`` hold for it.
+
+    Annotate the parameters and the result with types that msgspec can encode. The log has the names
+    of the method and of its parameters, so keep them. A parameter that is added later needs a
+    default.
+
+    :param since: the ``state_version`` from which on this command exists. Or that of each parameter
+        that was added later: ``since={"note": 2}``
+    :raises InvalidState: the method cannot be a command. Mistakes in its annotations show when a
+        member is made
+    """
+    if method is None:
+        return partial(CommandMethod, since=since)
+    return CommandMethod(method, since)
+
+
+def commands_of(kind: type) -> dict[str, CommandMethod[..., Any]]:
+    """Return the commands of a class by their names, also the inherited ones.
+
+    :raises InvalidState: one is hidden by something that is no command
+    """
+    found: dict[str, CommandMethod[..., Any]] = {}
+    for base in reversed(kind.__mro__):
+        for name, value in vars(base).items():
+            if isinstance(value, CommandMethod):
+                if value.name != name:
+                    raise InvalidState(f"{base.__name__}.{name} is a second name of {value.name}")
+                found[name] = value
+            elif name in found:
+                raise InvalidState(f"{base.__name__}.{name} hides a command: add @command")
+    # Python takes a method with the name of a field for the default of that field.
+    defaults = kind.__struct_defaults__ if issubclass(kind, msgspec.Struct) else ()
+    both = [value.name for value in defaults if isinstance(value, CommandMethod)]
+    for attribute in ("__struct_fields__", "__dataclass_fields__"):
+        both += found.keys() & set(getattr(kind, attribute, ()))
+    if both:
+        raise InvalidState(f"{kind.__name__}.{both[0]} is a field and a command: rename one")
+    return found

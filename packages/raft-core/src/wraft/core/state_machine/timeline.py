@@ -1,0 +1,86 @@
+"""The time of the log, and the timers of ``Context.call_at``: a part of the replicated state."""
+
+from collections.abc import Iterator, Mapping
+from heapq import heapify, heappop, heappush
+from math import inf
+from typing import Final
+
+from msgspec import Struct
+
+# All members must apply the log alike, so an existing cluster cannot change these limits.
+
+MAX_TIMERS: Final = 10_000
+"""How many timers a state can have. A command that sets more fails."""
+
+MAX_CHAINED: Final = 1000
+"""How many timers run before one command that were themselves set by the timers before it."""
+
+
+class Timer(Struct, frozen=True, array_like=True, gc=False):
+    """An encoded command, and when it is due in seconds since 1970."""
+
+    when: float
+    command: bytes
+
+
+class Timeline(Struct, array_like=True, dict=True):
+    """Only applied entries change it. Stored in snapshots."""
+
+    cluster: str = ""
+    """Seeds the random numbers."""
+    now: float = 0.0
+    """The latest time of an applied entry."""
+    next_timer: int = 1
+    timers: dict[int, Timer] = {}
+
+    def __post_init__(self) -> None:
+        self._heap = [(timer.when, number) for number, timer in self.timers.items()]
+        heapify(self._heap)
+
+    @property
+    def deadline(self) -> float:
+        """When the next timer is due; ``inf`` if there is none."""
+        heap = self._heap
+        while heap and heap[0][1] not in self.timers:
+            heappop(heap)
+        return heap[0][0] if heap else inf
+
+    def update(self, changes: Mapping[int, Timer | None]) -> None:
+        """Set timers, and cancel those with None.
+
+        :raises OverflowError: there would be too many; nothing was changed
+        """
+        timers = self.timers
+        more = sum((timer is not None) - (number in timers) for number, timer in changes.items())
+        if len(timers) + more > MAX_TIMERS:
+            raise OverflowError(f"a state can have {MAX_TIMERS:,} timers: cancel some")
+        for number, timer in changes.items():
+            self.next_timer = max(self.next_timer, number + 1)
+            if timer is None:
+                timers.pop(number, None)
+            else:
+                timers[number] = timer
+                heappush(self._heap, (timer.when, number))
+        if len(self._heap) > 2 * len(timers) + 16:
+            self._heap = [item for item in self._heap if item[1] in timers]
+            heapify(self._heap)
+
+    def take_due(self) -> Iterator[tuple[int, bytes]]:
+        """Remove each timer that is due and yield its number and command, the earliest first.
+
+        The caller may set timers meanwhile. One that is due already is among them if it is later
+        than the one that set it. Otherwise it waits for the next call, so that this one ends.
+        """
+        first_new, chained, latest = self.next_timer, 0, -inf
+        waiting = []
+        while self.deadline <= self.now:
+            when, number = heappop(self._heap)
+            if number >= first_new:
+                if when <= latest or chained == MAX_CHAINED:
+                    waiting.append((when, number))
+                    continue
+                chained += 1
+            latest = when
+            yield number, self.timers.pop(number).command
+        for item in waiting:
+            heappush(self._heap, item)

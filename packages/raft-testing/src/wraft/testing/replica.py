@@ -1,0 +1,101 @@
+"""One copy of a State, without a cluster, an event loop or a real clock."""
+
+from typing import Any, Generic, TypeVar, overload
+
+from wraft.core.errors import CommandFailed
+from wraft.core.state_machine.commands import Call
+from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core.state_machine.state_machine import StateMachine
+
+S = TypeVar("S")
+R = TypeVar("R")
+
+
+class Replica(Generic[S]):
+    """Applies commands as a member does: encoded, with a context, with timers and refusals.
+
+    For example::
+
+        table = Replica(Table())
+        table.propose(Table.deal(), sender="ann")
+        table.advance(30)
+        assert table.state.ends is None
+
+    :param now: the time at the start, in seconds since 1970. Only ``advance`` changes it
+    :param seed: another one gives other random numbers
+    :param version: of the state; the default is the latest that it supports
+    :raises InvalidState: a member could not use this state
+    """
+
+    def __init__(
+        self, state: S, *, now: float = 1_800_000_000.0, seed: int = 0, version: int | None = None
+    ) -> None:
+        self.state = state
+        """Look at it, but change it only with commands: a refusal takes other changes back."""
+        untyped: Any = state
+        self.machine: StateMachine[Any, Any] = StateMachine(untyped)
+        """What a member has around its state."""
+        self.machine.use_version(self.machine.supported_version if version is None else version)
+        self.machine.timeline.cluster = str(seed)
+        self.machine.timeline.now = now
+        self._errors: list[Exception] = []
+        self.machine.on_failed = self._errors.append
+        self._next = 1
+
+    @property
+    def now(self) -> float:
+        """The ``Context.now`` of the next command."""
+        return self.machine.timeline.now
+
+    @overload
+    def propose(self, command: Call[R], *, sender: str = "me") -> R: ...
+    @overload
+    def propose(self, command: object, *, sender: str = "me") -> Any: ...
+    def propose(self, command: object, *, sender: str = "me") -> Any:
+        """Apply a command, and return its result.
+
+        :raises Refused: the command has raised it
+        :raises CommandFailed: it or a timer has raised something else, which is the cause
+        :raises TypeError: the state does not take this command
+        """
+        machine = self.machine
+        data = machine.encode_command(command)
+        if (needed := machine.version_needed_by(command)) > machine.version:
+            raise TypeError(f"{command!r} needs version {needed}, not {machine.version}")
+        number, self._next = self._next, self._next + 1
+        batch = SessionCommands("replica", number, number, (data,), sender=sender)
+        _, _, (outcome,) = machine.apply(encode_session_commands(batch))
+        try:
+            result = machine.decode_result(outcome, command)
+        except CommandFailed as error:
+            cause = self._errors[0] if self._errors else None
+            self._errors.clear()
+            raise error from cause
+        self._raise_failure()
+        return result
+
+    def advance(self, seconds: float) -> None:
+        """Let time pass. Each timer runs at its own time, as in a cluster that is always there.
+
+        :raises CommandFailed: a timer has raised an exception, which is the cause
+        :raises ValueError: ``seconds`` is negative or not finite
+        """
+        if not 0 <= seconds < float("inf"):
+            raise ValueError(f"seconds is {seconds}, but must be 0 or more, and finite")
+        end = self.now + seconds
+        tick = encode_session_commands(SessionCommands("replica", 1, 1, ()))
+        time = max(self.now, min(self.machine.timeline.deadline, end))
+        while True:
+            self.machine.apply(tick, time)
+            self._raise_failure()
+            if time >= end:
+                return
+            deadline = self.machine.timeline.deadline
+            # A timer that sets itself in the past runs as often as a leader would let it.
+            time = min(end, deadline if deadline > time else time + 0.05)
+
+    def _raise_failure(self) -> None:
+        if self._errors:
+            error = self._errors[0]
+            self._errors.clear()
+            raise CommandFailed(f"a timer has raised {type(error).__name__}: {error}") from error
