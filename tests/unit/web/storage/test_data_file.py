@@ -3,8 +3,9 @@
 import json
 from dataclasses import dataclass, field
 from math import inf
-from typing import Any
+from typing import Any, ClassVar
 
+import msgspec
 import pytest
 from msgspec import Struct
 
@@ -54,12 +55,35 @@ def test_people_can_read_it() -> None:
     assert '\n        "title": "Käse",\n' in encode_file("todo", TodoState({"a": Todo("Käse")}))
 
 
+FIELDS = msgspec.to_builtins(TodoState(name="Shop"))
+
+
 def file(**changes: object) -> str:
-    return json.dumps({"app": "todo", "state_version": 2, "state": {"name": "Shop"}, **changes})
+    return json.dumps({"app": "todo", "state_version": 2, "state": FIELDS, **changes})
 
 
 def test_a_file_of_an_older_version_gets_the_defaults_of_new_fields() -> None:
     assert decode_file(file(state_version=0, state={}), "todo", TodoState()) == TodoState()
+
+
+class Renamed(Struct):
+    numbers: list[float] = []
+
+
+class Migrated(Renamed):
+    state_version: ClassVar[int] = 1
+
+    @staticmethod
+    def migrate(data: dict[str, Any], version: int) -> dict[str, Any]:
+        return {"numbers": data["values"]}
+
+
+@pytest.mark.parametrize("number", [0.5, inf], ids=["state", "snapshot"])
+def test_a_file_with_a_renamed_field_is_refused_or_migrated(number: float) -> None:
+    text = encode_file("app", Numbers([number]))
+    with pytest.raises(BadFile, match=r"does not fit .* Renamed has no field `values`"):
+        decode_file(text, "app", Renamed())
+    assert decode_file(text, "app", Migrated()) == Migrated([number])
 
 
 @pytest.mark.parametrize(
@@ -74,8 +98,11 @@ def test_a_file_of_an_older_version_gets_the_defaults_of_new_fields() -> None:
         pytest.param(file(app="x" * 10_000), "another app", id="long"),
         (file(state_version=3), "A newer version"),
         ('{"app": "todo", "state_version": 2}', "damaged"),
-        (file(state={"todos": []}), "damaged .Expected `object`, got `array` - at `..todos`"),
-        (file(state={"revision": 2**64}), "damaged"),
+        (
+            file(state={**FIELDS, "todos": []}),
+            "damaged .Expected `object`, got `array` - at `..todos`",
+        ),
+        (file(state={**FIELDS, "revision": 2**64}), "damaged"),
         (file(snapshot="AAAA"), "damaged"),
     ],
 )

@@ -41,7 +41,7 @@ _encode = msgspec.msgpack.Encoder().encode
 class _Part:
     """One of the states, with its types."""
 
-    def __init__(self, name: str, state: State[Any, Any]) -> None:
+    def __init__(self, name: str, state: State[Any, Any], version: int) -> None:
         command, result = types_of_apply(state)
         self.state = state
         self.timed = state if isinstance(state, TimedState) else None
@@ -50,7 +50,7 @@ class _Part:
         """The latest ``timers`` of a state that does not say which have changed."""
         self.sized = state if isinstance(state, SizedState) else None
         self.apply = apply_function(state)
-        self.serializer = serializer_of(state)
+        self.serializer = serializer_of(state, version)
         self.first_snapshot = self.serializer.save()
         self.wrapper = _wrapper(name, command)
         self.decode_result = MsgpackDecoder(result).decode
@@ -102,7 +102,7 @@ class NamedStates:
     def __init__(self, states: Mapping[str, State[Any, Any]], *, state_version: int = 0) -> None:
         self.states = {**states}
         self.state_version = state_version
-        self._parts = {name: _Part(name, state) for name, state in states.items()}
+        self._parts = {name: _Part(name, state, state_version) for name, state in states.items()}
         self._by_wrapper = parts = {part.wrapper: part for part in self._parts.values()}
         self.uncounted_size = 0
         """See `SizedState`: what the other parts had in the latest snapshot."""

@@ -328,6 +328,11 @@ class VersionedState(Protocol):
     A new type of command says from which version on it exists: ``@command(since=2)``, or in a type
     ``state_version: ClassVar[int] = 2``, which may be a property. Until the
     cluster has this version, ``Node.propose`` refuses such a command with ``ClusterVersionTooLow``.
+
+    A snapshot of an older version may lack fields that have defaults. For any other change of the
+    fields, define the static method ``migrate(data, version)``. It gets the stored fields as
+    builtins, and the ``state_version`` of the program that stored them. It returns them in today's
+    form, and must be deterministic. A field that is still unknown or missing is an error.
     """
 
     @property

@@ -37,7 +37,7 @@ from wraft.coordination.state.locks import Claim, Locks
 from wraft.coordination.state.queues import Item, Queues, Taker
 from wraft.coordination.state.sizes import RESERVE
 from wraft.coordination.state.store import Store
-from wraft.core import MsgpackDecoder
+from wraft.core.state_machine.stored import StateDecoder
 
 _WHOLE_NUMBER: Final = re.compile(r"\s*[+-]?[0-9]{1,100}\s*", re.ASCII)
 """What `int` accepts beyond this depends on the version and the settings of Python."""
@@ -329,7 +329,7 @@ class Coordination(Struct):
             setattr(self, name, getattr(other, name))
 
 
-_decode: Final = MsgpackDecoder(Coordination).decode
+_decode: Final = StateDecoder(Coordination).decode
 
 
 def _require_ttl(command: Put | Grant) -> None:

@@ -14,7 +14,8 @@ from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
 from wraft.core.state_machine.commands import Call, commands_of
 from wraft.core.state_machine.context import Context
-from wraft.core.wire.decoding import MsgpackDecoder, may_be_deep, require_shallow
+from wraft.core.state_machine.stored import StateDecoder
+from wraft.core.wire.decoding import may_be_deep, require_shallow
 
 
 def types_of_apply(state: State[Any, Any]) -> tuple[Any, Any]:
@@ -97,6 +98,7 @@ def supported_version(state: State[Any, Any]) -> int:
     return version
 
 
+_UINT32: Final = b"\xce"
 _OWN_METHODS: Final = "snapshot(self) -> bytes and restore(self, data: bytes) -> None"
 
 
@@ -121,13 +123,17 @@ class _OwnMethods:
 
 
 class _Fields:
-    """For a Struct or a dataclass, which msgspec encodes."""
+    """For a Struct or a dataclass, which msgspec encodes.
 
-    def __init__(self, state: Any, names: tuple[str, ...]) -> None:
+    A version above 0 stands before the fields, as a msgpack integer of 32 bits.
+    """
+
+    def __init__(self, state: Any, names: tuple[str, ...], version: int) -> None:
+        self._version = version
         self._state = state
         self._names = names
         self._encode = msgspec.msgpack.Encoder().encode
-        self._decode = MsgpackDecoder(type(state)).decode
+        self._decoder = StateDecoder(type(state), version)
         self._decode_own = msgspec.msgpack.Decoder(type(state)).decode  # noqa: TID251 - see `save`
         self._may_be_deep = may_be_deep(type(state))
 
@@ -136,11 +142,16 @@ class _Fields:
         # Python does not enforce annotations. A value that breaks them could not be loaded.
         if self._may_be_deep:
             require_shallow(data)
-        self._decode_own(data)
-        return data
+        again = self._decode_own(data)
+        if again != self._state and self._encode(again) != data:
+            self._decoder.require_all_fields(data)
+        return _UINT32 + self._version.to_bytes(4, "big") + data if self._version else data
 
     def load(self, data: bytes) -> None:
-        self._copy_from(self._decode(data))
+        written_by = 0
+        if data.startswith(_UINT32):
+            written_by, data = int.from_bytes(data[1:5], "big"), data[5:]
+        self._copy_from(self._decoder.decode(data, written_by))
 
     def check(self) -> None:
         """Raise what ``save`` and ``load`` would raise, without changing the state."""
@@ -152,9 +163,10 @@ class _Fields:
             setattr(self._state, name, getattr(other, name))
 
 
-def serializer_of(state: object) -> Serializer:
+def serializer_of(state: Any, version: int | None = None) -> Serializer:
     """Return the serializer for this state.
 
+    :param version: in place of its ``state_version``, if it is a part of another State
     :raises InvalidState: the state cannot be saved; the message says what to add
     """
     if isinstance(state, SnapshotState):
@@ -176,7 +188,7 @@ def serializer_of(state: object) -> Serializer:
             f"fields, or define {_OWN_METHODS}"
         )
     try:
-        serializer = _Fields(state, names)
+        serializer = _Fields(state, names, supported_version(state) if version is None else version)
         serializer.check()
     except (TypeError, ValueError, AttributeError, NotImplementedError) as error:
         raise InvalidState(

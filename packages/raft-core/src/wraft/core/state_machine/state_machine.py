@@ -35,6 +35,7 @@ from wraft.core.state_machine.sessions import (
     Sessions,
     decode_session_commands,
 )
+from wraft.core.state_machine.stored import CommandDecoder
 from wraft.core.state_machine.timeline import Timeline, Timer
 from wraft.core.types import Index
 from wraft.core.wire.decoding import MsgpackDecoder
@@ -107,7 +108,7 @@ class StateMachine(Generic[Command, Result]):
         """Called with what a command or a timer raises, unless that is ``Refused``."""
         self._encode = msgspec.msgpack.Encoder().encode
         try:
-            self._commands: MsgpackDecoder[Command] = MsgpackDecoder(command_type)
+            self._commands: CommandDecoder[Command] = CommandDecoder(command_type)
             self._decode_result = MsgpackDecoder(result_type).decode
         except TypeError as error:
             raise InvalidState(

@@ -14,7 +14,8 @@ from typing import Any, Final
 
 import msgspec
 
-from wraft.core import MsgpackDecoder, SnapshotState
+from wraft.core import SnapshotState
+from wraft.core.state_machine.stored import Misfit, StateDecoder
 from wraft.transport.common.decoding import Count, JsonDecoder
 
 MAX_FILE_BYTES: Final = 128 * 1024 * 1024
@@ -73,16 +74,20 @@ def decode_file(text: str, app: str, empty: Any) -> Any:
         raise BadFile("A newer version of this page saved this file. Reload the page first.")
     try:
         return _decode_state(file, empty)
+    except Misfit as error:
+        raise BadFile(f"This file does not fit this version of the page: {error}.") from error
     except Exception as error:  # The app's `restore` may raise anything.
         raise BadFile(f"This file is damaged ({str(error)[:_MAX_QUOTED]}).") from error
 
 
 def _decode_state(file: _File, empty: Any) -> Any:
-    if file.snapshot is None:
-        state = JsonDecoder(type(empty)).decode(bytes(file.state))
-        msgspec.msgpack.encode(state)  # JSON has larger integers than a snapshot.
-        return state
-    if isinstance(empty, SnapshotState):
+    if file.snapshot is not None and isinstance(empty, SnapshotState):
         empty.restore(file.snapshot)
         return empty
-    return MsgpackDecoder(type(empty)).decode(file.snapshot)
+    decoder = StateDecoder(type(empty), getattr(empty, "state_version", 0))
+    if file.snapshot is not None:
+        return decoder.decode(file.snapshot, file.state_version)
+    fields = decoder.fit(JsonDecoder(Any).decode(bytes(file.state)), file.state_version)
+    state = JsonDecoder(type(empty)).decode(msgspec.json.encode(fields))
+    msgspec.msgpack.encode(state)  # JSON has larger integers than a snapshot.
+    return state
