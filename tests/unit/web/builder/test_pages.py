@@ -57,7 +57,7 @@ def page(**config: Any) -> str:
 
 def test_every_placeholder_is_filled_except_the_version() -> None:
     worker = service_worker("1", {"x/": page()}, [])
-    made = page() + front_page([APP], "static/aa/") + worker
+    made = page() + front_page([APP], "static/aa/", {}) + worker
     assert set(re.findall("{{.*?}}", made)) == {"{{version}}"}
     assert "{{" not in worker
 
@@ -81,7 +81,7 @@ def test_the_apps_texts_are_escaped() -> None:
     assert "A <b> & c" in read.text
     assert "b" not in [tag for tag, _ in read.elements]
     assert 'Says "hello"' in read.all("content"), "messengers show it beside the link"
-    front = Reader(front_page([APP], "static/aa/"))
+    front = Reader(front_page([APP], "static/aa/", {}))
     assert "A <b> & c" in front.text
     assert 'Says "hello"' in front.text
 
@@ -145,10 +145,16 @@ def test_no_file_refers_to_another_host(name: str) -> None:
 
 def test_the_front_page_links_to_every_app() -> None:
     other = App(Path("/apps/y"), "y", "y", "y:Y", "Y", "", ())
-    read = Reader(front_page([APP, other], "static/aa/"))
+    read = Reader(front_page([APP, other], "static/aa/", {}))
     links = [found["href"] for tag, found in read.elements if tag == "a"]
     assert links == ["x/", "y/", "check/", "licences.txt"]
 
 
 def test_the_front_page_of_one_app_has_its_name() -> None:
-    assert "<h1>A &lt;b&gt; &amp; c</h1>" in front_page([APP], "static/aa/")
+    assert "<h1>A &lt;b&gt; &amp; c</h1>" in front_page([APP], "static/aa/", {})
+
+
+def test_the_front_page_shows_the_pictures_that_apps_have() -> None:
+    other = App(Path("/apps/y"), "y", "y", "y:Y", "Y", "", ())
+    read = Reader(front_page([APP, other], "static/aa/", {"y": "static/bb/y.webp"}))
+    assert read.all("src") == ["static/bb/y.webp"]

@@ -103,10 +103,15 @@ def app_manifest(app: App, static: str) -> str:
     return json.dumps(fields)
 
 
-def front_page(apps: Sequence[App], static: str) -> str:
-    """Return the front page, which links the apps."""
+def front_page(apps: Sequence[App], static: str, pictures: Mapping[str, str]) -> str:
+    """Return the front page, which links the apps.
+
+    :param pictures: the URLs of the apps' pictures, by name
+    """
     entries = "\n".join(
-        f'<li><a href="{html.escape(app.name)}/">{html.escape(app.title)}'
+        f'<li><a href="{html.escape(app.name)}/">'
+        + (f'<img src="{html.escape(pictures[app.name])}" alt="">' if app.name in pictures else "")
+        + html.escape(app.title)
         + (f"<small>{html.escape(app.description)}</small>" if app.description else "")
         + "</a></li>"
         for app in apps

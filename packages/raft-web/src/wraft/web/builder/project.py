@@ -32,6 +32,8 @@ class App(msgspec.Struct, frozen=True):
     description: str
     styles: tuple[Path, ...]
     scripts: tuple[Path, ...] = ()
+    picture: Path | None = None
+    """What the site's front page shows of the app."""
     durability: Durability = Durability.DISK
     may_keep: bool = True
     noun: str = "document"
@@ -48,6 +50,7 @@ class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     description: str | None = None
     styles: tuple[str, ...] = ()
     scripts: tuple[str, ...] = ()
+    picture: str = ""
     durability: str = str(Durability.DISK)
     may_keep: bool = True
     noun: str = "document"
@@ -97,6 +100,7 @@ def read_app(folder: Path) -> App:
         description=table.description or project.get("description", ""),
         styles=tuple(_find_file(folder, "style", style) for style in table.styles),
         scripts=tuple(_find_file(folder, "script", script) for script in table.scripts),
+        picture=_find_file(folder, "picture", table.picture) if table.picture else None,
         durability=Durability(table.durability),
         may_keep=table.may_keep,
         noun=table.noun,
@@ -175,7 +179,7 @@ def _read_pyproject(folder: Path) -> dict[str, Any]:
 
 
 def _find_file(folder: Path, kind: str, name: str) -> Path:
-    """Find a style or script in the app's folder, or in the nearest `node_modules` upwards."""
+    """Find a file in the app's folder, or in the nearest `node_modules` upwards."""
     if not name.startswith("node_modules/"):
         if (folder / name).is_file():
             return folder / name

@@ -201,7 +201,8 @@ def _write_pages(
             preloads=preloads,
         )
     pages["check/"] = check_page(f"../{static}", imports)
-    pages[""] = front_page(apps, static)
+    pictures = {app.name: _write_file(out, app, app.picture) for app in apps if app.picture}
+    pages[""] = front_page(apps, static, pictures)
     _write_versions(out, pages)
 
 
@@ -231,7 +232,7 @@ def _write_static(out: SiteFolder, qr_reader: Path) -> str:
 
 
 def _write_file(out: SiteFolder, app: App, file: Path) -> str:
-    """Write a style or script of an app; return its path."""
+    """Write a style, script or picture of an app; return its path."""
     return _write_versioned(out, f"{app.name}-{file.name}", file.read_bytes())
 
 
