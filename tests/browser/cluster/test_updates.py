@@ -42,8 +42,6 @@ from pyodide.ffi import create_proxy
 class ShopPage:
     """Sells tea without a pause, and takes some back if somebody presses the button."""
 
-    name = "shop"
-
     def make_state(self):
         return Shop()
 

@@ -88,15 +88,15 @@ def test_three_windows_follow_the_code_and_keep_their_data(
     add(first, "milk")
     expect(last.get_by_role("listitem").filter(has_text="milk")).to_be_visible()
 
-    app.edit("page.py", '"h1", "", "Groceries"', '"h1", "", "What we need"')
+    app.edit("page.py", 'h1("Groceries"', 'h1("What we need"')
     for one in (first, last):
         expect(one.get_by_role("heading", name="What we need")).to_be_visible()
         expect(one.get_by_role("listitem").filter(has_text="milk")).to_be_visible()
 
-    app.edit("page.py", "def refresh(self)", "def refresh(self")
+    app.edit("page.py", "def view(", "def view")
     alert = problem(first, "SyntaxError")
-    expect(alert).to_contain_text("src/groceries/page.py, line 29")
-    app.edit("page.py", "def refresh(self", "def refresh(self)")
+    expect(alert).to_contain_text("src/groceries/page.py, line 8")
+    app.edit("page.py", "def view", "def view(")
     expect(alert).to_be_hidden()
 
     # The stored command has a text, so it fits no longer.
@@ -114,16 +114,16 @@ def test_three_windows_follow_the_code_and_keep_their_data(
 
 
 def test_errors_of_python_are_shown_with_file_and_line(context: BrowserContext, app: App) -> None:
-    app.edit("page.py", "self.entry.value = ", "self.entry.value = nothing or ")
+    app.edit("page.py", "text: text.strip()", "text: nothing")
     page = context.new_page()
     page.goto(app.url)
     first = window(page, 0)
     add(first, "milk")
     alert = problem(first, "NameError: name 'nothing'")
-    expect(alert).to_contain_text("src/groceries/page.py, line 39")
+    expect(alert).to_contain_text("src/groceries/page.py, line 16")
 
     app.edit("state.py", "self.last += 1", "self.last += command.amount")
-    app.edit("page.py", '"h1", "", "Groceries"', '"h1", "", "Next"')
+    app.edit("page.py", 'h1("Groceries"', 'h1("Next"')
     expect(first.get_by_role("heading", name="Next")).to_be_visible()
     expect(alert).to_be_hidden()
     add(first, "bread")

@@ -34,7 +34,7 @@ class LocalChange:
 
 
 class LocalMember:
-    """Satisfies `wraft.web.app.Member`."""
+    """Satisfies `wraft.web.app.Room`."""
 
     status: Any = SimpleNamespace(state_version=1)
     can_write = True

@@ -33,7 +33,7 @@ from bench.view_models.run import RunModel
 from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from wraft.web.app import FullMember
+    from wraft.web.app import FullRoom
     from wraft.web.dom import JsElement
 
 _log = logging.getLogger("bench")
@@ -47,12 +47,10 @@ NO_RUN: Final = "No benchmark is running."
 class BenchPage:
     """Satisfies `wraft.web.app.Page`."""
 
-    name = "bench"
-
     def make_state(self) -> BenchState:
         return BenchState()
 
-    def mount(self, member: FullMember, root: JsElement) -> None:
+    def mount(self, member: FullRoom[Any], root: JsElement) -> None:
         """Draw into `root`, and update it from then on."""
         self._member = member
         self._runner = Runner(member, environment=environment(member.internals.durability))

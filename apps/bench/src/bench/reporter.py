@@ -16,7 +16,7 @@ from bench.view_models.run import RunModel
 from wraft.core import RaftError
 
 if TYPE_CHECKING:
-    from wraft.web.app import FullMember
+    from wraft.web.app import FullRoom
 
 PATHS_INTERVAL: Final = 2.0
 """Seconds between two queries of the network paths, which the browser answers slowly."""
@@ -25,7 +25,7 @@ PATHS_INTERVAL: Final = 2.0
 class Reporter:
     """The reports of all members, as of the last `update`."""
 
-    def __init__(self, member: FullMember, run: RunModel) -> None:
+    def __init__(self, member: FullRoom[Any], run: RunModel) -> None:
         self._member = member
         self._run = run
         self._ages = ReportAges()

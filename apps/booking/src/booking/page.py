@@ -5,15 +5,13 @@ from typing import Any
 from js import confirm
 
 from booking.state import MAX_LENGTH, Add, Command, GiveBack, Plan, Remove, Rename, Slot, Take
-from wraft.web.app import Member
+from wraft.web.app import Room
 from wraft.web.dom import JsElement
 from wraft.web.elements import listen, make, update_children
 
 
 class BookingPage:
     """`wraft.web.app` says when the shell calls the public methods."""
-
-    name = "booking"
 
     def make_state(self) -> Plan:
         return Plan()
@@ -28,7 +26,7 @@ class BookingPage:
     def missing_items(self, state: Plan, other: Plan) -> list[tuple[str, Command | None]]:
         return state.lacks(other)
 
-    def mount(self, member: Member, root: JsElement) -> None:
+    def mount(self, member: Room[Any], root: JsElement) -> None:
         self._member = member
         self._mine: set[str] | None = None
         self._event = ""  # what has happened to a slot of this person
@@ -48,11 +46,12 @@ class BookingPage:
         self.refresh()
 
     def refresh(self) -> None:
+        self._follow_name()
         plan, saved = self._member.optimistic_state, self._member.state.slots
         self._member.set_title(plan.title, (slot.label for slot in plan.slots.values()))
         if not self._title.matches(":focus"):
             self._title.value = plan.title
-        me = self._member.me.member
+        me = self._member.me.id
         cards = (draw(key, slot, saved.get(key), me) for key, slot in plan.slots.items())
         update_children(self._list, *cards, focus=self._entry)
         mine = {slot.label for slot in saved.values() if slot.holder == me}
@@ -64,11 +63,11 @@ class BookingPage:
         if self._news.textContent != news:  # A screen reader reads it at each change.
             self._news.textContent = news
 
-    def on_new_name(self) -> None:
+    def _follow_name(self) -> None:
         me = self._member.me
         for number, slot in self._member.optimistic_state.slots.items():
-            if slot.holder == me.member and slot.name != me.name:
-                self._member.propose(Take(number, me.member, me.name))
+            if slot.holder == me.id and slot.name != me.name:
+                self._member.propose(Take(number, me.id, me.name))
 
     def _propose(self, command: Command) -> None:
         self._event = ""
@@ -91,8 +90,8 @@ class BookingPage:
             if confirm(f"Remove {slot.label} for everybody?"):
                 self._propose(Remove(number))
         elif not slot.holder:
-            self._propose(Take(number, me.member, me.name))
-        elif slot.holder == me.member or confirm(f"{slot.name} has this. Free it anyway?"):
+            self._propose(Take(number, me.id, me.name))
+        elif slot.holder == me.id or confirm(f"{slot.name} has this. Free it anyway?"):
             self._propose(GiveBack(number, slot.holder))
 
 

@@ -10,7 +10,7 @@ from todo.writes import View
 from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from wraft.web.app import Member
+    from wraft.web.app import Room
 
 
 class Filter(Enum):
@@ -42,7 +42,7 @@ class Footer:
     """
 
     def __init__(
-        self, member: Member, *, clear: Callable[[], None], focus_lost: Callable[[], None]
+        self, member: Room[Any], *, clear: Callable[[], None], focus_lost: Callable[[], None]
     ) -> None:
         self._focus_lost = focus_lost
         self._number = make("strong", "")

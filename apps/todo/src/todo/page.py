@@ -28,16 +28,14 @@ from todo.writes import Writes, new_id, refusal
 from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from wraft.web.app import Member
+    from wraft.web.app import Room
     from wraft.web.dom import JsElement
 
 
 class TodoPage:
     """A `wraft.web.app.Page`."""
 
-    name = "todo"
-
-    _member: Member
+    _member: Room[Any]
     _writes: Writes
     _heading: Heading
     _rows: Rows
@@ -56,7 +54,7 @@ class TodoPage:
         return refusal(command, result)
 
     def missing_items(self, state: TodoState, other: TodoState) -> list[tuple[str, Command]]:
-        """See `wraft.web.app.VersionsPage`. Titles count: an id may have another one here."""
+        """See `wraft.web.app.Page`. Titles count: an id may have another one here."""
         titles = {todo.title for todo in state.todos.values()}
         return [
             (todo.title, Restore(new_id(), todo.title, todo.completed, None))
@@ -64,7 +62,7 @@ class TodoPage:
             if todo.title not in titles
         ]
 
-    def mount(self, member: Member, root: JsElement) -> None:
+    def mount(self, member: Room[Any], root: JsElement) -> None:
         """Draw into `root`, and focus the input for new items."""
         self._member = member
         self._frame = create_proxy(self._draw_frame)

@@ -1,6 +1,6 @@
 """The list as this window shows it: the replica, with the changes of this window on top.
 
-`Member.changes` keeps the changes that wait, and the refused ones. A refused text stays in its row
+`Room.changes` keeps the changes that wait, and the refused ones. A refused text stays in its row
 until the user sends it again or discards it. Needs no JavaScript.
 """
 
@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import secrets
 from collections.abc import Callable, Collection, Iterator, Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from msgspec import Struct
 
@@ -31,7 +31,7 @@ from todo.state import (
 from wraft.core import CommandFailed, OutcomeUnknown, RaftError
 
 if TYPE_CHECKING:
-    from wraft.web.app import Change, Member
+    from wraft.web.app import Change, Room
 
 NOT_SAVED = "Not saved: another device has an older version of this page."
 NOT_CONFIRMED = "Perhaps not saved."
@@ -69,7 +69,7 @@ class Writes:
     :param changed: called when `view` has changed by an action of the user
     """
 
-    def __init__(self, member: Member, changed: Callable[[], None]) -> None:
+    def __init__(self, member: Room[Any], changed: Callable[[], None]) -> None:
         self._member = member
         self._changed = changed
 

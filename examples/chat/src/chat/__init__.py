@@ -9,7 +9,7 @@ from msgspec import Struct
 from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from wraft.web.app import Member
+    from wraft.web.app import Room
     from wraft.web.dom import JsElement
 
 KEPT = 500
@@ -45,13 +45,11 @@ class Chat(Struct):
 class ChatPage:
     """A `wraft.web.app.Page`."""
 
-    name = "chat"
-
     def make_state(self) -> Chat:
         """Return an empty chat."""
         return Chat()
 
-    def mount(self, member: Member, root: JsElement) -> None:
+    def mount(self, member: Room[Any], root: JsElement) -> None:
         """Draw the page. Called once."""
         self.member, self.newest = member, 0
         self.list = make("ol", "")

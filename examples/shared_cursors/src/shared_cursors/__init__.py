@@ -14,7 +14,7 @@ from wraft.core import MsgpackDecoder
 from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from wraft.web.app import FullMember
+    from wraft.web.app import FullRoom
     from wraft.web.dom import JsElement
 
 Position = tuple[float, float]
@@ -44,13 +44,11 @@ class Board(Struct):
 class BoardPage:
     """A `wraft.web.app.Page`."""
 
-    name = "shared-cursors"
-
     def make_state(self) -> Board:
         """Return an empty board."""
         return Board()
 
-    def mount(self, member: FullMember, root: JsElement) -> None:
+    def mount(self, member: FullRoom[Any], root: JsElement) -> None:
         """Draw the page. Called once."""
         self.member = member
         self.cursors: dict[str, JsElement] = {}
@@ -68,7 +66,7 @@ class BoardPage:
         self.dots.replaceChildren(
             *(self.draw("dot", dot.at, dot.colour) for dot in self.member.state.dots)
         )
-        here = {person.member for person in self.member.people}
+        here = {person.id for person in self.member.people}
         for member in self.cursors.keys() - here:
             self.cursors.pop(member).remove()
 
@@ -89,7 +87,7 @@ class BoardPage:
         if sender in self.cursors:
             self.cursors.pop(sender).remove()
         for person in self.member.people:
-            if person.member == sender and at is not None:
+            if person.id == sender and at is not None:
                 self.cursors[sender] = self.draw("cursor", at, person.colour, person.name)
                 self.board.append(self.cursors[sender])
 

@@ -59,7 +59,7 @@ def test_the_default_durability_is_disk(make_app: MakeApp, line: str, durability
         ("", "is no app: its pyproject.toml needs a table"),
         ('[tool.wraft]\ntitle = "x"\n', "missing required field `entry`"),
         (TABLE + 'style = "x"\n', "unknown field `style`"),
-        (TABLE.replace("tiny.page:TinyPage", "tiny.page"), 'entry must be "module:Class"'),
+        (TABLE.replace("tiny.page:TinyPage", "tiny.page"), 'entry must be "module:app"'),
         (TABLE + 'name = "Tiny"\n', "the app's name 'Tiny' is not allowed"),
         (TABLE + 'name = "packages"\n', "the app's name 'packages' is not allowed"),
         (TABLE.replace("tiny.css", "none.css"), "none.css does not exist"),

@@ -38,7 +38,7 @@ def test_a_new_app_passes_its_tests_without_an_installation(app: Path) -> None:
 def test_its_name_is_everywhere(app: Path) -> None:
     settings = read_app(app)
     assert (settings.name, settings.title) == ("shopping-list", "Shopping list")
-    assert settings.entry == "shopping_list.page:ListPage"
+    assert settings.entry == "shopping_list.page:app"
     assert settings.styles == (app / "src/shopping_list/style.css",)
     assert tomllib.loads((app / "pyproject.toml").read_text())["project"]["name"] == settings.name
     for path in app.rglob("*"):

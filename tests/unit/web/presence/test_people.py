@@ -98,7 +98,7 @@ def test_nothing_is_sent_while_nothing_changes(room: Room) -> None:
 def test_a_new_name_and_an_activity_reach_the_others(room: Room) -> None:
     room.people["a"].set_profile(Profile("Ada", 5))
     room.people["a"].set_activity("item 1")
-    (person,) = [person for person in room.people["b"].others if person.member == "a"]
+    (person,) = [person for person in room.people["b"].others if person.id == "a"]
     assert (person.name, person.colour, person.activity) == ("Ada", "#2a74c8", "item 1")
 
 
@@ -189,7 +189,7 @@ def announce(people: People, sender: str, **fields: Any) -> None:
 def test_what_others_send_is_limited_and_cleaned(room: Room) -> None:
     people = room.people["a"]
     announce(people, "b", number=10**6, name="\u202ex\n" * 100, colour=10**6, activity="y" * 1000)
-    person = people.others[0] if people.others[0].member == "b" else people.others[1]
+    person = people.others[0] if people.others[0].id == "b" else people.others[1]
     assert person.name == "x x x x x x x x x x x x"
     assert person.activity == "y" * 100
     before = people.others

@@ -44,21 +44,14 @@ class Counter(msgspec.Struct):
 class CounterApp:
     """An app that writes its state into the page."""
 
-    name = "counter"
     member: Any
     root: Any
-
-    def __init__(self) -> None:
-        self.names: list[str] = []
 
     def make_state(self) -> Counter:
         return Counter()
 
     def mount(self, member: Any, root: Any) -> None:
         self.member, self.root = member, root
-
-    def on_new_name(self) -> None:
-        self.names.append(self.member.me.name)
 
     def refresh(self) -> None:
         if self.member.route == "/broken":

@@ -15,7 +15,6 @@ from tests.unit.web.shell.browser import Add, Browser
 from wraft.core import Stopped
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc import NotAuthenticated
-from wraft.web.presence.profile import Profile
 from wraft.web.shell import member_runner
 from wraft.web.storage.cluster_store import last_bookmark
 
@@ -59,15 +58,6 @@ async def test_the_app_shows_a_change_that_waits(window: Browser) -> None:
     await window.until(lambda: window.app_text == "/ 1")
     assert window.app.member.state.total == 0
     window.databases.release()
-
-
-async def test_the_app_is_told_a_new_name_of_its_person_once(window: Browser) -> None:
-    await window.until(lambda: len(window.app.names) == 1)
-    window.runner._member.presence.profile = Profile("Ada", 1)
-    await window.app.member.propose(Add(1))
-    await window.app.member.propose(Add(1))
-    await window.until(lambda: window.app_text == "/ 2")
-    assert window.app.names[1:] == ["Ada"]
 
 
 async def test_the_status_bar_shows_the_status(window: Browser) -> None:

@@ -60,7 +60,7 @@ _OVER: Final = Phase.OVER
 
 
 class Target(Protocol):
-    """Takes the operations. `wraft.core.Node` and `wraft.web.app.FullMember` do."""
+    """Takes the operations. `wraft.core.Node` and `wraft.web.app.FullRoom` do."""
 
     def submit(
         self, command: Any, done: Callable[[Any], None], *, timeout: float | None = None

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 class Subject(Target, Protocol):
-    """The member that is measured, such as a `wraft.web.app.FullMember`."""
+    """The member that is measured, such as a `wraft.web.app.FullRoom`."""
 
     @property
     def state(self) -> Any: ...

@@ -1,7 +1,12 @@
 """Builds a web page of an app, and runs the app in it as a member of a cluster.
 
-`wraft.web.builder` runs on the developer's machine, all else in Pyodide. So this module imports
-nothing. An app uses `wraft.web.app`, `wraft.web.dom` and `wraft.web.elements`.
+What this module imports needs no browser. Pages that use the DOM themselves also use
+`wraft.web.app`, `wraft.web.dom` and `wraft.web.elements`.
 """
 
+from wraft.web import html
+from wraft.web.app import Person, Room
+from wraft.web.view import App
+
+__all__ = ["App", "Person", "Room", "html"]
 __version__ = "0.1.0"

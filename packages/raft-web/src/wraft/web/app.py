@@ -1,28 +1,32 @@
-"""The interface between an app and the shell: an app is a `Page` and gets a `Member`.
+"""The interface between an app and the shell: an app makes a `Page`, which gets a `Room`.
 
-An app is a wheel with a class that satisfies `Page`. Its `pyproject.toml` names the class:
+An app is a wheel. Its `pyproject.toml` names a `wraft.web.App`, or a class that satisfies `Page`:
 
     [tool.wraft]
-    entry = "todo.page:TodoPage"
+    entry = "todo.page:app"
+    name = "todo"  # in storage keys and in the path /todo/; the project's name if it is missing
     title = "todos"
     noun = "list"  # what the shell's sentences call the data; "document" if it is missing
     durability = "disk"  # or "browser": the preselected mode of a new cluster
     styles = ["node_modules/todomvc-app-css/index.css", "src/todo/static/todo.css"]
     scripts = []  # classic scripts; they may load after the app is mounted
 
-The shell calls the class without arguments, again for each document that the user opens. All
+The shell calls the entry without arguments, again for each document that the user opens. All
 methods run on the page's main thread and must not block.
 """
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, runtime_checkable
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, runtime_checkable
 
 if TYPE_CHECKING:
     from wraft.core import Config, RaftError, Status
     from wraft.core.observability.events import Event
     from wraft.web.dom import JsElement
+
+T_co = TypeVar("T_co", covariant=True)
+L = TypeVar("L")
 
 
 class Link(NamedTuple):
@@ -36,10 +40,11 @@ class Link(NamedTuple):
 class Person(NamedTuple):
     """Somebody who has the cluster's page open now."""
 
-    member: str  # the window's member
+    id: str  # of the window's member, the same over reloads: `Context.sender` of their commands
     name: str  # chosen by the person: one line of at most 24 characters, which need not be unique
     colour: str  # in CSS; white text is readable on it
-    activity: str  # what the person's window gave to `Member.set_activity`; "" at first
+    activity: str  # what the person's window gave to `Room.set_activity`; "" at first
+    has_name: bool = False  # they chose `name`; until then it is made up: "Quiet Otter"
 
 
 class Internals(Protocol):
@@ -107,18 +112,22 @@ class Change(Protocol):
         """Why the command was refused; None while it waits."""
 
 
-class Member(Protocol):
-    """The member of the cluster that runs in this window."""
+class Room(Protocol[T_co]):
+    """A state and the people who share it, as this window sees them."""
 
     @property
-    def state(self) -> Any:
+    def do(self) -> T_co:
+        """Proposes the state's commands: `room.do.play(7)` is `room.propose(Table.play(7))`."""
+
+    @property
+    def state(self) -> T_co:
         """The local replica. It may lag behind. Only `propose` may change it.
 
         Until a majority has added a new device, it is the state of another device.
         """
 
     @property
-    def optimistic_state(self) -> Any:
+    def optimistic_state(self) -> T_co:
         """`state` as it will be when the `changes` that wait are applied, for showing them at once.
 
         Without any it is `state` itself. What differs from `state` still waits. Others may be
@@ -173,7 +182,7 @@ class Member(Protocol):
 
     @property
     def people(self) -> Sequence[Person]:
-        """The others who are here now, by name. The shell calls `Page.refresh` when they change."""
+        """The others who are here now, by name. The page is drawn again when they change."""
 
     def set_activity(self, activity: str) -> None:
         """Show the others what this window's user does now: `Person.activity`.
@@ -183,11 +192,42 @@ class Member(Protocol):
         :raises ValueError: it has more than 100 characters
         """
 
+    def name_of(self, person: str) -> str:
+        """Return the name of the person with this id, or "Somebody".
 
-class FullMember(Member, Protocol):
-    """A member with more functions, for apps that measure or test it.
+        This browser remembers the last name of those whom it has met in this room. If everybody
+        must know a name, also those who come later, store it in the state.
+        """
 
-    The shell gives such a member to every app. Most apps need only `Member`.
+    async def ask_name(self) -> bool:
+        """Ask this window's person for a name, unless they have chosen one.
+
+        :returns: `me.has_name`: False if they cancel
+        """
+
+    def send_message(self, data: bytes, to: str | None = None) -> None:
+        """Send data to the other members, at most once. See `wraft.core.Node.send_message`."""
+
+    def observe_messages(self, callback: Callable[[str, bytes], None]) -> Callable[[], None]:
+        """Call `callback` with the sender and the data of each message of this app.
+
+        :returns: a function that ends the subscription
+        """
+
+    def local(self, kind: Callable[[], L]) -> L:
+        """Return this window's one instance of a class, for what the others do not see.
+
+        For example, it says which row is being edited. It lasts until the page is closed.
+        """
+
+    def refresh(self) -> None:
+        """Draw the page again soon. Call it if a timer or a message changes what it shows."""
+
+
+class FullRoom(Room[T_co], Protocol[T_co]):
+    """A room with more functions, for apps that measure or test it.
+
+    The shell gives such a room to every `Page`. Most apps need only `Room`.
     """
 
     @property
@@ -210,14 +250,8 @@ class FullMember(Member, Protocol):
         See `wraft.core.Node.submit_read`.
         """
 
-    def send_message(self, data: bytes, to: str | None = None) -> None:
-        """Send data to the other members, at most once. See `wraft.core.Node.send_message`."""
-
-    def observe_messages(self, callback: Callable[[str, bytes], None]) -> Callable[[], None]:
-        """Call `callback` with the sender and the data of each message of this app.
-
-        :returns: a function that ends the subscription
-        """
+    def report(self, error: Exception) -> None:
+        """Show the user that the app has raised `error`, unless a proposal failed with it."""
 
     def observe_events(self, callback: Callable[[Event], None]) -> Callable[[], None]:
         """Call `callback` with each `wraft.core.observability.events.Event`.
@@ -230,15 +264,31 @@ class FullMember(Member, Protocol):
         """The parts below the member."""
 
 
-class Page(Protocol):
-    """An app: a state to replicate, and how to draw it."""
+class Commands:
+    """`Room.do`: has a function for each command of a state's class, which proposes it."""
 
-    name: str  # lower-case letters, digits and dashes; part of storage keys and of the path /NAME/
+    def __init__(self, state: type, propose: Callable[[Any], object]) -> None:
+        self.__state = state
+        self.__propose = propose
+
+    def __getattr__(self, name: str) -> Callable[..., object]:
+        make = getattr(self.__state, name)
+        return lambda *arguments, **keywords: self.__propose(make(*arguments, **keywords))
+
+
+class Page(Protocol):
+    """A state to replicate, and how to draw it by hand. Most apps use `wraft.web.App` instead.
+
+    If devices went on without each other, the user chooses one version of the state. A page may
+    have a method `missing_items(state, other)`, which returns what `other` has and `state` lacks,
+    and changes neither. Each item is a text for the user, and the command that adds it to `state`
+    or None. The shell then shows the items that differ, and offers to take over those of the other.
+    """
 
     def make_state(self) -> Any:
         """Return a new, empty state (`wraft.core.State`), the same on every member."""
 
-    def mount(self, member: FullMember, root: JsElement) -> None:
+    def mount(self, room: FullRoom[Any], root: JsElement) -> None:
         """Draw the app into `root`. Called once, when the member runs."""
 
     def refresh(self) -> None:
@@ -252,7 +302,7 @@ class Page(Protocol):
 class RefusalPage(Protocol):
     """A `Page` that shows refused changes itself.
 
-    They stay in `Member.changes`, also after a reload, until the page discards them.
+    They stay in `Room.changes`, also after a reload, until the page discards them.
     """
 
     def refusal(self, command: Any, result: Any) -> str:
@@ -260,27 +310,3 @@ class RefusalPage(Protocol):
 
         `Change.error` is then a `CommandFailed` with this text.
         """
-
-
-@runtime_checkable
-class VersionsPage(Protocol):
-    """A `Page` that can compare two versions of its state.
-
-    If devices went on without each other, the user chooses one version. The shell then shows the
-    items that only one of them has, and offers to take over those of the other.
-    """
-
-    def missing_items(self, state: Any, other: Any) -> Iterable[tuple[str, Any]]:
-        """Return what `other` has and `state` lacks. Change neither.
-
-        Each item is a text for the user, and the command that adds it to `state`, or None if it
-        cannot be added.
-        """
-
-
-@runtime_checkable
-class NamePage(Protocol):
-    """A `Page` whose state has the names of people."""
-
-    def on_new_name(self) -> None:
-        """`Member.me` has a new name. Called also once after `mount`, before `refresh`."""

@@ -31,5 +31,6 @@ import wraft.web.services
 import wraft.web.shell.code_dialog
 import wraft.web.shell.member_runner
 import wraft.web.shell.overview
+import wraft.web.view
 
 anyio.get_available_backends()  # imports the backend for asyncio, which is a private module

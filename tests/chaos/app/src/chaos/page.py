@@ -28,7 +28,7 @@ from chaos.link_faults import LinkFaults
 from wraft.core.errors import RaftError
 from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
 from wraft.transport.webrtc.browser.connection import BrowserConnection
-from wraft.web.app import FullMember
+from wraft.web.app import FullRoom
 from wraft.web.dom import JsElement
 
 link_faults = LinkFaults(BrowserConnection)
@@ -37,15 +37,13 @@ link_faults = LinkFaults(BrowserConnection)
 class ChaosPage:
     """Shows the number of keys."""
 
-    name = "chaos"
-
     def __init__(self) -> None:
         export("chaosLinks", {"block": link_faults.block_json})
 
     def make_state(self) -> KeyValue:
         return KeyValue()
 
-    def mount(self, member: FullMember, root: JsElement) -> None:
+    def mount(self, member: FullRoom[Any], root: JsElement) -> None:
         self._member = member
         self._count = document.createElement("output")
         root.append(self._count)

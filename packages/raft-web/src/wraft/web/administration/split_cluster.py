@@ -23,7 +23,7 @@ MAX_LISTED: Final = 5
 
 
 class Difference(NamedTuple):
-    """The items that only one of two versions has: see `wraft.web.app.VersionsPage`."""
+    """The items that only one of two versions has: see `wraft.web.app.Page`."""
 
     only_here: Sequence[tuple[str, Any]]
     only_there: Sequence[tuple[str, Any]]

@@ -27,6 +27,7 @@ PARTS = (
     "scan_code.mjs",
     "shell.css",
     "ticker.js",
+    "view.mjs",
 )
 """The static files that all pages use."""
 

@@ -67,7 +67,7 @@ def read_app(folder: Path) -> App:
     if "wraft" not in tables:
         raise BuildError(
             f"{folder} is no app: its pyproject.toml needs a table [tool.wraft] with "
-            'entry = "module:Class" and title = "..."'
+            'entry = "module:app" and title = "..."'
         )
     try:
         table = msgspec.convert(tables["wraft"], _Table)
@@ -84,7 +84,7 @@ def read_app(folder: Path) -> App:
         )
     if not re.fullmatch(r"[\w.]+:\w+", table.entry):
         raise BuildError(
-            f'{folder}/pyproject.toml: entry must be "module:Class", not {table.entry!r}'
+            f'{folder}/pyproject.toml: entry must be "module:app", not {table.entry!r}'
         )
     if table.durability not in set(Durability):
         raise BuildError(

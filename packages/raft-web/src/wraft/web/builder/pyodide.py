@@ -22,7 +22,12 @@ from wraft.web.builder import BuildError, Say
 _NPM_PROJECT: Final = Path(__file__).with_name("npm")
 """Pins the versions, with hashes."""
 
-_MUST_HAVE: Final = {"pyodide": "pyodide.mjs", "mqtt": "dist/mqtt.esm.js", "qr": "decode.js"}
+_MUST_HAVE: Final = {
+    "pyodide": "pyodide.mjs",
+    "mqtt": "dist/mqtt.esm.js",
+    "preact": "dist/preact.mjs",
+    "qr": "decode.js",
+}
 """By this file we know that a project's own package of that name is the one that we mean."""
 
 

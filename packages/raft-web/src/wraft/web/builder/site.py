@@ -97,12 +97,14 @@ def build(options: Options, say: Say) -> list[str]:
         if _uses_broker(options):
             out.write(mqtt, script)
         qr_reader = npm_package("qr", root, cache, say)
-        static = _write_static(out, qr_reader)
+        preact = npm_package("preact", root, cache, say)
+        static = _write_static(out, qr_reader, preact)
         _write_pages(out, apps, pyodide.abi, python, mqtt=mqtt, static=static)
         visited = [*out.versioned_files(), "index.html"]
         # Pages do not keep what is written after them. But `site.json` may name a broker later.
         out.write(mqtt, script)
-        out.write("licences.txt", _licences([pyodide.folder, client, qr_reader], wheels, apps))
+        npm_files = [pyodide.folder, client, qr_reader, preact]
+        out.write("licences.txt", _licences(npm_files, wheels, apps))
         out.write("site.json", site)
         out.finish()
     seconds = time.monotonic() - start
@@ -171,7 +173,8 @@ def _write_pages(
     out: SiteFolder, apps: Sequence[App], abi: str, python: PythonFiles, *, mqtt: str, static: str
 ) -> None:
     # In the order in which the page needs them, then in which it takes longest to use them.
-    modules = (f"{static}{name}" for name in ("keep_site.mjs", "python.mjs"))
+    names = ("keep_site.mjs", "python.mjs", "view.mjs", "preact.mjs")
+    modules = (f"{static}{name}" for name in names)
     preloads = [f"../{name}" for name in (*modules, *python.sizes)]
     beside = f"../{static.removeprefix('static/')}"
     pages: dict[str, str] = {}
@@ -218,13 +221,14 @@ def _write_versions(out: SiteFolder, pages: Mapping[str, str]) -> None:
     out.write("sw.js", service_worker(version, pages, out.versioned_files()))
 
 
-def _write_static(out: SiteFolder, qr_reader: Path) -> str:
+def _write_static(out: SiteFolder, qr_reader: Path, preact: Path) -> str:
     """Write the files that all pages share; return their folder.
 
-    :param qr_reader: the npm package
+    :param qr_reader: the npm package, as is `preact`
     """
     parts = {name: static_part(name) for name in PARTS}
     parts |= {f"qr/{name}": (qr_reader / name).read_bytes() for name in _QR_FILES}
+    parts["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
     folder = f"static/{_digest(*parts.values())}/"
     for name, content in parts.items():
         out.write(folder + name, content)

@@ -25,7 +25,7 @@ class Settings(msgspec.Struct, frozen=True):
     """
 
     name: str  # of the app: in storage keys and in the path
-    entry: str  # "module:Class" of the app's `Page`
+    entry: str  # "module:name" of what makes the app's `Page`
     title: str
     noun: str = "document"  # what the app calls its data, in sentences of the shell
     state: str = ""  # its name for `wraft run --state`; "" if no process can run it

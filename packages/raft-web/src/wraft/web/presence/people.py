@@ -46,6 +46,7 @@ class Announcement(msgspec.Struct, frozen=True, array_like=True):
     activity: str
     asks: bool = False  # the receiver shall announce its own person to the sender
     leaves: bool = False
+    has_name: bool = False
 
 
 _decode: Final = MsgpackDecoder(Announcement).decode
@@ -89,18 +90,20 @@ class People:
     def others(self) -> tuple[Person, ...]:
         """The others who are here now, by name."""
         people = [
-            Person(member, one.name, css_colour(one.colour), one.activity)
+            Person(member, one.name, css_colour(one.colour), one.activity, one.has_name)
             for member, one in self._known.items()
             if member in self._here
         ]
-        return tuple(sorted(people, key=lambda person: (person.name.casefold(), person.member)))
+        return tuple(sorted(people, key=lambda person: (person.name.casefold(), person.id)))
 
     # --- this person ----------------------------------------------------------------------------
 
     def person(self, member: str) -> Person:
         """Return the person in this window, whose member has this id."""
         profile = self.profile
-        return Person(member, profile.name, css_colour(profile.colour), self._activity)
+        return Person(
+            member, profile.name, css_colour(profile.colour), self._activity, profile.chosen
+        )
 
     def set_profile(self, profile: Profile) -> None:
         """Tell the others a new name and colour."""
@@ -125,8 +128,8 @@ class People:
     def _announce(self, to: str | None = None, *, asks: bool = False, leaves: bool = False) -> None:
         if self._here or to:
             self._number = max(self._number + 1, int(self._clock() * 1000))
-            name, colour = self.profile.name, self.profile.colour
-            message = Announcement(self._number, name, colour, self._activity, asks, leaves)
+            name, colour, chosen = self.profile.name, self.profile.colour, self.profile.chosen
+            message = Announcement(self._number, name, colour, self._activity, asks, leaves, chosen)
             with suppress(Stopped):
                 self._send(MARK + msgspec.msgpack.encode(message), to)
 

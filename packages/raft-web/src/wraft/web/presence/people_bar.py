@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Final
+
+from msgspec.structs import replace
 
 from wraft.web.presence.people import People
 from wraft.web.presence.profile import (
@@ -76,6 +79,13 @@ class PeopleBar:
             items.append(_item(self._document, f"+{len(rest)}", names, ""))
         return [make("li", "", item) for item in items]
 
+    async def ask_name(self) -> None:
+        """Show the dialog with an empty name, and wait until it is closed."""
+        closed = self._dialog.closed
+        if not self._dialog.element.open:
+            self._dialog.show(replace(self._people.profile, name=""), ())
+        await closed.wait()
+
     def _on_click(self, _event: object) -> None:
         self._dialog.show(self._people.profile, self._people.others)
 
@@ -132,6 +142,8 @@ class ProfileDialog:
             novalidate="",
         )
         self.element: Any = make("dialog", "profile", form, aria_labelledby="raft-profile")
+        self.closed = asyncio.Event()
+        document.listen(self.element, "close", lambda _event: self.closed.set())
         document.listen(form, "submit", self._on_submit)
         document.listen(cancel, "click", lambda _event: self.element.close())
 
@@ -153,6 +165,7 @@ class ProfileDialog:
             *(make("li", "", person.name, style=f"--colour: {person.colour}") for person in others)
         )
         self._others_part.hidden = not others
+        self.closed.clear()
         self.element.showModal()
         self._name.select()
 

@@ -8,7 +8,6 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Final
 
 from wraft.transport.common.cluster_key import Durability
-from wraft.web.app import NamePage
 from wraft.web.notices.connection import OFFLINE, VersionNotices
 from wraft.web.notices.saving import Saving, describe_saving, outdated_notice, stopped_notice
 from wraft.web.notices.status_panel import members_text, status_rows
@@ -67,8 +66,6 @@ class MemberDisplay:
         self._noun = services.settings.noun
         self._messages = services.messages
         self._page = page
-        # Only once: the test for a protocol is too slow for each drawing.
-        self._name_page = page if isinstance(page, NamePage) else None
         self._member = member
         self._transport = transport
         self._panel = panel
@@ -90,8 +87,6 @@ class MemberDisplay:
         """`_draw_waiting` will be called."""
         # Its own copy is shown at once, whoever else is here.
         self.has_own_data = is_new or member.status.last_log_index > 0
-        self._name = ""
-        """The name of this window's person, as the app knows it."""
         self.app_shown = False
 
     def close(self) -> None:
@@ -119,11 +114,11 @@ class MemberDisplay:
         try:
             self._page.mount(self._member, self._document.app_root)
         except Exception as error:  # noqa: BLE001  (the app's code)
-            self._app_failed(error)
+            self.on_app_error(error)
 
-    def _app_failed(self, error: Exception) -> None:
+    def on_app_error(self, error: Exception) -> None:
         """Report the error. The member continues: the others need its vote."""
-        _log.exception("The app could not draw")
+        _log.error("The app's page has an error", exc_info=error)
         self._messages.show(
             f"A part of this page has an error, and may show too little: {error_text(error)}. "
             "Nothing is lost."
@@ -203,15 +198,9 @@ class MemberDisplay:
         if self.app_shown and self._app_changed:
             self._app_changed = False
             try:
-                self._tell_name()
                 self._page.refresh()
             except Exception as error:  # noqa: BLE001  (the app's code)
-                self._app_failed(error)
-
-    def _tell_name(self) -> None:
-        if self._name_page is not None and self._name != self._member.me.name:
-            self._name = self._member.me.name
-            self._name_page.on_new_name()
+                self.on_app_error(error)
 
     def _draw_frame(self, status: Status) -> None:
         for notice in self._versions.update(status.incompatible):

@@ -21,7 +21,7 @@ from wraft.transport.common import (
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
 from wraft.web.administration.peer_states import PeerStates
 from wraft.web.administration.split_cluster import Difference
-from wraft.web.app import RefusalPage, VersionsPage
+from wraft.web.app import RefusalPage
 from wraft.web.notices.connection import (
     ConnectionProblems,
     event_notice,
@@ -98,7 +98,7 @@ class MemberRunner:
         self._panel: AdministrationPanel
         self._people_bar: PeopleBar
         self._peer_states: PeerStates
-        self._versions_page = page if isinstance(page, VersionsPage) else None
+        self._missing_items = getattr(page, "missing_items", None)
         self._display: MemberDisplay | None = None  # while the member runs
         self._connection = ConnectionProblems()
         self._names = MemberNames(store)
@@ -197,6 +197,10 @@ class MemberRunner:
             *(node, self.key, self.route, self._on_failed_write, internals),
             on_propose=self._on_propose,
             on_title=services.document.set_data_title,
+            on_refresh=self._refresh,
+            on_error=self._on_app_error,
+            ask_name=lambda: self._people_bar.ask_name(),  # noqa: PLW0108  (it is made below)
+            known_name=self._names.get,
             keeps_refused=isinstance(page, RefusalPage),
         )
         people = self._member.presence = People(
@@ -323,7 +327,7 @@ class MemberRunner:
             self._peer_states.poll(
                 self._node.status(),
                 is_newcomer=not self._display.has_own_data,
-                compares=self._versions_page is not None,
+                compares=self._missing_items is not None,
             )
             self._keep_title()
 
@@ -374,11 +378,11 @@ class MemberRunner:
             self._display.choose_screen()
 
     def _compare(self, cluster: str) -> Difference | None:
-        page, other = self._versions_page, self._peer_states.of_cluster(cluster)
-        if page is None or other is None:
+        missing, other = self._missing_items, self._peer_states.of_cluster(cluster)
+        if missing is None or other is None:
             return None
         own = self._member.optimistic_state
-        return Difference([*page.missing_items(other, own)], [*page.missing_items(own, other)])
+        return Difference([*missing(other, own)], [*missing(own, other)])
 
     def _on_event(self, event: TransportEvent) -> None:
         self._connection.on_event(event)
@@ -411,8 +415,7 @@ class MemberRunner:
             self._services.request_persistence()
 
     def _on_failed_write(self, error: RaftError) -> None:
-        if self._display is not None:
-            self._display.on_state()
+        self._refresh()
         if all(change.error is not error for change in self._member.changes):  # The app shows them.
             self._services.messages.show(failed_write(error))
 
@@ -430,6 +433,14 @@ class MemberRunner:
     def _stop_if_storage_lost(self) -> None:
         if self._storage_loss is not None:
             self._node.halt(StorageFailed(str(self._storage_loss)))
+
+    def _refresh(self) -> None:
+        if self._display is not None:
+            self._display.on_state()
+
+    def _on_app_error(self, error: Exception) -> None:
+        if self._display is not None:
+            self._display.on_app_error(error)
 
     def _redraw(self) -> None:
         if self._display is not None:

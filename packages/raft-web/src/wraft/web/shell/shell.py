@@ -116,7 +116,7 @@ class Shell:
             enter=lambda key, bootstrap: self._services.spawn(
                 self._enter(key, bootstrap=bootstrap)
             ),
-            make_state=lambda: _load(self._settings.entry, self._settings.name).make_state(),
+            make_state=lambda: _load(self._settings.entry).make_state(),
             date_text=_date_text,
         )
         self._entering = False
@@ -154,7 +154,7 @@ class Shell:
         self, key: str, route: str, *, bootstrap: bool, entered: Callable[[], None] = lambda: None
     ) -> None:
         """Run a member of the cluster until the page is closed or the user stops the member."""
-        page = _load(self._settings.entry, self._settings.name)
+        page = _load(self._settings.entry)
         try:
             ending = await self._tab.run(page, key, route, bootstrap=bootstrap, entered=entered)
         except StorageInUse as error:
@@ -249,10 +249,8 @@ def _date_text(seconds: float) -> str:
     return str(date.toLocaleString([], style))
 
 
-def _load(entry: str, name: str) -> Page:
-    """Make the app's page from "module:Class"."""
-    module, _, class_name = entry.partition(":")
-    page: Page = getattr(importlib.import_module(module), class_name)()
-    if page.name != name:
-        raise ValueError(f"{entry} has the name {page.name!r}, but the site calls it {name!r}")
+def _load(entry: str) -> Page:
+    """Make the app's page from "module:name"."""
+    module, _, name = entry.partition(":")
+    page: Page = getattr(importlib.import_module(module), name)()
     return page

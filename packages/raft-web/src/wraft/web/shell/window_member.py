@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from itertools import islice
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from wraft.core import CommandFailed, Config, Node, RaftError, Status
-from wraft.web.app import Link
+from wraft.web.app import Commands, L, Link
 from wraft.web.page.urls import format_fragment
 from wraft.web.presence.people import MARK
 
@@ -25,11 +25,15 @@ if TYPE_CHECKING:
 
 
 class WindowMember:
-    """A `wraft.web.app.FullMember` on a running node. `FullMember` documents the methods.
+    """A `wraft.web.app.FullRoom` on a running node. `FullRoom` documents the methods.
 
     :param on_failure: called with the error of each proposal that fails, even if the app awaits it
     :param on_propose: called at each proposal
     :param on_title: called with the title that the app gives to its data, perhaps ""
+    :param on_refresh: draws the app soon
+    :param on_error: shows an error of the app's code
+    :param ask_name: shows the dialog for the name, until it is closed
+    :param known_name: returns the last name of a person who is not here
     :param keeps_refused: the app shows refused changes, and discards them
     """
 
@@ -49,6 +53,10 @@ class WindowMember:
         *,
         on_propose: Callable[[], None] = lambda: None,
         on_title: Callable[[str], None] = lambda _: None,
+        on_refresh: Callable[[], None] = lambda: None,
+        on_error: Callable[[Exception], None] = lambda _: None,
+        ask_name: Callable[[], Awaitable[None]] = lambda: asyncio.sleep(0),
+        known_name: Callable[[str], str | None] = lambda _: None,
         keeps_refused: bool = False,
     ) -> None:
         self._node = node
@@ -57,6 +65,12 @@ class WindowMember:
         self._on_title = on_title
         self._on_failure = on_failure
         self._keeps_refused = keeps_refused
+        self._on_error = on_error
+        self._ask_name = ask_name
+        self._known_name = known_name
+        self._locals: dict[object, Any] = {}
+        self.refresh = on_refresh
+        self.do: Any = Commands(type(node.state), self.propose)
         self.route = route
         self.internals = internals
         self.send_message = node.send_message
@@ -152,6 +166,29 @@ class WindowMember:
     def people(self) -> tuple[Person, ...]:
         """The others who are here now."""
         return self.presence.others
+
+    def name_of(self, person: str) -> str:
+        """The name of a person, who may have left."""
+        if person == self._node.node_id:
+            return self.presence.profile.name
+        return self._known_name(person) or "Somebody"
+
+    async def ask_name(self) -> bool:
+        """Ask for a name unless the person has chosen one."""
+        if not self.me.has_name:
+            await self._ask_name()
+        return self.me.has_name
+
+    def local(self, kind: Callable[[], L]) -> L:
+        """This window's instance of a class."""
+        if kind not in self._locals:
+            self._locals[kind] = kind()
+        return cast("L", self._locals[kind])
+
+    def report(self, error: Exception) -> None:
+        """Show an error of the app's code. The user has already seen why a proposal failed."""
+        if not isinstance(error, RaftError):
+            self._on_error(error)
 
     def set_activity(self, activity: str) -> None:
         """Show the others what the user does."""

@@ -1,6 +1,7 @@
 // Starts Python and the shell (wraft.web.shell.shell), or says why it cannot.
 import { keepSite } from "./keep_site.mjs";
 import { startPython } from "./python.mjs";
+import { mount } from "./view.mjs";
 
 const root = document.documentElement;
 const config = JSON.parse(document.getElementById("raft-config").textContent);
@@ -165,6 +166,7 @@ try {
   const parts = Promise.all([loadSite(), loadPython(), startTicker()]);
   const [site, python, ticker] = await Promise.race([failure, parts]);
   removeEventListener("unhandledrejection", onRejection);
+  python.registerJsModule("wraft_view", { mount });
   const shell = python.pyimport("wraft.web.shell.shell");
   performance.mark("raft-imports");
   shell.start(JSON.stringify({ ...config, ...site }), ticker);

@@ -228,13 +228,17 @@ class MemberNames:
 
     def learn(self, people: Iterable[Person]) -> None:
         """Remember these people."""
-        names = {person.member: person.name for person in people}
+        names = {person.id: person.name for person in people}
         if names.items() <= self._names.items():
             return
         known = {**{key: name for key, name in self._names.items() if key not in names}, **names}
         self._names = dict(list(known.items())[-MAX_NAMES:])
         # If there is no space, they are known until the page is closed.
         _put(self._area, self._key, msgspec.json.encode(self._names).decode())
+
+    def get(self, member: str) -> str | None:
+        """Return the last name of a member's person."""
+        return self._names.get(member)
 
     def put_into(self, text: str) -> str:
         """Replace the ids of members in a text by names."""

@@ -8,7 +8,7 @@ import msgspec
 from js import document
 from pyodide.ffi import create_proxy
 
-from wraft.web.app import Member
+from wraft.web.app import Room
 from wraft.web.dom import JsElement
 
 
@@ -33,12 +33,10 @@ class Counter(msgspec.Struct):
 class CounterPage:
     """Shows the number, buttons that change it, and where in the app one is."""
 
-    name = "counter"
-
     def make_state(self) -> Counter:
         return Counter()
 
-    def mount(self, member: Member, root: JsElement) -> None:
+    def mount(self, member: Room[Any], root: JsElement) -> None:
         self.member = member
         self.refreshes = 0
         self.total = self.add("output", root, "total")

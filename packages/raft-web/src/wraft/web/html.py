@@ -1,0 +1,231 @@
+"""The elements that a view returns. They are plain Python, so they need no browser.
+
+    from wraft.web import html as h
+
+    h.li(item.text, h.button("Remove", on_click=remove), key=item.id, class_="item")
+
+Positional arguments are children: elements, texts, numbers, and iterables of them. None, True and
+False show nothing. A text is never read as HTML.
+
+Keyword arguments are attributes. An underscore stands for a dash, and one at the end is dropped:
+`aria_label`, `for_`. None and False leave the attribute out. These have a special meaning:
+
+`key`
+    Tells the children of one element apart, so that each keeps its DOM node when others come, go
+    or move. An element with a key is not drawn again while it is the same object.
+`class_`
+    A text, or a list of which the false items are left out.
+`value`, `checked`
+    The field shows this, unless the user has edited it and no `on_change` or `on_submit` has got
+    that edit yet.
+`autofocus`
+    The element gets the focus when it appears with a true value, or changes to another true one.
+`on_click`, `on_blur`, and so on for each DOM event
+    A function without arguments. It may be async. See also `with_event`.
+`on_input`, `on_change`
+    Gets the field's value: a text, a bool for a checkbox, a number or None for a number or range.
+`on_submit`
+    Gets the values of the form's named fields as keyword arguments. The form is then reset.
+`on_key`
+    A dict of functions without arguments by `KeyboardEvent.key`, such as "Enter" or "Escape".
+`on_mount`
+    Gets the DOM node, once, when it is in the page.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from functools import cache
+from typing import Any, Final, NamedTuple, Protocol, TypeAlias
+
+Child: TypeAlias = "Element | str | float | bool | Iterable[Child] | None"
+"""What an element can contain, and what a view can return."""
+
+Node: TypeAlias = "Element | str | list[Node] | None"
+"""A `Child` as an element stores it. None and lists stay, so their siblings keep their places."""
+
+_FALSE_IS_A_VALUE: Final = ("aria-", "autofocus", "checked", "draggable", "spellcheck")
+_READ_AS_HTML: Final = frozenset({"innerhtml", "outerhtml", "dangerouslysetinnerhtml", "srcdoc"})
+
+
+class Element:
+    """An element of a page. Make it with a function of this module, and do not change it."""
+
+    __slots__ = ("__weakref__", "attributes", "children", "handlers", "key", "tag")
+
+    def __init__(self, tag: str, children: Iterable[Child], attributes: Mapping[str, Any]) -> None:
+        self.tag = tag
+        self.children = nodes(children)
+        self.key: str | None = None
+        self.attributes: dict[str, str | float] = {}
+        self.handlers: dict[str, Any] = {}  # by event: "click"
+        for keyword, value in attributes.items():
+            name = _attribute_name(keyword)
+            if value is None:
+                if name == "autofocus":  # so that its next true value is a change
+                    self.attributes[name] = False
+                continue
+            if name == "key":
+                self.key = str(value)
+            elif value is False and not name.startswith(_FALSE_IS_A_VALUE):
+                continue
+            elif name.startswith("on-"):
+                self.handlers[name[3:]] = _checked_handler(keyword, value)
+            elif isinstance(value, (str, int, float)):
+                self.attributes[name] = value
+            elif name == "class":
+                self.attributes[name] = " ".join(filter(None, value))
+            else:
+                raise TypeError(f"{keyword} of <{tag}> must be a text or a number, not {value!r}")
+
+    def __repr__(self) -> str:
+        return f"Element({self.tag!r}, {self.children!r}, {self.attributes!r})"
+
+
+def nodes(children: Iterable[Child]) -> list[Node]:
+    """Return children as an element stores them.
+
+    :raises TypeError: one of them cannot be shown
+    """
+    return [one if type(one) is Element or type(one) is str else _node(one) for one in children]
+
+
+def _node(child: Child) -> Node:
+    if child is None or isinstance(child, bool):
+        return None
+    if isinstance(child, (str, int, float)):
+        return str(child)
+    if isinstance(child, Iterable) and not isinstance(child, (bytes, Mapping)):
+        return nodes(child)
+    raise TypeError(f"A page cannot show {child!r}: give an element, a text, a number or a list")
+
+
+@cache
+def _attribute_name(keyword: str) -> str:
+    name = keyword.rstrip("_").replace("_", "-")
+    if name.lower() in _READ_AS_HTML:
+        raise TypeError(f"{keyword} would read a text as HTML: make elements, or use on_mount")
+    if name.startswith("on") and not name.startswith("on-"):
+        raise TypeError(f"Write on_{name[2:].lower()} instead of {keyword}")
+    return name
+
+
+def _checked_handler(keyword: str, handler: object) -> object:
+    if keyword == "on_key":
+        if not isinstance(handler, Mapping):
+            raise TypeError('on_key must be a dict of functions, such as {"Escape": cancel}')
+    elif not callable(handler) and not isinstance(handler, with_event):
+        raise TypeError(
+            f"{keyword} must be a function, not {handler!r}. To give arguments, write "
+            f"{keyword}=lambda: f(1) instead of {keyword}=f(1)"
+        )
+    return handler
+
+
+class with_event(NamedTuple):  # noqa: N801  (used like a function, as `functools.partial`)
+    """Give a handler the browser's event and nothing else: `on_pointermove=h.with_event(move)`."""
+
+    handler: Callable[[Any], object]
+
+
+class Tag(Protocol):
+    """Makes elements of one kind."""
+
+    def __call__(self, *children: Child, **attributes: object) -> Element:
+        """Make an element.
+
+        :raises TypeError: a child or an attribute is not possible
+        """
+
+
+def tag(name: str) -> Tag:
+    """Return the function for an element that this module lacks: `h.tag("my-chart")`."""
+
+    def make(*children: Child, **attributes: object) -> Element:
+        return Element(name, children, attributes)
+
+    return make
+
+
+a = tag("a")
+abbr = tag("abbr")
+article = tag("article")
+aside = tag("aside")
+audio = tag("audio")
+b = tag("b")
+blockquote = tag("blockquote")
+br = tag("br")
+button = tag("button")
+canvas = tag("canvas")
+caption = tag("caption")
+code = tag("code")
+datalist = tag("datalist")
+dd = tag("dd")
+details = tag("details")
+dialog = tag("dialog")
+div = tag("div")
+dl = tag("dl")
+dt = tag("dt")
+em = tag("em")
+fieldset = tag("fieldset")
+figcaption = tag("figcaption")
+figure = tag("figure")
+footer = tag("footer")
+form = tag("form")
+h1 = tag("h1")
+h2 = tag("h2")
+h3 = tag("h3")
+h4 = tag("h4")
+header = tag("header")
+hr = tag("hr")
+i = tag("i")
+img = tag("img")
+input = tag("input")  # noqa: A001  (the name is that of HTML)
+kbd = tag("kbd")
+label = tag("label")
+legend = tag("legend")
+li = tag("li")
+main = tag("main")
+mark = tag("mark")
+meter = tag("meter")
+nav = tag("nav")
+ol = tag("ol")
+optgroup = tag("optgroup")
+option = tag("option")
+output = tag("output")
+p = tag("p")
+pre = tag("pre")
+progress = tag("progress")
+s = tag("s")
+section = tag("section")
+select = tag("select")
+small = tag("small")
+span = tag("span")
+strong = tag("strong")
+sub = tag("sub")
+summary = tag("summary")
+sup = tag("sup")
+table = tag("table")
+tbody = tag("tbody")
+td = tag("td")
+textarea = tag("textarea")
+tfoot = tag("tfoot")
+th = tag("th")
+thead = tag("thead")
+time = tag("time")
+tr = tag("tr")
+ul = tag("ul")
+video = tag("video")
+
+# SVG
+circle = tag("circle")
+ellipse = tag("ellipse")
+g = tag("g")
+line = tag("line")
+path = tag("path")
+polygon = tag("polygon")
+polyline = tag("polyline")
+rect = tag("rect")
+svg = tag("svg")
+text = tag("text")
+title = tag("title")

@@ -1,0 +1,149 @@
+// Shows the elements of wraft.web.html with Preact, and passes their events to wraft.web.view.
+import { Component, h, render } from "./preact.mjs";
+
+// Preact skips only components, so each element with a key is one.
+class Keyed extends Component {
+  shouldComponentUpdate({ node }) {
+    return node !== this.props.node;
+  }
+  render({ node, make }) {
+    return make(node);
+  }
+}
+
+function valueOf(field) {
+  if (field.type === "checkbox") return field.checked;
+  if (field.type === "number" || field.type === "range") return field.valueAsNumber; // NaN: null
+  return field.value?.toWellFormed?.() ?? field.value ?? null;
+}
+
+function fieldsOf(form, submitter) {
+  const counts = (field) =>
+    field.matches("button, [type=submit]")
+      ? field === submitter
+      : field.matches("input, select, textarea") && (field.type !== "radio" || field.checked);
+  const fields = [...form.elements].filter((field) => field.name && counts(field));
+  return Object.fromEntries(fields.map((field) => [field.name, valueOf(field)]));
+}
+
+// Preact would overwrite what the user types. So `value` and `checked` of fields are set here.
+// For each field: which of the two, what the view has `given`, and what it showed before any edit.
+const fields = new WeakMap();
+
+function fill(dom, force) {
+  const field = fields.get(dom);
+  if (!field) return;
+  const { name, given, unedited } = field;
+  if (dom[name] !== given) {
+    if (dom[name] !== unedited && !force) return;
+    const { selectionStart, selectionEnd } = dom;
+    dom[name] = given;
+    if (selectionStart != null && dom.matches(":focus")) {
+      dom.setSelectionRange(selectionStart, selectionEnd);
+    }
+  }
+  field.unedited = dom[name];
+}
+
+// Returns the function that takes the JSON of `wraft.web.view.Encoder`.
+export function mount(root, onEvent) {
+  const known = new Map(); // elements by id
+  const focused = new WeakMap(); // the last `autofocus` of each DOM node
+  let afterDrawing; // a list while Preact draws
+  let typedIn; // the field whose handler runs
+  let composing; // the field in which an input method is open
+
+  const resolve = (node) => {
+    if (typeof node === "number") return known.get(node);
+    if (Array.isArray(node)) return node.map(resolve);
+    if (node?.tag) node.children = node.children.map(resolve);
+    if (node?.id) known.set(node.id, node);
+    return node;
+  };
+
+  const child = (node) => {
+    if (Array.isArray(node)) return node.map(child);
+    if (!node?.tag) return node;
+    return node.key == null ? make(node) : h(Keyed, { key: node.key, node, make });
+  };
+
+  function make(node) {
+    const { autofocus, ...props } = node.props;
+    const events = node.events ?? {};
+    for (const [kind, how] of Object.entries(events)) {
+      if (kind === "mount") continue;
+      props[kind === "key" ? "onKeyDown" : `on${kind}`] = (event) => handle(node, kind, how, event);
+    }
+    const name = /^(checkbox|radio)$/.test(props.type) ? "checked" : "value";
+    const isField = /^(input|select|textarea)$/.test(node.tag);
+    const given = name === "checked" ? props.checked : props.value;
+    if (isField) delete props[name];
+    if (isField || autofocus !== undefined || "mount" in events) {
+      props.ref = (dom) => {
+        if (!dom) return;
+        // A list's value also changes with its options, which is no edit.
+        if (isField) give(dom, name, given, node.tag === "select" && "change" in events);
+        if (!focused.has(dom) && "mount" in events) {
+          afterDrawing.push(() => onEvent(node.id, "mount", "null", dom));
+        }
+        if (autofocus && autofocus !== focused.get(dom)) afterDrawing.push(() => dom.focus());
+        focused.set(dom, autofocus);
+      };
+    }
+    return h(node.tag, props, node.children.map(child));
+  }
+
+  function give(dom, name, value, force) {
+    if (value === undefined) return void fields.delete(dom);
+    const given = name === "checked" ? Boolean(value) : String(value);
+    const before = fields.get(dom);
+    fields.set(dom, { name, given, unedited: before ? before.unedited : dom[name] });
+    if (dom !== composing) fill(dom, force || (dom === typedIn && given !== before?.given));
+  }
+
+  root.addEventListener("compositionstart", ({ target }) => (composing = target));
+  root.addEventListener("compositionend", () => (composing = undefined));
+
+  function handle(node, kind, how, event) {
+    if (afterDrawing) return; // "blur" or "change" of a field that is being removed or moved
+    const { target, currentTarget } = event;
+    let value = null;
+    let delivered = []; // the fields whose edits the app gets now
+    if (kind === "key") {
+      if (event.isComposing || !how.includes(event.key)) return;
+      event.preventDefault();
+      value = event.key;
+    } else if (kind === "submit") {
+      event.preventDefault();
+      value = fieldsOf(currentTarget, event.submitter);
+      delivered = [...currentTarget.elements];
+    } else if (kind === "change" || kind === "input") {
+      value = valueOf(target);
+      const group = target.type === "radio" ? document.getElementsByName(target.name) : [];
+      if (kind === "change") delivered = [target, ...group];
+    }
+    typedIn = target;
+    const failed = onEvent(node.id, kind, JSON.stringify(value), event);
+    typedIn = undefined;
+    if (failed) return; // what the user has typed stays
+    if (kind === "submit") HTMLFormElement.prototype.reset.call(currentTarget);
+    for (const field of delivered) fill(field, true);
+  }
+
+  render(null, root); // forgets an earlier page
+  root.replaceChildren(); // Preact would adopt the nodes of last_view.js
+  return function show(json) {
+    const [freed, nodes] = JSON.parse(json);
+    for (const id of freed) known.delete(id);
+    const active = document.activeElement;
+    const then = (afterDrawing = []);
+    try {
+      render(child(resolve(nodes)), root);
+      // Without `moveBefore`, a node that moves loses the focus.
+      if (active !== document.activeElement) active?.focus({ preventScroll: true });
+    } finally {
+      afterDrawing = undefined;
+    }
+    for (const step of then) step();
+  };
+}

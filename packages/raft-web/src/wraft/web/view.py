@@ -1,0 +1,180 @@
+"""A page as a function of the state. Preact updates the DOM, see `static/view.mjs`."""
+
+from __future__ import annotations
+
+import asyncio
+import importlib
+import inspect
+import weakref
+from collections.abc import Callable, Iterable
+from dataclasses import KW_ONLY, dataclass
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+import msgspec
+
+from wraft.web.html import Child, Element, Node, nodes, with_event
+
+if TYPE_CHECKING:
+    from wraft.web.app import FullRoom, Page, Room
+    from wraft.web.dom import JsElement
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True)
+class App(Generic[T]):
+    """A state, and the function that shows it. `entry` in `pyproject.toml` names this object.
+
+    :param make_state: returns a new, empty state; usually the state's class
+    :param view: returns what the page shows for `Room.optimistic_state`, which it must not change.
+        It is called after each change of the state, the route or the people, and after each
+        handler.
+    :param start: called once in each window, before the first view
+    :param missing_items: see `Page`
+    """
+
+    make_state: Callable[[], T]
+    view: Callable[[T, Room[T]], Child]
+    _: KW_ONLY
+    start: Callable[[Room[T]], object] | None = None
+    missing_items: Callable[[T, T], Iterable[tuple[str, Any]]] | None = None
+
+    def __call__(self) -> Page:
+        """Make the page for one window. The shell calls this."""
+        return _ViewPage(self)
+
+
+def call_handler(element: Element, kind: str, value: Any, event: Any) -> object:
+    """Call an element's handler with the arguments that `wraft.web.html` promises.
+
+    :param value: the field's value, the form's fields or the key
+    :param event: the browser's event, or the DOM node for "mount"
+    """
+    handler = element.handlers[kind]
+    if isinstance(handler, with_event):
+        return handler.handler(event)
+    match kind:
+        case "input" | "change":
+            return handler(value)
+        case "submit":
+            return handler(**value)
+        case "key":
+            return handler[value]()
+        case "mount":
+            return handler(event)
+        case _:
+            return handler()
+
+
+class _Sent(weakref.ref[Element]):
+    """An element that JavaScript knows by its `id`."""
+
+    __slots__ = ("id",)
+    id: int
+
+
+class Encoder:
+    """Writes elements as JSON for `view.mjs`. One with a key or a handler is written only once.
+
+    After that its `id` stands for it. JavaScript keeps it for as long as Python does.
+    """
+
+    def __init__(self) -> None:
+        self._sent: dict[int, _Sent] = {}
+        self._freed: list[_Sent] = []
+        self._shown: list[Node] = []  # keeps the elements alive whose handlers can be called
+
+    def encode(self, content: Child) -> str:
+        """Return the ids to forget, and the nodes to show."""
+        shown = nodes([content])
+        # First, because a new element can have the id of a freed one.
+        freed = []
+        while self._freed:
+            freed.append(self._freed.pop().id)
+            self._sent.pop(freed[-1], None)
+        known = len(self._sent)
+        try:
+            text = msgspec.json.encode((freed, self._list(shown))).decode()
+        except UnicodeEncodeError:  # half of an emoji: JavaScript gets none of the new elements
+            while len(self._sent) > known:
+                self._sent.popitem()
+            raise
+        self._shown = shown
+        return text
+
+    def element(self, number: int) -> Element | None:
+        """Return the element with this id, if it still exists."""
+        sent = self._sent.get(number)
+        return None if sent is None else sent()
+
+    def _list(self, children: list[Node]) -> list[object]:
+        sent = self._sent
+        return [number if (number := id(one)) in sent else self._node(one) for one in children]
+
+    def _node(self, node: Node) -> object:
+        if not isinstance(node, Element):
+            return self._list(node) if isinstance(node, list) else node
+        fields = {"tag": node.tag, "props": node.attributes, "children": self._list(node.children)}
+        if node.key is None and not node.handlers:
+            return fields
+        sent = self._sent[id(node)] = _Sent(node, self._freed.append)
+        sent.id = id(node)
+        events = {
+            kind: "raw" if isinstance(one, with_event) else list(one) if kind == "key" else ""
+            for kind, one in node.handlers.items()
+        }
+        return {"id": sent.id, "key": node.key, "events": events, **fields}
+
+
+class _ViewPage:
+    """The `Page` of an `App`."""
+
+    _room: FullRoom[Any]
+    _show: Callable[[str], None]
+
+    def __init__(self, app: App[Any]) -> None:
+        self.make_state = app.make_state
+        self.missing_items = app.missing_items
+        self._app = app
+        self._encoder = Encoder()
+        self._tasks: set[asyncio.Future[Any]] = set()
+
+    def mount(self, room: FullRoom[Any], root: JsElement) -> None:
+        # Only a browser has these modules. `boot.mjs` registers the second one.
+        proxy = importlib.import_module("pyodide.ffi").create_proxy(self._on_event)
+        self._show = importlib.import_module("wraft_view").mount(root, proxy)
+        self._room = room
+        if self._app.start is not None:
+            self._app.start(room)
+        self.refresh()
+
+    def refresh(self) -> None:
+        self._show(self._encoder.encode(self._app.view(self._room.optimistic_state, self._room)))
+
+    def _on_event(self, number: int, kind: str, value: str, event: Any) -> bool:
+        """Call a handler, and draw. Return whether that failed."""
+        element = self._encoder.element(number)
+        if element is None:
+            return True
+        try:
+            given = msgspec.json.decode(value)  # noqa: TID251  (flat, from our own script)
+            result = call_handler(element, kind, given, event)
+            if inspect.iscoroutine(result):
+                task = asyncio.ensure_future(result)
+                self._tasks.add(task)
+                task.add_done_callback(self._on_done)
+                self._room.refresh()  # shows what it does before its first `await`
+            elif kind == "mount":
+                self._room.refresh()
+            else:
+                self.refresh()  # At once: the next key must find the field that this click opens.
+        except Exception as error:  # noqa: BLE001  (the app's code)
+            self._room.report(error)
+            return True
+        return False
+
+    def _on_done(self, task: asyncio.Future[Any]) -> None:
+        self._tasks.discard(task)
+        if not task.cancelled() and isinstance(error := task.exception(), Exception):
+            self._room.report(error)
+        self._room.refresh()
