@@ -114,7 +114,7 @@ def test_three_windows_follow_the_code_and_keep_their_data(
 
 
 def test_errors_of_python_are_shown_with_file_and_line(context: BrowserContext, app: App) -> None:
-    app.edit("page.py", "text: text.strip()", "text: nothing")
+    app.edit("page.py", "text.strip())),", "text.strip())) and nothing,")
     page = context.new_page()
     page.goto(app.url)
     first = window(page, 0)

@@ -1,0 +1,138 @@
+"""A view in a real DOM: what survives a change, and what handlers get."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from playwright.sync_api import BrowserContext, Page, expect
+
+from tests.browser.console import collect_errors
+from tests.browser.site import Site
+
+pytestmark = [pytest.mark.slow, pytest.mark.both]
+
+PAGE = """<!doctype html><title>view</title><div></div><script type="module">
+import { startPython } from "/python.mjs";
+import { mount } from "/VIEW";
+window.python = await startPython("/empty.py");
+python.registerJsModule("wraft_view", { mount });
+window.source = await (await fetch("/view_page.py")).text();
+document.title = "ready";
+</script>"""
+
+
+@pytest.fixture(scope="module")
+def python_page(profile: BrowserContext, served: Site) -> Iterator[Page]:
+    script = next(served.folder.glob("static/*/view.mjs")).relative_to(served.folder)
+    served.add("/view.html", PAGE.replace("VIEW", script.as_posix()))
+    served.add("/empty.py", "import json")
+    served.add("/view_page.py", Path(__file__).with_name("view_page.py").read_text())
+    page = profile.new_page()
+    errors: list[str] = []
+    collect_errors(page, errors)
+    page.goto(f"{served.origins[0]}/view.html")
+    page.wait_for_function("document.title === 'ready'")
+    yield page
+    page.close()
+    assert errors == []
+
+
+@pytest.fixture
+def page(python_page: Page) -> Page:
+    """The view of `view_page.py`, mounted anew."""
+    python_page.evaluate("python.runPython(source)")
+    return python_page
+
+
+def change(page: Page, **values: object) -> None:
+    page.evaluate("code => python.runPython(code)", f"change(**{values!r}); page.refresh()")
+
+
+def calls(page: Page) -> Any:
+    return json.loads(page.evaluate("python.runPython('json.dumps(calls)')"))
+
+
+@pytest.mark.parametrize("moves", ["moveBefore", "insertBefore"])
+def test_focus_selection_and_text_survive_when_rows_come_go_and_move(
+    page: Page, moves: str
+) -> None:
+    if moves == "insertBefore":
+        page.evaluate("document.querySelector('ul').moveBefore = undefined")
+    field = page.get_by_label("b", exact=True)
+    field.fill("half typed")
+    field.evaluate("field => field.setSelectionRange(2, 4)")
+    for rows in ("xabc", "bc", "cdeb", "bcde", "edcb"):
+        change(page, rows=list(rows), editing=False)
+        expect(page.get_by_role("listitem")).to_have_text(list(rows))
+        expect(field).to_be_focused()
+    assert field.evaluate("f => [f.value, f.selectionStart, f.selectionEnd]") == [
+        "half typed",
+        2,
+        4,
+    ]
+    change(page, rows=["a"])
+    page.get_by_role("button", name="a", exact=True).click()
+    assert calls(page) == ["a"], "a row that comes back has its handler"
+
+
+def test_a_field_follows_the_state_unless_it_has_an_edit(page: Page) -> None:
+    title = page.get_by_label("Title")
+    title.focus()
+    change(page, title="Trip")
+    expect(title).to_have_value("Trip")
+    title.press("End")
+    title.press_sequentially(" to")
+    change(page, title="Party")
+    expect(title).to_have_value("Trip to")
+    title.press("Tab")
+    assert calls(page) == ["Trip to"]
+    expect(title).to_have_value("Party")  # the handler has not taken the edit
+
+
+def test_a_handler_decides_what_its_field_shows(page: Page) -> None:
+    page.get_by_label("Echo").press_sequentially("abc")
+    expect(page.get_by_label("Echo")).to_have_value("ABC")
+    page.get_by_label("Done").click()
+    assert calls(page) == [True]
+    expect(page.get_by_label("Done")).not_to_be_checked()
+    change(page, done=True)
+    expect(page.get_by_label("Done")).to_be_checked()
+
+
+def test_a_form_gives_its_fields_and_is_reset(page: Page) -> None:
+    page.get_by_label("Text").fill("milk")
+    page.get_by_role("spinbutton").fill("3")
+    page.get_by_role("button", name="Add").click()
+    assert calls(page) == [{"text": "milk", "count": 3, "urgent": False, "how": "add"}]
+    expect(page.get_by_label("Text")).to_have_value("")
+    expect(page.get_by_role("spinbutton")).to_have_value("2")
+
+
+def test_a_field_that_appears_gets_the_focus_and_goes_without_a_blur(page: Page) -> None:
+    page.get_by_label("Text").fill("stays")
+    page.get_by_role("button", name="Edit").click()
+    expect(page.get_by_label("Editor")).to_be_focused()
+    page.keyboard.type("x")
+    change(page, title="Trip")
+    expect(page.get_by_label("Editor")).to_have_value("x")
+    page.keyboard.press("Escape")
+    expect(page.get_by_label("Editor")).to_be_hidden()
+    expect(page.get_by_label("Text")).to_have_value("stays")
+    assert calls(page) == [True], "mounted once, in the page"
+
+
+def test_async_raw_and_failing_handlers(page: Page) -> None:
+    page.get_by_role("button", name="Later").click()
+    expect(page.get_by_label("Title")).to_have_value("Later")
+    page.locator("circle").click()
+    page.get_by_role("button", name="Fail").click()
+    assert calls(page) == ["pointerdown", "ZeroDivisionError('division by zero')"]
+
+
+def test_text_is_never_html(page: Page) -> None:
+    change(page, rows=["<img src=x>"])
+    expect(page.get_by_role("listitem")).to_have_text("<img src=x>")

@@ -1,0 +1,70 @@
+"""A view with each kind of handler. `test_view.py` changes its state as another person would."""
+
+import asyncio
+from functools import cache
+from types import SimpleNamespace
+from typing import Any
+
+from js import document
+
+from wraft.web import App
+from wraft.web import html as h
+
+state = SimpleNamespace(rows=["a", "b", "c"], title="Plan", done=False, editing=False, echo="")
+calls: list[object] = []
+
+
+def change(**values: object) -> None:
+    vars(state).update(values)
+
+
+@cache
+def row(text: str) -> h.Element:
+    return h.li(h.input(aria_label=text), h.button(text, on_click=lambda: note(text)), key=text)
+
+
+def note(value: object) -> None:
+    calls.append(value)
+
+
+async def later() -> None:
+    await asyncio.sleep(0)
+    change(title="Later")
+
+
+def view(state: Any, _room: Any) -> h.Element:
+    editor = h.input(
+        aria_label="Editor",
+        autofocus=True,
+        on_key={"Escape": lambda: change(editing=False)},
+        on_blur=lambda: note("blur"),
+        on_mount=lambda node: note(node.isConnected),
+    )
+    return h.main(
+        state.editing and editor,
+        h.input(aria_label="Title", value=state.title, on_change=note),
+        h.input(aria_label="Echo", value=state.echo, on_input=lambda t: change(echo=t.upper())),
+        h.input(aria_label="Done", type="checkbox", checked=state.done, on_change=note),
+        h.ul(map(row, state.rows)),
+        h.form(
+            h.input(name="text", aria_label="Text"),
+            h.input(name="count", type="number", value=2),
+            h.input(name="urgent", type="checkbox"),
+            h.button("Add", name="how", value="add"),
+            h.button("Other", name="how", value="other"),
+            on_submit=lambda **fields: note(fields),
+        ),
+        h.button("Edit", on_click=lambda: change(editing=True)),
+        h.button("Later", on_click=later),
+        h.button("Fail", on_click=lambda: 1 / 0),
+        h.svg(h.circle(r=9, cx=9, cy=9, on_pointerdown=h.with_event(lambda e: note(e.type)))),
+    )
+
+
+page = App(lambda: state, view)()
+room: Any = SimpleNamespace(
+    optimistic_state=state,
+    refresh=lambda: asyncio.get_running_loop().call_soon(page.refresh),
+    report=lambda error: note(repr(error)),
+)
+page.mount(room, document.querySelector("div"))
