@@ -4,6 +4,7 @@ import msgspec
 import pytest
 
 from booking.state import MAX_LENGTH, Add, GiveBack, Plan, Remove, Rename, Slot, Take
+from wraft.core import Context
 
 
 @pytest.fixture
@@ -29,9 +30,11 @@ def test_the_holder_of_a_slot_can_change_the_name_on_it(plan: Plan) -> None:
 def test_while_a_plan_has_older_windows_the_name_on_a_slot_stays_as_it_does_there(
     plan: Plan,
 ) -> None:
-    first = plan.apply(Take(1, "a", "Clever Koala"), version=0)
+    first = plan.apply(Take(1, "a", "Clever Koala"), Context(version=0))
     assert (
-        plan.apply(Take(1, "a", "Ada"), version=0) == first == Slot("Ladder", "a", "Clever Koala")
+        plan.apply(Take(1, "a", "Ada"), Context(version=0))
+        == first
+        == Slot("Ladder", "a", "Clever Koala")
     )
 
 

@@ -55,7 +55,7 @@ async def test_a_full_state_refuses_only_growth() -> None:
         await cluster.put("a", "11")
         await cluster.queue("jobs").put("job")
         await fill(node, cluster)
-        before = node.state.snapshot()  # type: ignore[attr-defined]
+        before = node.state.snapshot()
         for refused in (
             cluster.put("a", "111"),
             cluster.put("a", "éé"),
@@ -65,7 +65,7 @@ async def test_a_full_state_refuses_only_growth() -> None:
         ):
             with pytest.raises(QuotaExceeded):
                 await refused
-        assert node.state.snapshot() == before  # type: ignore[attr-defined]
+        assert node.state.snapshot() == before
         await cluster.put("a", "99")
         assert await cluster.add("a") == 100
         await cluster.transaction(Delete("a"), Put("b", "100"))

@@ -124,7 +124,7 @@ async def test_failed_commands_raise_command_failed() -> None:
         with pytest.raises(OutcomeUnknown, match="applied, but the result does not have the type"):
             await node.propose(5)
         with pytest.raises(TypeError, match="not a command of this state"):
-            await node.propose("three")  # type: ignore[arg-type]
+            await node.propose("three")  # type: ignore[call-overload]
         assert await node.propose(3) == 3
 
 

@@ -128,7 +128,7 @@ class Cluster:
         return self.nodes[name].status().state_problem is not None
 
     def totals(self) -> list[int]:
-        return [node.state.total for node in self.nodes.values()]  # type: ignore[attr-defined]
+        return [node.state.total for node in self.nodes.values()]
 
 
 @asynccontextmanager

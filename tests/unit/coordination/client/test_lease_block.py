@@ -34,7 +34,7 @@ async def test_the_keys_of_a_program_that_is_cut_off_disappear_and_it_learns_it(
         with pytest.raises(LeaseLost):
             await register(members, members.program(2, ttl=0.5))
         state = members.nodes[0].state
-        await eventually(lambda: not state.store.entries)  # type: ignore[attr-defined]
+        await eventually(lambda: not state.store.entries)
 
 
 async def test_a_lease_is_renewed_while_its_block_runs() -> None:

@@ -31,7 +31,7 @@ class Unreliable(NodeConnection):
 
 async def revoke(node: Node[Any, Any]) -> None:
     """End the only lease, as the leader does when its time is over."""
-    (number,) = node.state.leases.by_number  # type: ignore[attr-defined]
+    (number,) = node.state.leases.by_number
     await node.propose(Revoke(number))
 
 
@@ -50,7 +50,7 @@ async def test_a_renewal_is_repeated() -> None:
         connection = Unreliable(node, Renew)
         lock = Cluster(connection, ttl=3.0).lock("lock")
         await lock.acquire()
-        (lease,) = node.state.leases.by_number.values()  # type: ignore[attr-defined]
+        (lease,) = node.state.leases.by_number.values()
         await eventually(lambda: lease.renewals > 0)
         assert connection.failing == []
 

@@ -112,7 +112,7 @@ async def test_a_write_costs_nothing_for_the_watches_of_other_keys() -> None:
                 watches.append(asyncio.create_task(NodeConnection(node, None).wait(query)))
             await asyncio.sleep(0)
             costs.append(lines_run(lambda: node.submit(Put("a", "v"), lambda _: None)))
-        assert node.state.revision == revision + 2, "the writes were counted"  # type: ignore[attr-defined]
+        assert node.state.revision == revision + 2, "the writes were counted"
         assert costs[1] < 2 * costs[0]
         await node.propose(Put("10/3/key", "v"))
         assert [event.key for event in (await watches[3]).events] == ["10/3/key"]

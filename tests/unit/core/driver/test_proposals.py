@@ -111,7 +111,7 @@ def test_a_batch_is_ready_with_a_quarter_of_the_pending_proposals() -> None:
 
 def test_no_batch_exceeds_max_proposal_bytes() -> None:
     config = Config(max_proposal_bytes=1000)
-    proposals = Proposals.for_member(config, "0123456789abcdef", first=2**63)
+    proposals = Proposals.for_member(config, "0123456789abcdef", first=2**63, sender="m" * 128)
     for _ in range(100):
         proposals.add(bytes(20), 0.0, 9.0, lambda _: None)
     while proposals.waiting:

@@ -149,9 +149,9 @@ def test_a_durable_write_without_effect_is_reported_with_the_next_step(
     steps: list[list[type[Input]]] = []
     step = rig.raft.step
 
-    def observed(now: float, inputs: Sequence[Input]) -> Output:
+    def observed(now: float, inputs: Sequence[Input], time: int) -> Output:
         steps.append([type(item) for item in inputs])
-        return step(now, inputs)
+        return step(now, inputs, time)
 
     monkeypatch.setattr(rig.raft, "step", observed)
     rig.submit()
@@ -322,7 +322,7 @@ def test_a_broken_invariant_halts_the_member(caplog: pytest.LogCaptureFixture) -
 def test_a_bug_halts_the_member(monkeypatch: pytest.MonkeyPatch) -> None:
     rig = Rig("abc").follow()
 
-    def fail(_now: float, _inputs: object) -> object:
+    def fail(_now: float, _inputs: object, _time: int) -> object:
         raise ZeroDivisionError("unexpected")
 
     monkeypatch.setattr(rig.raft, "step", fail)

@@ -45,7 +45,7 @@ def test_batches_keep_the_order_and_are_as_large_as_allowed(sizes: list[int], li
 def test_no_encoded_item_exceeds_the_overhead(size: int, number: int) -> None:
     data = bytes(size)
     for item in (
-        Entry(number, number, 1, data),
+        Entry(number, number, 1, data, number),
         Answer(number, 4, data),
         ForwardedProposal(number, data),
     ):

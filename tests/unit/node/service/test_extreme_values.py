@@ -266,7 +266,7 @@ def messages_of(cluster: Cluster, raft: Raft) -> list[Any]:
 
 def requests_of(cluster: Cluster) -> list[Any]:
     c, q, m = commands, queries, client_messages
-    lease = max(cluster.members[0].node.state.leases.by_number, default=0)  # type: ignore[attr-defined]
+    lease = max(cluster.members[0].node.state.leases.by_number, default=0)
     proposed = (
         (c.Grant(60.0), c.Put("key", "1", 0, 0, 1.0), c.Add("key"), c.Delete("key", 1)),
         (c.Transaction((c.Check("key", 0), c.Holds("lock", 1))), c.Renew(1), c.Expire(1, 0)),

@@ -74,10 +74,10 @@ def test_a_member_with_a_full_storage_may_stop_only_because_of_that(
 ) -> None:
     step = ObservedRaft.step
 
-    def broken(raft: ObservedRaft, now: float, inputs: Sequence[Input]) -> Output:
+    def broken(raft: ObservedRaft, now: float, inputs: Sequence[Input], time: int) -> Output:
         if raft.environment.members[raft.node_id].storage.full:  # type: ignore[attr-defined] # it is a SimulatedCluster
             raise InvariantBroken("the log has a gap")
-        return step(raft, now, inputs)
+        return step(raft, now, inputs, time)
 
     monkeypatch.setattr(ObservedRaft, "step", broken)
     with pytest.raises(SimulationFailed, match="the log has a gap"):

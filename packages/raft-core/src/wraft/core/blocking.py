@@ -9,10 +9,21 @@ from copy import deepcopy
 from functools import partial
 from queue import Empty, SimpleQueue
 from threading import get_ident
-from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, Protocol, TypeAlias, TypeVar
+from typing import (
+    TYPE_CHECKING,
+    Any,
+    Final,
+    Generic,
+    NoReturn,
+    Protocol,
+    TypeAlias,
+    TypeVar,
+    overload,
+)
 
 from wraft.core.errors import RaftError, Stopped, StoppedMeanwhile, WrongThread
 from wraft.core.interfaces import State
+from wraft.core.state_machine.commands import Call
 from wraft.core.types import NodeId
 
 if TYPE_CHECKING:  # A client uses `NodeThread`, and shall not load the algorithm.
@@ -119,7 +130,11 @@ class BlockingNode(Generic[Command, Result]):
         self._node = node
         self._thread = thread
 
-    def propose(self, command: Command, *, timeout: float | None = None) -> Result:
+    @overload
+    def propose(self, command: Call[T], *, timeout: float | None = None) -> T: ...
+    @overload
+    def propose(self, command: Command, *, timeout: float | None = None) -> Result: ...
+    def propose(self, command: Any, *, timeout: float | None = None) -> Any:
         """Replicate ``command`` and return the result of ``apply``. See ``Node.propose``."""
 
         def start(done: Callable[[Answer[Result]], None]) -> None:

@@ -5,7 +5,7 @@ a test suite for each. Protocols with fewer methods below them are optional addi
 """
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from typing import Any, ClassVar, Protocol, TypeAlias, TypeVar, runtime_checkable
+from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeAlias, TypeVar, runtime_checkable
 
 from msgspec import Struct
 
@@ -16,9 +16,17 @@ from wraft.core.types import NodeId
 
 Command_contra = TypeVar("Command_contra", contravariant=True)
 Command_co = TypeVar("Command_co", covariant=True)
-Command = TypeVar("Command")
-Result = TypeVar("Result")
 Result_co = TypeVar("Result_co", covariant=True)
+
+if TYPE_CHECKING:
+    import typing_extensions
+
+    # A State with ``@command`` gives a type checker nothing to infer them from.
+    Command = typing_extensions.TypeVar("Command", default=Any)
+    Result = typing_extensions.TypeVar("Result", default=Any)
+else:
+    Command = TypeVar("Command")
+    Result = TypeVar("Result")
 
 # --- transport ---------------------------------------------------------------------------------
 

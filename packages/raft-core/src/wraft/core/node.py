@@ -10,7 +10,7 @@ from random import Random
 from secrets import randbits, token_hex
 from threading import get_ident
 from types import TracebackType
-from typing import Any, Final, Generic, Self, TypeVar
+from typing import Any, Final, Generic, Self, TypeVar, overload
 
 import anyio
 
@@ -36,8 +36,10 @@ from wraft.core.errors import (
     WrongThread,
 )
 from wraft.core.interfaces import (
+    Command,
     FencingTransport,
     QueueStorage,
+    Result,
     SelectiveTransport,
     State,
     Storage,
@@ -48,13 +50,12 @@ from wraft.core.observability.events import Event
 from wraft.core.observability.metrics import Metrics
 from wraft.core.observability.notifications import Notifications
 from wraft.core.observability.status import Status, status_of_member
+from wraft.core.state_machine.commands import Call
 from wraft.core.state_machine.sessions import MAX_RESULT_BYTES, Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId, RequestId, Role, is_keeper
 from wraft.core.wire.messages import MAX_DATAGRAM_BYTES
 
-Command = TypeVar("Command")
-Result = TypeVar("Result")
 T = TypeVar("T")
 
 _log = logging.getLogger("wraft.core")
@@ -82,6 +83,8 @@ class Node(Generic[Command, Result]):
         ends with ``CommandFailed``, and stays in ``queued``
     :param rng: for election timeouts. Tests pass one with a seed
     :param clock: returns seconds and never goes back. See ``Config.read_lease``
+    :param wall_clock: returns seconds since 1970. While this member leads, ``Context.now`` comes
+        from it
     :param metrics: counts and measures what this member does
     :param applying: shared memory with one integer of the format "Q". The node sets it to the index
         of an entry while it applies that, and to 0 afterwards. So another thread or process can
@@ -104,6 +107,7 @@ class Node(Generic[Command, Result]):
         refusal: Callable[[Command, Result], str] = lambda _command, _result: "",
         rng: Random | None = None,
         clock: Callable[[], float] = time.monotonic,
+        wall_clock: Callable[[], float] = time.time,
         metrics: Metrics | None = None,
         applying: memoryview | None = None,
     ) -> None:
@@ -119,6 +123,7 @@ class Node(Generic[Command, Result]):
         check_type("refusal", refusal, Callable, "a function")
         check_type("rng", rng, Random | None, "a random.Random")
         check_type("clock", clock, Callable, "a function")
+        check_type("wall_clock", wall_clock, Callable, "a function")
         check_type("metrics", metrics, Metrics | None, "a Metrics")
         check_type("applying", applying, memoryview | None, "a memoryview")
         self.config = config or Config()
@@ -138,6 +143,7 @@ class Node(Generic[Command, Result]):
         self._refusal = refusal
         self._rng = rng or Random()
         self._clock = clock
+        self._wall_clock = wall_clock
         self._metrics = metrics
         self._notifications = Notifications(self._machine)
         self._driver: Driver | None = None
@@ -224,12 +230,16 @@ class Node(Generic[Command, Result]):
 
     # --- commands ------------------------------------------------------------------------------
 
+    @overload
+    async def propose(self, command: Call[T], *, timeout: float | None = None) -> T: ...  # noqa: ASYNC109 - see below
+    @overload
+    async def propose(self, command: Command, *, timeout: float | None = None) -> Result: ...  # noqa: ASYNC109 - see below
     async def propose(
         self,
-        command: Command,
+        command: Any,
         *,
         timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
-    ) -> Result:
+    ) -> Any:
         """Replicate ``command``, apply it once on every member, and return the result of ``apply``.
 
         Any member can propose. While there is no leader, or a new one, the node repeats the
@@ -238,6 +248,7 @@ class Node(Generic[Command, Result]):
         :param timeout: in seconds; the default is ``Config.propose_timeout``
         :raises NoLeader: no leader was found in time; the command is not applied
         :raises OutcomeUnknown: no answer in time; it may be applied already, later or never
+        :raises Refused: the State has refused the command, and is as before
         :raises CommandFailed: ``apply`` raised an exception, on every member
         :raises ClusterVersionTooLow: a member cannot apply the command until it is updated
         :raises StateFailed: no member can apply the log, perhaps because of this command. It
@@ -421,7 +432,7 @@ class Node(Generic[Command, Result]):
     # --- state and status ----------------------------------------------------------------------
 
     @property
-    def state(self) -> State[Command, Result]:
+    def state(self) -> Any:
         """This member's replica. It costs nothing to look at, but may be old: see ``read``."""
         return self._machine.state
 
@@ -526,13 +537,16 @@ class Node(Generic[Command, Result]):
     def _make_driver(self, restored: Restored) -> Driver:
         config, storage = self.config, self._storage
         client = f"{self._rng.getrandbits(64):016x}"
-        proposals = Proposals.for_member(config, client, first=self._rng.getrandbits(47))
+        proposals = Proposals.for_member(
+            config, client, first=self._rng.getrandbits(47), sender=self.node_id
+        )
         self._queue = DurableQueue(
             self._queue_storage,
             self._machine,
             config,
             client=token_hex(8),
             first=randbits(47),
+            sender=self.node_id,
             refusal=self._refusal,
         )
         raft = Raft(
@@ -559,6 +573,7 @@ class Node(Generic[Command, Result]):
             storage=storage,
             send=send,
             clock=self._clock,
+            wall_clock=self._wall_clock,
             pumped=lambda: self._on_pumped(driver),
         )
         return driver

@@ -31,6 +31,10 @@ Term: TypeAlias = Count
 Index: TypeAlias = Count
 """The position of an entry in the log. The first entry has index 1; 0 is before it."""
 
+MAX_TIME: Final = 2**57
+Time: TypeAlias = Annotated[int, Meta(ge=0, le=MAX_TIME)]
+"""Microseconds since 1970, up to the year 6536."""
+
 WriteId: TypeAlias = int
 """Counts the writes of one incarnation of a member. 0: no write."""
 

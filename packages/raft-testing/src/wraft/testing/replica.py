@@ -4,8 +4,9 @@ from typing import Any, Generic, TypeVar, overload
 
 from wraft.core.errors import CommandFailed
 from wraft.core.state_machine.commands import Call
-from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core.state_machine.sessions import NO_COMMANDS, SessionCommands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.state_machine.timeline import TIMER_INTERVAL
 
 S = TypeVar("S")
 R = TypeVar("R")
@@ -57,7 +58,10 @@ class Replica(Generic[S]):
         :raises Refused: the command has raised it
         :raises CommandFailed: it or a timer has raised something else, which is the cause
         :raises TypeError: the state does not take this command
+        :raises ValueError: ``sender`` is empty
         """
+        if not sender:
+            raise ValueError('only a timer has the sender "": let it run with advance')
         machine = self.machine
         data = machine.encode_command(command)
         if (needed := machine.version_needed_by(command)) > machine.version:
@@ -83,16 +87,15 @@ class Replica(Generic[S]):
         if not 0 <= seconds < float("inf"):
             raise ValueError(f"seconds is {seconds}, but must be 0 or more, and finite")
         end = self.now + seconds
-        tick = encode_session_commands(SessionCommands("replica", 1, 1, ()))
         time = max(self.now, min(self.machine.timeline.deadline, end))
         while True:
-            self.machine.apply(tick, time)
+            self.machine.apply(NO_COMMANDS, time)
             self._raise_failure()
             if time >= end:
                 return
             deadline = self.machine.timeline.deadline
             # A timer that sets itself in the past runs as often as a leader would let it.
-            time = min(end, deadline if deadline > time else time + 0.05)
+            time = min(end, deadline if deadline > time else time + TIMER_INTERVAL)
 
     def _raise_failure(self) -> None:
         if self._errors:

@@ -148,7 +148,7 @@ def on_proposals(
             continue
         size += length
         index += 1
-        entries.append(Entry(index, term, COMMAND, proposal.data))
+        entries.append(Entry(index, term, COMMAND, proposal.data, raft.time))
         leadership.pending[index] = proposer
         leadership.proposed.add(proposer)
     leadership.uncommitted_bytes = size

@@ -48,6 +48,7 @@ from wraft.core.types import (
     LEADER,
     NodeId,
     Role,
+    Time,
     generation_of,
     is_credible,
     is_keeper,
@@ -107,14 +108,16 @@ class Raft(RaftState):
         super().__init__(config, restored, rng=rng, now=now, state_version=state_version)
         amnesia.on_start(self, restored.incarnation)
 
-    def step(self, now: float, inputs: Sequence[Input]) -> Output:
+    def step(self, now: float, inputs: Sequence[Input], time: Time = 0) -> Output:
         """Handle the inputs in order, and then what is due at ``now``.
 
         Without inputs this is a tick. Before the deadline of the last output a tick does nothing.
 
+        :param time: what a leader writes into ``Entry.time``. The algorithm does not read it
         :raises InvariantBroken: the state is inconsistent; the member must stop
         """
         self.now = now
+        self.time = time
         proposals: list[Proposed] = []
         for item in inputs:
             if type(item) is Received:

@@ -52,6 +52,8 @@ class RaftState:
         self.config = config
         self.rng = rng
         self.now = now
+        self.time = 0
+        """The ``Entry.time`` of commands that this step appends."""
         self.node_id: NodeId = restored.node_id
 
         # Persistent state (paper, figure 2).

@@ -75,7 +75,7 @@ def _apply_commands(
 ) -> tuple[str, int, list[Outcome]]:
     machine.applying[0] = entry.index
     try:
-        return machine.apply(entry.data, skipped=entry.kind == SKIPPED)
+        return machine.apply(entry.data, entry.time / 1e6, skipped=entry.kind == SKIPPED)
     finally:
         machine.applying[0] = 0
 
@@ -86,6 +86,7 @@ def _take_configuration(entry: Entry, machine: StateMachine[Any, Any]) -> None:
         configuration = decode_configuration(entry.data)
         machine.use_version(configuration.state_version)
         machine.quota_bytes = configuration.quota_bytes
+        machine.timeline.cluster = configuration.cluster
         if begins_generation(entry.term):
             machine.on_forced(configuration.forced_at)
 

@@ -43,6 +43,7 @@ from wraft.core.driver.apply import apply_committed, split_forwarded
 from wraft.core.driver.datagrams import DatagramRouter
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.driver.durable_queue import DurableQueue
+from wraft.core.driver.log_clock import LogClock
 from wraft.core.driver.operations import OperationDone, Operations
 from wraft.core.driver.outbox import Outbox
 from wraft.core.driver.peer_headers import PeerHeaders
@@ -68,6 +69,7 @@ from wraft.core.errors import (
     UnsupportedVersion,
 )
 from wraft.core.journal.writer import JournalWriter, LoadedStorage
+from wraft.core.state_machine.sessions import decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import MAX_COUNT, Index, NodeId, RequestId, Role, WriteId, name_of
 from wraft.core.wire.codec import decode_any_message
@@ -101,6 +103,7 @@ class Driver:
     :param storage: the member's, after ``load``
     :param send: ``Transport.send``
     :param clock: returns seconds and never goes back
+    :param wall_clock: returns seconds since 1970; only for a State that takes a context
     :param pumped: called after each run of the pump. ``deadline``, ``problem`` and everything in
         ``raft`` may have changed
     """
@@ -121,6 +124,7 @@ class Driver:
         send: Callable[[NodeId, bytes], bool],
         clock: Callable[[], float],
         pumped: Callable[[], None],
+        wall_clock: Callable[[], float] = lambda: 0.0,
     ) -> None:
         self.raft = raft
         self.deadline = inf
@@ -137,6 +141,7 @@ class Driver:
         self._has_stepped = False
         self.clients = RemoteClients()
         self._timers = StateTimers(config, raft, machine, proposals)
+        self._log_clock = LogClock(config, raft, machine, wall_clock)
         self.quota = QuotaAlarm(raft, machine)
         self._journal = JournalWriter(config, restored, storage)
         self._compaction = self._journal.compaction
@@ -208,8 +213,11 @@ class Driver:
         The client must be in ``clients``. It is told the outcomes, perhaps before this returns.
 
         :raises Stopped: this member has stopped
+        :raises MalformedMessage: the batch names a member as its sender
         """
         self.require_running()
+        if self._machine.takes_context and _names_sender(batch):
+            raise MalformedMessage("a client that is no member cannot name a sender")
         config = self._config
         if len(self._inbox) >= config.max_inbox or len(batch.data) > config.max_proposal_bytes:
             client.on_answers([Answer(batch.request, OVERLOADED)])
@@ -536,6 +544,7 @@ class Driver:
             self.datagrams.deadline,
             self._queue.deadline,
             self._timers.deadline,
+            self._log_clock.deadline,
         )
 
     def _make_steps(self, *, tick: bool) -> None:
@@ -547,6 +556,7 @@ class Driver:
             self._reads.due(now)
             self.datagrams.due(now)
             self._timers.due(now)
+            self._inbox.extend(self._log_clock.due(now))
             if now >= self._queue.deadline:
                 self._inbox.extend(self._queue.retry(now, raft))
             # A client that was just answered may read at once: see ``state.read_lease``.
@@ -560,7 +570,8 @@ class Driver:
                 break
             steps += 1
             tick = False
-            out = raft.step(now, self._take_inputs(now))
+            time = self._log_clock.stamp(now) if self._machine.takes_context else 0
+            out = raft.step(now, self._take_inputs(now), time)
             leader = (raft.leader, raft.term)
             is_new = leader != self._last_leader
             if is_new or raft.configuration is not self.peer_headers.configuration:
@@ -655,6 +666,8 @@ class Driver:
         had_failed = self._machine.problem is not None
         follows = apply_committed(out, self._machine, self._proposals, self._queue, self.clients)
         self._timers.on_applied(self._now)
+        if self._machine.takes_context:
+            self._log_clock.on_applied(self._now)
         if self.problem is None:  # A callback may have halted the member.
             self._inbox.extend(follows)
         if self._machine.problem is not None:
@@ -721,3 +734,10 @@ class Driver:
             _log.error("member %s cannot compact its log: %s", self.raft.node_id, data)
         else:
             self._inbox.append(SnapshotTaken(index, data))
+
+
+def _names_sender(batch: Proposed) -> bool:
+    try:
+        return bool(decode_session_commands(batch.data).sender)
+    except UnsupportedVersion:
+        return False  # It is refused for that.

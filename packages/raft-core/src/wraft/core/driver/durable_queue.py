@@ -102,6 +102,7 @@ class DurableQueue:
     :param storage: has the commands of earlier incarnations
     :param client: unique among all clients that ever existed
     :param first: the first sequence number; random, as in ``Proposals``
+    :param sender: the id of the member
     :param refusal: see ``Node``
     """
 
@@ -113,6 +114,7 @@ class DurableQueue:
         *,
         client: str,
         first: RequestId,
+        sender: str = "",
         refusal: Refusal = lambda _command, _result: "",
     ) -> None:
         self.clients = {client}
@@ -125,6 +127,7 @@ class DurableQueue:
         self._machine = machine
         self._config = config
         self._client = client
+        self._sender = sender
         self._refusal = refusal
         self._next_sequence = first
         self._next_key = 0
@@ -158,7 +161,7 @@ class DurableQueue:
         data = self._machine.encode_command(command)
         version = self._machine.version_needed_by(command)
         record = _Record(self._client, self._next_sequence, data, version)
-        require_proposable(data, self._config.max_proposal_bytes)
+        require_proposable(data, self._config.max_proposal_bytes, self._sender)
         if len(self.commands) >= self._config.max_inbox:
             raise Overloaded("queued commands", self._config.max_inbox)
         item = QueuedCommand(self._next_key, record, command)
@@ -185,7 +188,7 @@ class DurableQueue:
             self.deadline = now + self._config.retry_interval
             if batch[0].record.proposed_at is None and not self._store_time(batch):
                 break
-            commands = _session_commands(batch)
+            commands = _session_commands(batch, self._sender)
             known = self._machine.sessions.find_outcomes(commands)
             if len(known) == len(batch):
                 self._end(zip(batch, known.values(), strict=True))
@@ -209,7 +212,7 @@ class DurableQueue:
     def _next_batch(self) -> list[QueuedCommand]:
         """Return the first commands that can share an entry of the log."""
         batch: list[QueuedCommand] = []
-        space = max_batch_bytes(self._config)
+        space = max_batch_bytes(self._config, self._sender)
         for item in self.commands.values():
             if item.error is not None:
                 continue
@@ -343,12 +346,12 @@ def _is_next(record: _Record, first: _Record, count: int) -> bool:
     )
 
 
-def _session_commands(batch: Sequence[QueuedCommand]) -> SessionCommands:
+def _session_commands(batch: Sequence[QueuedCommand], sender: str) -> SessionCommands:
     first = batch[0].record
     commands = tuple(item.record.command for item in batch)
     # All earlier commands of this client have ended.
     return SessionCommands(
-        first.client, first.sequence, first.sequence, commands, first.proposed_at or 0
+        first.client, first.sequence, first.sequence, commands, first.proposed_at or 0, sender
     )
 
 

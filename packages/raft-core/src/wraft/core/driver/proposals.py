@@ -86,18 +86,19 @@ class ProposalBatch:
         return [request for request in self.requests if request in requests]
 
 
-def require_proposable(command: bytes, max_proposal_bytes: int) -> None:
+def require_proposable(command: bytes, max_proposal_bytes: int, sender: str) -> None:
     """:raises TooLarge: the command does not fit into an entry of the log, even alone"""
-    size = len(command) + SESSION_OVERHEAD
+    size = len(command) + SESSION_OVERHEAD + len(sender.encode())
     if size > max_proposal_bytes:
         raise TooLarge(
             f"the command has {size} bytes, but max_proposal_bytes is {max_proposal_bytes}"
         )
 
 
-def max_batch_bytes(config: Config) -> int:
+def max_batch_bytes(config: Config, sender: str) -> int:
     """Return the space in a batch. Each command takes its size and ``COMMAND_OVERHEAD``."""
-    return min(config.max_append_bytes // 2, config.max_proposal_bytes - SESSION_OVERHEAD)
+    overhead = SESSION_OVERHEAD + len(sender.encode())
+    return min(config.max_append_bytes // 2, config.max_proposal_bytes - overhead)
 
 
 def take_fitting(waiting: Sequence[bytes], pending: int, max_bytes: int) -> tuple[bytes, ...]:
@@ -138,6 +139,7 @@ class Proposals:
         uncommitted bytes anyway
     :param batch_bytes: the size of a batch; a larger command is proposed alone
     :param max_proposal_bytes: see ``Config``; a full batch must fit into it
+    :param sender: see ``SessionCommands``
     """
 
     def __init__(
@@ -150,8 +152,10 @@ class Proposals:
         max_bytes: int,
         batch_bytes: int,
         max_proposal_bytes: int,
+        sender: str = "",
     ) -> None:
         self.client = client
+        self._sender = sender
         self.deadline = inf
         """Call ``due`` no later than this."""
         self.leader: NodeId | None = None
@@ -172,7 +176,7 @@ class Proposals:
         self._next = self._oldest = first
 
     @classmethod
-    def for_member(cls, config: Config, client: str, *, first: RequestId) -> Self:
+    def for_member(cls, config: Config, client: str, *, first: RequestId, sender: str = "") -> Self:
         """Make the proposals of a member with these settings."""
         return cls(
             client,
@@ -180,8 +184,9 @@ class Proposals:
             retry_interval=config.retry_interval,
             limit=config.max_inbox,
             max_bytes=config.max_uncommitted_bytes,
-            batch_bytes=max_batch_bytes(config),
+            batch_bytes=max_batch_bytes(config, sender),
             max_proposal_bytes=config.max_proposal_bytes,
+            sender=sender,
         )
 
     def __len__(self) -> int:
@@ -209,7 +214,7 @@ class Proposals:
         """
         size = len(command)
         if size > self._batch_bytes:  # Saves a call for nearly all commands.
-            require_proposable(command, self._max_proposal_bytes)
+            require_proposable(command, self._max_proposal_bytes, self._sender)
         if len(self._pending) >= self._limit:
             raise Overloaded("proposals", self._limit)
         if self._bytes + size > self._max_bytes and self._pending:
@@ -433,7 +438,7 @@ class Proposals:
         while self._oldest < self._next and self._oldest not in self._pending:
             self._oldest += 1
         return encode_session_commands(
-            SessionCommands(self.client, first, self._oldest, commands, proposed_at)
+            SessionCommands(self.client, first, self._oldest, commands, proposed_at, self._sender)
         )
 
     def _close(self, request: RequestId) -> _Pending | None:

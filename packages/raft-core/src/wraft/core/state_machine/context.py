@@ -111,7 +111,8 @@ class Context:
         first_timer: int = 1,
     ) -> None:
         self.sender: Final = sender
-        """The id of the member that proposed the command; "" for a timer."""
+        """The id of the member that proposed the command. "" for a timer, and "client:" with its
+        name for a client that is no member."""
         self.now: Final = now
         """Seconds since 1970, when the leader put the command into the log. It never goes back."""
         self.version: Final = version

@@ -38,9 +38,9 @@ MAX_CLIENTS: Final = 256
 MAX_STORED_BYTES: Final = 256 * 1024
 """The size of all stored results together. The latest is stored whatever its size."""
 
-SESSION_OVERHEAD: Final = 72
-"""How many bytes a command needs in an entry beside its own, if its client's id has up to 32
-characters."""
+SESSION_OVERHEAD: Final = 75
+"""How many bytes a command needs in an entry beside its own and its sender's, if its client's id
+has up to 32 characters."""
 
 COMMAND_OVERHEAD: Final = 5
 """How many bytes each further command needs beside its own."""
@@ -52,6 +52,8 @@ class SessionCommands(Struct, frozen=True, array_like=True, gc=False):
     ``first`` is the sequence number of the first command. The client has the outcomes of all
     commands below ``first_pending``. ``proposed_at`` is the number of commands that were applied
     when these were first proposed; a repetition has the same.
+
+    ``sender`` is the id of the member that proposes them; "" for a client that is no member.
     """
 
     client: Name
@@ -59,7 +61,7 @@ class SessionCommands(Struct, frozen=True, array_like=True, gc=False):
     first_pending: Count
     commands: tuple[bytes, ...]
     proposed_at: Count = 0
-    sender: str = ""
+    sender: Name = ""
 
     @property
     def sequences(self) -> range:
@@ -99,6 +101,9 @@ _EXPIRED: Final = Outcome(EXPIRED, b"the client's session has expired")
 
 _encode = msgspec.msgpack.Encoder().encode
 _decoder = MsgpackDecoder(SessionCommands)
+
+NO_COMMANDS: Final = _encode(SessionCommands("", 0, 0, ()))
+"""The data of an entry that only brings its time, so that timers run."""
 
 
 def encode_session_commands(commands: SessionCommands) -> bytes:

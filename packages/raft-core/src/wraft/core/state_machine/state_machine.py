@@ -3,7 +3,7 @@
 import logging
 from collections.abc import Callable, Collection, Iterable
 from functools import partial
-from typing import Final, Generic, TypeVar, cast
+from typing import Final, Generic, cast
 
 import msgspec
 
@@ -17,7 +17,7 @@ from wraft.core.errors import (
     UnsupportedVersion,
     command_failure,
 )
-from wraft.core.interfaces import ApplyState, ForcedState, SizedState, State
+from wraft.core.interfaces import ApplyState, Command, ForcedState, Result, SizedState, State
 from wraft.core.state_machine.context import Context
 from wraft.core.state_machine.introspection import (
     apply_function,
@@ -32,6 +32,7 @@ from wraft.core.state_machine.sessions import (
     MAX_CLIENTS,
     MAX_RESULT_BYTES,
     Outcome,
+    SessionCommands,
     Sessions,
     decode_session_commands,
 )
@@ -40,9 +41,6 @@ from wraft.core.state_machine.timeline import Timeline, Timer
 from wraft.core.types import Index
 from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED
-
-Command = TypeVar("Command")
-Result = TypeVar("Result")
 
 _log = logging.getLogger("wraft.core")
 
@@ -115,10 +113,11 @@ class StateMachine(Generic[Command, Result]):
                 f"msgspec cannot decode the types of {type(state).__name__}.apply: {error}"
             ) from error
         self._serializer = serializer_of(state)
+        self.takes_context = takes_context(state)
         self._apply_in_context = apply_function(state)
         self._rollback: Rollback | None = None
         """Only for a State that takes a context: others shall not pay for it."""
-        if takes_context(state):
+        if self.takes_context:
             self._rollback = Rollback(self._serializer, self._serializer.save())
 
     def encode_command(self, command: Command) -> bytes:
@@ -209,13 +208,13 @@ class StateMachine(Generic[Command, Result]):
             self._report(self._run_timers(skipped=skipped))
         apply_all = _skip_all if skipped else self._apply_all
         if not known and batch.commands:  # The usual case.
-            all_new = apply_all(batch.commands, batch.sender)
+            all_new = apply_all(batch.commands, batch)
             self.sessions.record(batch, enumerate(all_new, batch.first))
             return batch.client, batch.first, all_new
         commands = dict(zip(batch.sequences, batch.commands, strict=True))
         for sequence in known:
             del commands[sequence]
-        applied = apply_all(commands.values(), batch.sender)
+        applied = apply_all(commands.values(), batch)
         new = dict(zip(commands, applied, strict=True))
         if new:
             self.sessions.record(batch, new.items())
@@ -291,7 +290,7 @@ class StateMachine(Generic[Command, Result]):
                 f"a command in the log cannot be read by this version of the state: {error}"
             ) from error
 
-    def _apply_all(self, encoded: Collection[bytes], sender: str) -> list[Outcome]:
+    def _apply_all(self, encoded: Collection[bytes], batch: SessionCommands) -> list[Outcome]:
         commands = self._decode_commands(encoded)
         encode, on_applied = self._encode, self.on_applied
         outcomes: list[Outcome] = []
@@ -301,6 +300,7 @@ class StateMachine(Generic[Command, Result]):
             apply = cast("ApplyState[Command, Result]", self.state).apply
         else:
             all_data, count = tuple(encoded), self.sessions.command_count
+            sender = batch.sender or f"client:{batch.client}"
 
             def apply(command: Command) -> Result:
                 place = len(outcomes)
@@ -439,5 +439,5 @@ class StateMachine(Generic[Command, Result]):
         return apply(command)
 
 
-def _skip_all(commands: Collection[bytes], _sender: str) -> list[Outcome]:
+def _skip_all(commands: Collection[bytes], _batch: SessionCommands) -> list[Outcome]:
     return [_SKIPPED for _ in commands]

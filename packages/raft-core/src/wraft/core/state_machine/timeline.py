@@ -15,6 +15,9 @@ MAX_TIMERS: Final = 10_000
 MAX_CHAINED: Final = 1000
 """How many timers run before one command that were themselves set by the timers before it."""
 
+TIMER_INTERVAL: Final = 0.05
+"""Seconds between two entries that a leader appends only for timers. It may change."""
+
 
 class Timer(Struct, frozen=True, array_like=True, gc=False):
     """An encoded command, and when it is due in seconds since 1970."""

@@ -4,7 +4,7 @@ from typing import Final, Literal, TypeAlias
 
 from msgspec import Struct
 
-from wraft.core.types import Index, Term
+from wraft.core.types import Index, Term, Time
 
 NOOP: Final = 0
 """The first entry of each leader, which can commit earlier entries only with one of its own term
@@ -18,9 +18,14 @@ EntryKind: TypeAlias = Literal[0, 1, 2, 3]
 
 
 class Entry(Struct, frozen=True, array_like=True, gc=False):
-    """One entry. Its kind says what ``data`` contains; a NOOP has at most a nonce."""
+    """One entry. Its kind says what ``data`` contains; a NOOP has at most a nonce.
+
+    ``time`` is when the leader appended a COMMAND (``driver.log_clock``). It is 0 if the State
+    takes no context.
+    """
 
     index: Index
     term: Term
     kind: EntryKind
     data: bytes
+    time: Time = 0

@@ -560,7 +560,7 @@ NO_HEADER: Final = Header()
 # --- batches: entries, proposals and answers in messages of limited size --------------------------
 
 
-ITEM_OVERHEAD: Final = 25
+ITEM_OVERHEAD: Final = 34
 """How many bytes an encoded item can need beside its data."""
 
 

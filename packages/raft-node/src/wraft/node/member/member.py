@@ -11,10 +11,11 @@ from collections.abc import Callable, Sequence
 from contextlib import AsyncExitStack
 from pathlib import Path
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar
+from typing import TYPE_CHECKING, Any, Generic, Self
 
 from wraft.core import Config, InvalidConfig, Node, NodeId, State, Storage, Transport
 from wraft.core.checks import check_flag, check_methods, check_node_id, check_number, check_type
+from wraft.core.interfaces import Command, Result
 from wraft.core.memory import MemoryStorage
 from wraft.core.observability.metrics import Metrics
 from wraft.core.state_machine.introspection import types_of_apply
@@ -40,9 +41,6 @@ if TYPE_CHECKING:
     from wraft.transport.common import PeerStats
     from wraft.transport.keeper import KeeperTransport
     from wraft.transport.webrtc import IceServer
-
-Command = TypeVar("Command")
-Result = TypeVar("Result")
 
 
 class Member(Generic[Command, Result]):

@@ -16,12 +16,13 @@ from collections.abc import Callable, Iterable
 from contextlib import AsyncExitStack
 from pathlib import Path
 from types import TracebackType
-from typing import Final, Generic, Literal, Self, TypeVar
+from typing import Final, Generic, Literal, Self
 
 import msgspec
 
 from wraft.core import Config, InvalidConfig, Node, NodeId, NoLeader, Role, State, Status
 from wraft.core.checks import check_number, check_type
+from wraft.core.interfaces import Command, Result
 from wraft.introducer import serve as serve_introducer
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network, keeper_part, parts_of
@@ -29,9 +30,6 @@ from wraft.node.testing.partitions import PartitionedTransport, Partitions
 from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.transport.keeper import KeeperTransport
 from wraft.transport.keeper.frames import PATH as KEEPER_PATH
-
-Command = TypeVar("Command")
-Result = TypeVar("Result")
 
 _POLL_INTERVAL: Final = 0.01
 

@@ -58,8 +58,8 @@ class ObservedRaft(Raft):
 
     environment: Environment
 
-    def step(self, now: float, inputs: Sequence[Input]) -> Output:
-        output = super().step(now, inputs)
+    def step(self, now: float, inputs: Sequence[Input], time: int = 0) -> Output:
+        output = super().step(now, inputs, time)
         self.environment.stepped(self, inputs, output)
         return output
 
@@ -276,7 +276,7 @@ class SimulatedMember:
     def _new_proposals(self) -> ObservedProposals:
         client = f"{self.node_id}.{self.incarnation}"
         proposals = ObservedProposals.for_member(
-            self.config, client, first=self._rng.getrandbits(47)
+            self.config, client, first=self._rng.getrandbits(47), sender=self.node_id
         )
         proposals.environment = self._environment
         return proposals
@@ -285,7 +285,12 @@ class SimulatedMember:
         client = f"{self.node_id}.{self.incarnation}.queue"
         first = Random(client).getrandbits(47)
         queue = DurableQueue(
-            self.queue_storage, self._machine, self.config, client=client, first=first
+            self.queue_storage,
+            self._machine,
+            self.config,
+            client=client,
+            first=first,
+            sender=self.node_id,
         )
         for item in queue.commands.values():
             item.done = partial(self.on_queue_result, item.command.name)

@@ -2,10 +2,12 @@
 
 The associated data say where the bytes belong: in which cluster and generation, and at which index
 and term. So a keeper cannot invent or move them. Each entry also contains the term of the one
-before it. So a keeper cannot join entries of two leaders that never were in one log.
+before it. So a keeper cannot join entries of two leaders that never were in one log. It also
+contains its time, which a keeper neither sees nor stores apart.
 """
 
 import os
+import struct
 from collections.abc import Sequence
 from typing import Final
 
@@ -20,7 +22,8 @@ from wraft.transport.keeper.frames import SEAL_BYTES
 from wraft.transport.keeper.platform import Cipher
 
 _NONCE_BYTES: Final = 12
-_TERM_BYTES: Final = 8
+_HEAD: Final = struct.Struct(">QQ")
+"""Before the data of an entry: the term of the entry before it, and its own time."""
 
 _encode: Final = msgspec.msgpack.Encoder().encode
 
@@ -42,11 +45,17 @@ async def seal_request(cipher: Cipher, cluster: str, request: KeeperRequest) -> 
     sealed = await _seal(
         cipher,
         [
-            (term.to_bytes(_TERM_BYTES) + entry.data, _place_of_entry(cluster, request.term, entry))
+            (
+                _HEAD.pack(term, entry.time) + entry.data,
+                _place_of_entry(cluster, request.term, entry),
+            )
             for term, entry in zip(before, entries, strict=False)
         ],
     )
-    return replace(request, entries=_with_data(entries, sealed), lagging=(), prev_nonce=b"")
+    hidden = (
+        replace(entry, data=data, time=0) for entry, data in zip(entries, sealed, strict=True)
+    )
+    return replace(request, entries=tuple(hidden), lagging=(), prev_nonce=b"")
 
 
 async def open_reply(cipher: Cipher, cluster: str, reply: KeeperReply) -> KeeperReply:
@@ -66,9 +75,12 @@ async def open_reply(cipher: Cipher, cluster: str, reply: KeeperReply) -> Keeper
     )
     before = (reply.after_term, *(entry.term for entry in reply.entries))
     for term, data in zip(before, opened[:count], strict=False):
-        if int.from_bytes(data[:_TERM_BYTES]) != term:
+        if _HEAD.unpack_from(data)[0] != term:
             raise Forged
-    entries = _with_data(entries, [data[_TERM_BYTES:] for data in opened])
+    entries = tuple(
+        replace(entry, data=data[_HEAD.size :], time=_HEAD.unpack_from(data)[1])
+        for entry, data in zip(entries, opened, strict=True)
+    )
     return replace(reply, entries=entries[:count], term_starts=entries[count:], chunk=chunk)
 
 
@@ -79,10 +91,6 @@ def _place_of_entry(cluster: str, term: Term, entry: Entry) -> bytes:
 def _place_of_chunk(cluster: str, term: Term, chunk: InstallSnapshot) -> bytes:
     snapshot = (chunk.last_index, chunk.last_term, chunk.size, chunk.digest)
     return _encode(("chunk", cluster, generation_of(term), *snapshot, chunk.offset))
-
-
-def _with_data(entries: Sequence[Entry], data: Sequence[bytes]) -> tuple[Entry, ...]:
-    return tuple(replace(entry, data=new) for entry, new in zip(entries, data, strict=True))
 
 
 async def _seal(cipher: Cipher, plain: Sequence[tuple[bytes, bytes]]) -> list[bytes]:
