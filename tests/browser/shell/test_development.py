@@ -100,11 +100,7 @@ def test_three_windows_follow_the_code_and_keep_their_data(
     expect(alert).to_be_hidden()
 
     # The stored command has a text, so it fits no longer.
-    app.edit(
-        "state.py",
-        '    """Add an item to the end of the list."""\n\n    text: str',
-        "    text: int",
-    )
+    app.edit("state.py", "Context, text: str", "Context, text: int")
     alert = problem(first, "stored data does not fit the new code")
     expect(alert).to_contain_text("Expected `int`, got `str`")
     alert.get_by_role("button", name="Start with empty data").click()
@@ -114,7 +110,7 @@ def test_three_windows_follow_the_code_and_keep_their_data(
 
 
 def test_errors_of_python_are_shown_with_file_and_line(context: BrowserContext, app: App) -> None:
-    app.edit("page.py", "text.strip())),", "text.strip())) and nothing,")
+    app.edit("page.py", "room.do.add,", "lambda text: room.do.add(text) and nothing,")
     page = context.new_page()
     page.goto(app.url)
     first = window(page, 0)
@@ -122,14 +118,14 @@ def test_errors_of_python_are_shown_with_file_and_line(context: BrowserContext, 
     alert = problem(first, "NameError: name 'nothing'")
     expect(alert).to_contain_text("src/groceries/page.py, line 16")
 
-    app.edit("state.py", "self.last += 1", "self.last += command.amount")
+    app.edit("state.py", "self.last += 1", "self.last += context.amount")
     app.edit("page.py", 'h1("Groceries"', 'h1("Next"')
     expect(first.get_by_role("heading", name="Next")).to_be_visible()
     expect(alert).to_be_hidden()
     add(first, "bread")
     alert = problem(first, "AttributeError")
     expect(alert).to_contain_text("src/groceries/state.py, line 29")
-    expect(alert).to_contain_text("self.last += command.amount")
+    expect(alert).to_contain_text("self.last += context.amount")
 
 
 def test_the_page_of_the_tutorial_shows_who_was_first(context: BrowserContext, app: App) -> None:

@@ -112,6 +112,27 @@ def test_a_form_gives_its_fields_and_is_reset(page: Page) -> None:
     expect(page.get_by_role("spinbutton")).to_have_value("2")
 
 
+def test_a_form_that_is_refused_gets_its_text_back(page: Page) -> None:
+    page.get_by_label("Text").fill("milk")
+    page.get_by_role("button", name="Other").click()
+    page.wait_for_function("python.runPython('len(calls)') === 2")
+    expect(page.get_by_label("Text")).to_have_value("milk")
+
+
+def test_an_input_method_is_not_disturbed(page: Page, browser_name: str) -> None:
+    if browser_name != "chromium":
+        pytest.skip("Only Chromium lets a test compose text")
+    page.get_by_label("Echo").focus()
+    keyboard = page.context.new_cdp_session(page)
+    for text in ("k", "ka"):
+        composition = {"text": text, "selectionStart": len(text), "selectionEnd": len(text)}
+        keyboard.send("Input.imeSetComposition", composition)
+        change(page, echo="by another person")
+        expect(page.get_by_label("Echo")).to_have_value(text)
+    keyboard.send("Input.insertText", {"text": "か"})
+    expect(page.get_by_label("Echo")).to_have_value("か")
+
+
 def test_a_field_that_appears_gets_the_focus_and_goes_without_a_blur(page: Page) -> None:
     page.get_by_label("Text").fill("stays")
     page.get_by_role("button", name="Edit").click()

@@ -27,6 +27,15 @@ def note(value: object) -> None:
     calls.append(value)
 
 
+def submit(**fields: object) -> object:
+    note(fields)
+    if fields["how"] == "add":
+        return None
+    refused = asyncio.get_running_loop().create_future()
+    refused.set_exception(LookupError("no"))
+    return refused
+
+
 async def later() -> None:
     await asyncio.sleep(0)
     change(title="Later")
@@ -52,7 +61,7 @@ def view(state: Any, _room: Any) -> h.Element:
             h.input(name="urgent", type="checkbox"),
             h.button("Add", name="how", value="add"),
             h.button("Other", name="how", value="other"),
-            on_submit=lambda **fields: note(fields),
+            on_submit=submit,
         ),
         h.button("Edit", on_click=lambda: change(editing=True)),
         h.button("Later", on_click=later),

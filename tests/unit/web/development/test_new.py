@@ -32,7 +32,7 @@ def test_a_new_app_passes_its_tests_without_an_installation(app: Path) -> None:
         text=True,
         check=False,
     )
-    assert "1 passed" in done.stdout, done.stdout + done.stderr
+    assert done.returncode == 0, done.stdout + done.stderr
 
 
 def test_its_name_is_everywhere(app: Path) -> None:

@@ -11,6 +11,7 @@ import anyio
 import msgspec
 
 from tests.unit.web.fake_page import FakePage
+from wraft.core import Context, Refused
 from wraft.core.memory import MemoryNetwork, MemoryTransport
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
@@ -34,7 +35,9 @@ class Add(msgspec.Struct, tag=True):
 class Counter(msgspec.Struct):
     total: int = 0
 
-    def apply(self, command: Add) -> int:
+    def apply(self, command: Add, _context: Context) -> int:
+        if command.amount == 99:
+            raise Refused("That is too much.")
         if command.amount == 13:
             raise ValueError("13 is not counted")
         self.total += command.amount

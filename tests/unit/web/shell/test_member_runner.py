@@ -12,9 +12,10 @@ from unittest.mock import patch
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser
-from wraft.core import Stopped
+from wraft.core import Refused, Stopped
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc import NotAuthenticated
+from wraft.web.page.messages import Message
 from wraft.web.shell import member_runner
 from wraft.web.storage.cluster_store import last_bookmark
 
@@ -58,6 +59,49 @@ async def test_the_app_shows_a_change_that_waits(window: Browser) -> None:
     await window.until(lambda: window.app_text == "/ 1")
     assert window.app.member.state.total == 0
     window.databases.release()
+
+
+async def test_a_refusal_is_a_note_until_the_next_change(
+    window: Browser, caplog: pytest.LogCaptureFixture
+) -> None:
+    with pytest.raises(Refused) as refused:
+        await window.app.member.propose(Add(99))
+    window.app.member.report(refused.value)  # as for a handler that has awaited it
+    assert window.services.messages.messages == [Message("That is too much.", "note")]
+    assert not [record for record in caplog.records if record.exc_info]
+    await window.app.member.propose(Add(1))
+    assert window.messages == []
+
+
+async def test_an_error_of_a_handler_is_shown(window: Browser) -> None:
+    window.app.member.report(ValueError("no such card"))
+    assert "no such card. Nothing is lost." in window.messages[0]
+
+
+async def test_a_person_is_asked_for_a_name_until_they_choose_one(window: Browser) -> None:
+    room, dialog = window.app.member, window.page.find("field", "presence").nodes[-1]
+    event = SimpleNamespace(preventDefault=lambda: None, stopPropagation=lambda: None)
+    for name in ("", "Ada"):
+        asking = asyncio.create_task(room.ask_name())
+        await window.until(lambda: dialog.open)
+        assert dialog.querySelector("input").value == ""
+        dialog.querySelector("input").value = name
+        dialog.querySelector("form").listeners["submit"](event)
+        dialog.listeners["close"](event)
+        assert await asking == bool(name)
+    assert await room.ask_name()
+    assert (room.name_of(room.me.id), room.name_of("other")) == ("Ada", "Somebody")
+
+
+@pytest.mark.parametrize("confirmed", [True, False])
+async def test_an_app_can_ask_a_question(window: Browser, *, confirmed: bool) -> None:
+    dialog = window.page.find("part", "question")
+    asking = asyncio.create_task(window.app.member.confirm("Remove it?", "Remove"))
+    await window.until(lambda: dialog.open)
+    assert window.page.text("confirm") == "Remove"
+    window.services.dialog.answer(confirmed=confirmed)
+    dialog.listeners["close"](None)
+    assert await asking is confirmed
 
 
 async def test_the_status_bar_shows_the_status(window: Browser) -> None:

@@ -6,6 +6,7 @@ from typing import Any
 import msgspec
 import pytest
 
+from wraft.core import Context, Refused, command
 from wraft.core.config import Config
 from wraft.core.errors import CommandFailed, RaftError, Stopped
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -124,6 +125,30 @@ async def test_the_optimistic_state_has_the_changes_that_wait() -> None:
         for amount in (1, 13, 2):
             member.propose(Add(amount))
         assert (member.optimistic_state, member.state) == (Counter(3), Counter(0))
+
+
+class Dice(msgspec.Struct):
+    throws: list[str] = []
+
+    @command
+    def throw(self, context: Context, how: str) -> None:
+        self.throws.append(f"{context.sender[:2]} {how} {context.now > 1e9}")
+        if how == "refused":
+            raise Refused("No.")
+        if how == "random":
+            context.random.random()
+
+
+async def test_commands_that_are_refused_or_random_are_not_guessed() -> None:
+    storage, transport = MemoryStorage(), MemoryNetwork().transport()
+    node: Node[Any, Any] = Node(Dice(), node_id="a" * 16, storage=storage, transport=transport)
+    async with node:
+        room = WindowMember(node, KEY, "/", lambda _: None, INTERNALS)
+        for how in ("first", "refused", "random", "last"):
+            room.do.throw(how)
+        assert room.optimistic_state.throws == ["aa first True", "aa last True"]
+        with pytest.raises(AttributeError, match="Dice has no @command throws"):
+            room.do.throws()
 
 
 async def test_a_refused_change_is_forgotten_if_the_app_does_not_show_it(

@@ -131,7 +131,8 @@ class Room(Protocol[T_co]):
         """`state` as it will be when the `changes` that wait are applied, for showing them at once.
 
         Without any it is `state` itself. What differs from `state` still waits. Others may be
-        faster, so it can turn out differently.
+        faster, so it can turn out differently. `context.now` is this device's time. A command that
+        raises or uses `context.random` is left out, and timers do not run.
         """
 
     @property
@@ -153,7 +154,7 @@ class Room(Protocol[T_co]):
         command waits, also while the page is closed or the storage is full. It is applied once,
         after earlier ones.
 
-        Awaiting it raises `wraft.core.errors.RaftError` if the command was refused. The shell also
+        Awaiting it raises `wraft.core.Refused`, or another `wraft.core.RaftError`. The shell also
         shows this to the user, unless the app does: see `RefusalPage`.
         """
 
@@ -204,6 +205,9 @@ class Room(Protocol[T_co]):
 
         :returns: `me.has_name`: False if they cancel
         """
+
+    def confirm(self, question: str, yes: str = "OK") -> Awaitable[bool]:
+        """Ask this window's person in a dialog; return whether they choose the button `yes`."""
 
     def send_message(self, data: bytes, to: str | None = None) -> None:
         """Send data to the other members, at most once. See `wraft.core.Node.send_message`."""
@@ -272,7 +276,9 @@ class Commands:
         self.__propose = propose
 
     def __getattr__(self, name: str) -> Callable[..., object]:
-        make = getattr(self.__state, name)
+        make: Any = getattr(self.__state, name, None)
+        if not hasattr(make, "call_type"):
+            raise AttributeError(f"{self.__state.__name__} has no @command {name}")
         return lambda *arguments, **keywords: self.__propose(make(*arguments, **keywords))
 
 

@@ -1,5 +1,7 @@
 """The elements that a view returns. They are plain Python, so they need no browser.
 
+For example::
+
     from wraft.web import html as h
 
     h.li(item.text, h.button("Remove", on_click=remove), key=item.id, class_="item")
@@ -25,7 +27,8 @@ Keyword arguments are attributes. An underscore stands for a dash, and one at th
 `on_input`, `on_change`
     Gets the field's value: a text, a bool for a checkbox, a number or None for a number or range.
 `on_submit`
-    Gets the values of the form's named fields as keyword arguments. The form is then reset.
+    Gets the values of the form's named fields as keyword arguments. The form is then reset. It
+    gets its texts back if the handler fails, or returns a proposal that is refused.
 `on_key`
     A dict of functions without arguments by `KeyboardEvent.key`, such as "Enter" or "Escape".
 `on_mount`

@@ -8,6 +8,7 @@ import inspect
 import weakref
 from collections.abc import Callable, Iterable
 from dataclasses import KW_ONLY, dataclass
+from functools import partial
 from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 import msgspec
@@ -151,21 +152,23 @@ class _ViewPage:
     def refresh(self) -> None:
         self._show(self._encoder.encode(self._app.view(self._room.optimistic_state, self._room)))
 
-    def _on_event(self, number: int, kind: str, value: str, event: Any) -> bool:
-        """Call a handler, and draw. Return whether that failed."""
+    def _on_event(self, number: int, kind: str, value: str, event: Any, undo: Any = None) -> bool:
+        """Call a handler, and draw. Return whether that failed.
+
+        :param undo: gives a form its texts back
+        """
         element = self._encoder.element(number)
         if element is None:
             return True
         try:
             given = msgspec.json.decode(value)  # noqa: TID251  (flat, from our own script)
             result = call_handler(element, kind, given, event)
-            if inspect.iscoroutine(result):
+            if inspect.isawaitable(result):
                 task = asyncio.ensure_future(result)
                 self._tasks.add(task)
-                task.add_done_callback(self._on_done)
-                self._room.refresh()  # shows what it does before its first `await`
-            elif kind == "mount":
-                self._room.refresh()
+                task.add_done_callback(partial(self._on_done, undo))
+            if kind == "mount" or inspect.iscoroutine(result):
+                self._room.refresh()  # after the task has begun
             else:
                 self.refresh()  # At once: the next key must find the field that this click opens.
         except Exception as error:  # noqa: BLE001  (the app's code)
@@ -173,8 +176,10 @@ class _ViewPage:
             return True
         return False
 
-    def _on_done(self, task: asyncio.Future[Any]) -> None:
+    def _on_done(self, undo: Any, task: asyncio.Future[Any]) -> None:
         self._tasks.discard(task)
         if not task.cancelled() and isinstance(error := task.exception(), Exception):
             self._room.report(error)
+            if undo:
+                undo()
         self._room.refresh()

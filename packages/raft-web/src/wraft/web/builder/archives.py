@@ -32,6 +32,7 @@ MODULES_PLACE: Final = "/lib/site-modules.zip"
 
 _HOST_ONLY: Final = (
     *("wraft/web/builder/", "wraft/web/development/", "wraft/web/static/", "wraft/web/template/"),
+    "wraft/web/testing.py",
 )
 """Files that no page can use."""
 

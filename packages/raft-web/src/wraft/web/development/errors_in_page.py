@@ -54,8 +54,8 @@ def _make_page(page_class: Callable[[], Any]) -> Any:
 
     def make_watched_state() -> Any:
         state = make_state()
-        original = type(state).apply
-        if not hasattr(original, "watched"):
+        original = getattr(type(state), "apply", None)
+        if original is not None and not hasattr(original, "watched"):
 
             @functools.wraps(original)
             def apply(*arguments: Any) -> Any:

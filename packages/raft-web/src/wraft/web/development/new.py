@@ -25,6 +25,7 @@ _PLACES: Final = {
     "page.py": "src/my_app/page.py",
     "state.py": "src/my_app/state.py",
     "style.css": "src/my_app/style.css",
+    "test_page.py": "tests/test_page.py",
     "test_state.py": "tests/test_state.py",
 }
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
@@ -91,6 +92,7 @@ class ConfirmDialog:
     def __init__(self, document: ShellDocument) -> None:
         self._document = document
         self._on_confirm: Callable[[], None] | None = None
+        self._closed: asyncio.Event | None = None
 
     def ask(self, question: Question, on_confirm: Callable[[], None]) -> None:
         """Show `question`. Call `on_confirm` once if the user confirms it."""
@@ -102,6 +104,19 @@ class ConfirmDialog:
         document.set_text("confirm", question.confirm)
         document.set_text("cancel", question.cancel)
         self._element().showModal()
+
+    async def confirm(self, question: str, yes: str = "OK") -> bool:
+        """Show `question`, and return whether the user chooses `yes`."""
+        if self._closed is None:
+            closed = self._closed = asyncio.Event()
+            self._document.listen(self._element(), "close", lambda _event: closed.set())
+        confirmed: list[bool] = []
+        self.ask(Question(question, (), yes, "Cancel"), lambda: confirmed.append(True))
+        # The event "close" comes late: it may be that of the question before.
+        while self._element().open:
+            self._closed.clear()
+            await self._closed.wait()
+        return bool(confirmed)
 
     def answer(self, *, confirmed: bool) -> None:
         """Close the dialog after a click on one of its buttons. Escape only closes it."""

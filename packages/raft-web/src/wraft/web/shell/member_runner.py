@@ -9,7 +9,16 @@ import time
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, Final
 
-from wraft.core import Config, Node, RaftError, Status, StorageFailed, name_of, prepare_bootstrap
+from wraft.core import (
+    Config,
+    Node,
+    RaftError,
+    Refused,
+    Status,
+    StorageFailed,
+    name_of,
+    prepare_bootstrap,
+)
 from wraft.core.journal.forcing import force_new_cluster
 from wraft.storage.localstorage import free_space, lock_member
 from wraft.transport.common import (
@@ -104,6 +113,7 @@ class MemberRunner:
         self._names = MemberNames(store)
         self._asked_to_keep = False
         self._saved_title = ""
+        self._refusal = ""  # the text of the last `Refused`
         self._replaced_data = ReplacedDataBanner(services, store)
         self.transport: BrowserTransport | None = None
         self._storage: MemberStorage | None = None
@@ -200,6 +210,7 @@ class MemberRunner:
             on_refresh=self._refresh,
             on_error=self._on_app_error,
             ask_name=lambda: self._people_bar.ask_name(),  # noqa: PLW0108  (it is made below)
+            confirm=services.dialog.confirm,
             known_name=self._names.get,
             keeps_refused=isinstance(page, RefusalPage),
         )
@@ -407,6 +418,7 @@ class MemberRunner:
             self._display.on_state()
 
     def _on_propose(self) -> None:
+        self._services.messages.dismiss(self._refusal)  # The user has read it.
         if self._display is not None:
             self._display.on_proposal()
         # Now there is something to keep, and the browser may ask the user about it.
@@ -417,7 +429,11 @@ class MemberRunner:
     def _on_failed_write(self, error: RaftError) -> None:
         self._refresh()
         if all(change.error is not error for change in self._member.changes):  # The app shows them.
-            self._services.messages.show(failed_write(error))
+            if isinstance(error, Refused):
+                self._refusal = str(error) or "This is not possible now."
+                self._services.messages.show(self._refusal, "note")
+            else:
+                self._services.messages.show(failed_write(error))
 
     def _on_fragile_changes(self, exist: bool) -> None:  # noqa: FBT001  (a callback)
         self._services.messages.dismiss(_NO_SPACE)

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
-from contextlib import suppress
 from copy import deepcopy
 from itertools import islice
-from typing import TYPE_CHECKING, Any, cast
+from typing import TYPE_CHECKING, Any, NoReturn, cast
 
-from wraft.core import CommandFailed, Config, Node, RaftError, Status
+from wraft.core import CommandFailed, Config, Context, Node, RaftError, Status
+from wraft.core.state_machine.introspection import apply_function
 from wraft.web.app import Commands, L, Link
 from wraft.web.page.urls import format_fragment
 from wraft.web.presence.people import MARK
@@ -24,6 +25,16 @@ if TYPE_CHECKING:
     from wraft.web.storage.cluster_store import MemberStorage
 
 
+class _Guess(Context):
+    """The context of a command that waits."""
+
+    __slots__ = ()
+
+    @property
+    def random(self) -> NoReturn:
+        raise LookupError("Any guess would show the wrong numbers for a moment")
+
+
 class WindowMember:
     """A `wraft.web.app.FullRoom` on a running node. `FullRoom` documents the methods.
 
@@ -33,6 +44,7 @@ class WindowMember:
     :param on_refresh: draws the app soon
     :param on_error: shows an error of the app's code
     :param ask_name: shows the dialog for the name, until it is closed
+    :param confirm: see `Room.confirm`
     :param known_name: returns the last name of a person who is not here
     :param keeps_refused: the app shows refused changes, and discards them
     """
@@ -56,6 +68,7 @@ class WindowMember:
         on_refresh: Callable[[], None] = lambda: None,
         on_error: Callable[[Exception], None] = lambda _: None,
         ask_name: Callable[[], Awaitable[None]] = lambda: asyncio.sleep(0),
+        confirm: Callable[..., Awaitable[bool]] = lambda *_: asyncio.sleep(0, result=False),
         known_name: Callable[[str], str | None] = lambda _: None,
         keeps_refused: bool = False,
     ) -> None:
@@ -69,6 +82,8 @@ class WindowMember:
         self._ask_name = ask_name
         self._known_name = known_name
         self._locals: dict[object, Any] = {}
+        self._not_guessed: set[QueuedCommand] = set()
+        self.confirm = confirm
         self.refresh = on_refresh
         self.do: Any = Commands(type(node.state), self.propose)
         self.route = route
@@ -86,14 +101,21 @@ class WindowMember:
     @property
     def optimistic_state(self) -> Any:
         """The local replica with the changes that wait."""
-        waiting = [change.command for change in self._node.queued if change.error is None]
-        if not waiting:
-            return self.state
-        state = deepcopy(self.state)
-        for command in waiting:
-            with suppress(Exception):  # `apply` may refuse a command by an exception
-                state.apply(command)
-        return state
+        waiting = [change for change in self._node.queued if change.error is None]
+        self._not_guessed.intersection_update(waiting)
+        while guessed := [change for change in waiting if change not in self._not_guessed]:
+            state = deepcopy(self.state)
+            apply = apply_function(state)
+            context = _Guess(self._node.node_id, time.time(), self.status.state_version)
+            for change in guessed:
+                try:
+                    apply(deepcopy(change.command), context)  # The state may keep its arguments.
+                except Exception:  # noqa: BLE001  (the app's code; the real call reports it)
+                    self._not_guessed.add(change)  # It may have changed the copy: start again.
+                    break
+            else:
+                return state
+        return self.state
 
     @property
     def status(self) -> Status:

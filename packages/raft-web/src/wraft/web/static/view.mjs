@@ -108,6 +108,7 @@ export function mount(root, onEvent) {
     if (afterDrawing) return; // "blur" or "change" of a field that is being removed or moved
     const { target, currentTarget } = event;
     let value = null;
+    let undo;
     let delivered = []; // the fields whose edits the app gets now
     if (kind === "key") {
       if (event.isComposing || !how.includes(event.key)) return;
@@ -117,13 +118,15 @@ export function mount(root, onEvent) {
       event.preventDefault();
       value = fieldsOf(currentTarget, event.submitter);
       delivered = [...currentTarget.elements];
+      const texts = delivered.filter((f) => f.value && !f.files).map((f) => [f, f.value]);
+      undo = () => texts.forEach(([field, text]) => (field.value ||= text));
     } else if (kind === "change" || kind === "input") {
       value = valueOf(target);
       const group = target.type === "radio" ? document.getElementsByName(target.name) : [];
       if (kind === "change") delivered = [target, ...group];
     }
     typedIn = target;
-    const failed = onEvent(node.id, kind, JSON.stringify(value), event);
+    const failed = onEvent(node.id, kind, JSON.stringify(value), event, undo);
     typedIn = undefined;
     if (failed) return; // what the user has typed stays
     if (kind === "submit") HTMLFormElement.prototype.reset.call(currentTarget);

@@ -2,7 +2,7 @@
 
 from wraft.web import App, Room
 from wraft.web import html as h
-from wraft.web.template.state import Add, Items
+from wraft.web.template.state import Items
 
 
 def view(state: Items, room: Room[Items]) -> h.Element:
@@ -13,7 +13,7 @@ def view(state: Items, room: Room[Items]) -> h.Element:
         h.form(
             h.input(name="text", placeholder="Something new", aria_label="Something new"),
             h.button("Add"),
-            on_submit=lambda text: text.strip() and room.propose(Add(text.strip())),
+            on_submit=room.do.add,  # gets the field as `text`
         ),
     )
 

@@ -2,11 +2,7 @@
 
 from msgspec import Struct
 
-
-class Add(Struct, frozen=True, tag="add"):
-    """Add an item to the end of the list."""
-
-    text: str
+from wraft.core import Context, Refused, command
 
 
 class Item(Struct):
@@ -16,15 +12,19 @@ class Item(Struct):
 
 
 class Items(Struct):
-    """The replicated state: the items by number. New fields need defaults."""
+    """The replicated state. All windows run the same commands on it, in the same order.
+
+    So a command may depend only on the state, its arguments and `context`, which has the sender,
+    the time and random numbers.
+    """
 
     items: dict[int, Item] = {}
     last: int = 0
 
-    def apply(self, command: Add) -> None:
-        """Change the state. All windows apply the same commands in the same order.
-
-        So the result must depend on nothing else: no clock, no random numbers.
-        """
+    @command
+    def add(self, context: Context, text: str) -> None:
+        """Add an item to the end of the list."""
+        if not text.strip():
+            raise Refused("Type something first.")
         self.last += 1
-        self.items[self.last] = Item(command.text)
+        self.items[self.last] = Item(text.strip())

@@ -1,11 +1,12 @@
 """Run these tests with `pytest`. They need no browser."""
 
-from wraft.web.template.state import Add, Items
+from wraft.testing import Replica
+from wraft.web.template.state import Items
 
 
 def test_new_items_come_last() -> None:
-    """Commands go through `apply`, as in the page."""
-    state = Items()
-    state.apply(Add("milk"))
-    state.apply(Add("bread"))
-    assert [item.text for item in state.items.values()] == ["milk", "bread"]
+    """A replica applies commands as each window does."""
+    replica = Replica(Items())
+    replica.propose(Items.add("milk"))
+    replica.propose(Items.add("bread"))
+    assert [item.text for item in replica.state.items.values()] == ["milk", "bread"]

@@ -1,0 +1,391 @@
+"""Tests a view without a browser: people who share one state read, click and type.
+
+For example::
+
+    visit = Visit(app)
+    ann, ben = visit.open("Ann"), visit.open("Ben")
+    ann.fill("Something new", "milk")
+    ann.click("Add")
+    assert "milk" in ben.text
+
+Each command is applied at once, by `wraft.testing.Replica`. There is no DOM and no style sheet, and
+`on_mount` is not called. Call this from plain tests, not from async ones.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from functools import partial
+from itertools import islice
+from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
+
+from wraft.core import Refused
+from wraft.testing import Replica
+from wraft.web.app import Commands, L, Person
+from wraft.web.html import Element, Node, nodes
+from wraft.web.view import App, call_handler
+
+if TYPE_CHECKING:
+    from wraft.web.app import Change, Room
+
+T = TypeVar("T")
+
+_Path = tuple[Element, ...]
+"""An element, and then those around it."""
+
+_FIELDS: Final = frozenset({"input", "select", "textarea"})
+_INLINE: Final = frozenset({"a", "abbr", "b", "code", "em", "i", "mark", "s", "span", "strong"})
+
+
+class Visit(Generic[T]):
+    """An app with an empty state, which people can open.
+
+    :param seed: another one gives commands other random numbers
+    """
+
+    def __init__(self, app: App[T], *, seed: int = 0) -> None:
+        self.app = app
+        self.replica = Replica(app.make_state(), seed=seed)
+        self.windows: list[Window[T]] = []
+        """Those that are open."""
+
+    @property
+    def state(self) -> T:
+        """What all windows show."""
+        return self.replica.state
+
+    def open(self, name: str, *, has_name: bool = True) -> Window[T]:
+        """Open the page as a person with this name, which is also their id.
+
+        :param has_name: False: they are "Quiet Otter" until `Room.ask_name` asks them
+        """
+        window = Window(self, name, has_name=has_name)
+        for other in self.windows:
+            window._room.meet(other._room)  # noqa: SLF001  (of this module)
+        self.windows.append(window)
+        if self.app.start is not None:
+            _run(partial(self.app.start, window.room))
+        return window
+
+    def advance(self, seconds: float) -> None:
+        """Let time pass, and run the state's timers."""
+        self.replica.advance(seconds)
+
+
+class Window(Generic[T]):
+    """The page of one person. `Visit.open` makes it.
+
+    Its methods find an element by its label: `aria_label`, the text of its `<label>`,
+    `placeholder`, or its own text. If several have the label, `near` chooses the one that is
+    closest to this text: `click("Remove", near="milk")`. They raise `LookupError` unless they find
+    exactly one that is not disabled, and pass on what a handler or a command raises but `Refused`.
+    """
+
+    def __init__(self, visit: Visit[T], name: str, *, has_name: bool) -> None:
+        self._visit = visit
+        self._room = _Room(visit, self, name, has_name=has_name)
+        self._typed: dict[str, object] = {}  # by label: what no handler has got yet
+        self.refusals: list[str] = []
+        """The texts of this person's commands that were refused."""
+        self.questions: list[str] = []
+        """What `Room.confirm` has asked."""
+        self.agrees = True
+        """Whether the person confirms, and gives their name when they are asked."""
+        self.title = ""
+        """What the view has given to `Room.set_title`, when it was last read."""
+
+    @property
+    def room(self) -> Room[T]:
+        """What the view gets. It has no `status`."""
+        return cast("Room[T]", self._room)
+
+    @property
+    def text(self) -> str:
+        """The text of the page, with single spaces between words and between blocks."""
+        return _text(self._draw())
+
+    def find(self, label: str, *, near: str = "") -> Element:
+        """Return the element with this label, also a disabled one, to look at its attributes."""
+        return self._find(label, near)[0]
+
+    def click(self, label: str, *, near: str = "") -> None:
+        """Click a button, a link, a checkbox, or anything with `on_click`."""
+        path = self._usable(label, near)
+        element, kind = path[0], path[0].attributes.get("type")
+        self._fire(path, "click")
+        if kind in {"checkbox", "radio"}:
+            self._enter(path, kind == "radio" or not self._content(path))
+        elif element.tag == "button" and kind in {None, "submit"}:
+            self._submit(path)
+        elif (href := str(element.attributes.get("href", ""))).startswith("#"):
+            self._room.route = href[1:]
+
+    def fill(self, label: str, value: str | float, *, near: str = "") -> None:
+        """Type into a field or choose an option by its value, and leave the field."""
+        self._enter(self._usable(label, near, fields=True), value)
+
+    def press(self, label: str, key: str, *, near: str = "") -> None:
+        """Press a key in an element. "Enter" submits its form, unless `on_key` has that key."""
+        path = self._usable(label, near)
+        takers = tuple(one for one in path if key in one.handlers.get("key", ()))
+        self._fire(takers, "key", key)
+        if key == "Enter" and not takers:
+            self._submit(path)
+
+    def fire(self, label: str, kind: str, event: object = None, *, near: str = "") -> None:
+        """Cause another event, such as "dblclick". A handler in `with_event` gets `event`."""
+        self._fire(self._usable(label, near), kind, None, event)
+
+    def close(self) -> None:
+        """Leave the room."""
+        self._visit.windows.remove(self)
+
+    def _draw(self) -> list[Node]:
+        return nodes([self._visit.app.view(self._visit.state, self.room)])
+
+    def _find(self, label: str, near: str, *, fields: bool = False) -> _Path:
+        page = self._draw()
+        paths = [path for path in _paths(page, ()) if not fields or path[0].tag in _FIELDS]
+        found = [path for path in paths if _label(path) == label]
+        # Of <li><button>Add</button></li>, and of a field and its <label>, the control is meant.
+        found = [path for path in found if _is_control(path[0])] or found
+        around = {id(outer) for path in found for outer in path[1:]}
+        found = [path for path in found if id(path[0]) not in around]
+        if near:
+            steps = [
+                next((step for step, one in enumerate(path) if near in _text(one)), None)
+                for path in found
+            ]
+            fewest = min((step for step in steps if step is not None), default=-1)
+            found = [path for path, step in zip(found, steps, strict=True) if step == fewest]
+        if len(found) > 1:
+            raise LookupError(f"{len(found)} elements have the label {label!r}: choose with near=")
+        if not found:
+            labels = [_label(path) for path in paths if _is_control(path[0])]
+            where = f" near {near!r}" if near else ""
+            raise LookupError(f"Nothing{where} has the label {label!r}. The page has {labels}")
+        return found[0]
+
+    def _usable(self, label: str, near: str, *, fields: bool = False) -> _Path:
+        path = self._find(label, near, fields=fields)
+        if any(one.attributes.get("disabled") for one in path):
+            raise LookupError(f"{label!r} is disabled")
+        return path
+
+    def _fire(self, path: _Path, kind: str, value: object = None, event: object = None) -> None:
+        for element in path:
+            if kind in element.handlers:
+                _run(partial(call_handler, element, kind, value, event))
+
+    def _content(self, path: _Path) -> object:
+        """Return the text of a field, or whether it is checked."""
+        field = path[0]
+        if _identity(path) in self._typed:
+            return self._typed[_identity(path)]
+        if field.attributes.get("type") in {"checkbox", "radio"}:
+            return bool(field.attributes.get("checked"))
+        options = (one[0] for one in _paths(field.children, ()) if one[0].tag == "option")
+        first = next((one.attributes.get("value", _text(one)) for one in options), "")
+        return field.attributes.get("value", first)
+
+    def _enter(self, path: _Path, content: object) -> None:
+        self._typed.pop(_identity(path), None)
+        self._typed[_identity(path)] = content  # at the end: the last radio button counts
+        for kind in ("input", "change"):
+            self._fire(path, kind, _value(path[0], content))
+        shows_the_view = path[0].attributes.keys() & {"value", "checked"}
+        if shows_the_view and any(one.handlers.keys() & {"input", "change"} for one in path):
+            del self._typed[_identity(path)]
+
+    def _submit(self, path: _Path) -> None:
+        place = next((place for place, one in enumerate(path) if one.tag == "form"), None)
+        if place is None:
+            return
+        order = {identity: number for number, identity in enumerate(self._typed, 1)}
+        fields = [
+            one for one in _paths(path[place].children, path[place:]) if one[0].tag in _FIELDS
+        ]
+        values = {}
+        for field in sorted(fields, key=lambda one: order.get(_identity(one), 0)):
+            attributes, content = field[0].attributes, self._content(field)
+            is_radio = attributes.get("type") == "radio"
+            if attributes.get("required") and not is_radio and (content == "" or content is False):
+                return  # as a browser does
+            if "name" in attributes and (content or not is_radio):
+                values[attributes["name"]] = _value(field[0], content)
+        if path[0].tag == "button" and "name" in path[0].attributes:
+            values[path[0].attributes["name"]] = str(path[0].attributes.get("value", ""))
+        refused = len(self.refusals)
+        self._fire(path[place : place + 1], "submit", values)
+        for field in fields if len(self.refusals) == refused else ():
+            self._typed.pop(_identity(field), None)
+
+
+def _run(handler: Callable[[], object]) -> None:
+    """Call a handler as a page does: in an event loop."""
+
+    async def call() -> None:
+        try:
+            if inspect.isawaitable(result := handler()):
+                await result
+        except Refused:
+            pass  # It is in `Window.refusals`.
+
+    asyncio.run(call())
+
+
+def _paths(node: Node, outer: _Path) -> Iterator[_Path]:
+    if isinstance(node, list):
+        for child in node:
+            yield from _paths(child, outer)
+    elif isinstance(node, Element) and not node.attributes.get("hidden"):
+        yield (node, *outer)
+        yield from _paths(node.children, (node, *outer))
+
+
+def _text(node: Node, *, without: Iterable[str] = ()) -> str:
+    def raw(node: Node) -> str:
+        if not isinstance(node, Element):
+            return "".join(map(raw, node)) if isinstance(node, list) else node or ""
+        if node.attributes.get("hidden") or node.tag in without:
+            return ""
+        return raw(node.children) if node.tag in _INLINE else f" {raw(node.children)} "
+
+    return " ".join(raw(node).split())
+
+
+def _label(path: _Path) -> str:
+    element, attributes = path[0], path[0].attributes
+    if "aria-label" in attributes:
+        return str(attributes["aria-label"])
+    if element.tag not in _FIELDS:
+        return _text(element)
+    labels = [one for one in path if one.tag == "label"]
+    if "id" in attributes:
+        elements = (one[0] for one in _paths(path[-1], ()))
+        labels += [one for one in elements if one.attributes.get("for") == attributes["id"]]
+    return _text(labels[0], without=_FIELDS) if labels else str(attributes.get("placeholder", ""))
+
+
+def _identity(path: _Path) -> str:
+    """Return what tells a field from the others, from one view to the next."""
+    return repr([_label(path), *(one.key for one in path)])
+
+
+def _is_control(element: Element) -> bool:
+    return bool(element.handlers) or element.tag in {"a", "button", *_FIELDS}
+
+
+def _value(field: Element, content: object) -> object:
+    """Return what handlers get from a field, as `valueOf` in `view.mjs`."""
+    match field.attributes.get("type"):
+        case "checkbox":
+            return bool(content)
+        case "radio":
+            return str(field.attributes.get("value", "on"))
+        case "number" | "range":
+            number = None if content == "" else float(str(content))
+            return int(number) if number is not None and number.is_integer() else number
+        case _:
+            return str(content)
+
+
+class _Answer:
+    """The outcome of a command, which nobody needs to await."""
+
+    def __init__(self, result: object = None, refusal: Refused | None = None) -> None:
+        self._result = result
+        self._refusal = refusal
+
+    def __await__(self) -> Any:
+        yield from ()
+        if self._refusal is not None:
+            raise self._refusal
+        return self._result
+
+
+class _Room:
+    """A `wraft.web.Room`, which documents the methods."""
+
+    can_write = True
+    changes: Sequence[Change] = ()
+
+    def __init__(
+        self, visit: Visit[Any], window: Window[Any], name: str, *, has_name: bool
+    ) -> None:
+        self._visit = visit
+        self._window = window
+        self._met: dict[str, _Room] = {name: self}
+        self._locals: dict[object, Any] = {}
+        self._observers: list[Callable[[str, bytes], None]] = []
+        self.me = Person(name, name if has_name else "Quiet Otter", "#2a74c8", "", has_name)
+        self.do = Commands(type(visit.state), self.propose)
+        self.route = "/"
+
+    def meet(self, other: _Room) -> None:
+        self._met[other.me.id], other._met[self.me.id] = other, self
+
+    def _others(self) -> list[_Room]:
+        rooms = (window._room for window in self._visit.windows)  # noqa: SLF001  (of this module)
+        return [room for room in rooms if room is not self]
+
+    @property
+    def state(self) -> Any:
+        return self._visit.state
+
+    optimistic_state = state
+
+    @property
+    def status(self) -> NoReturn:
+        raise NotImplementedError("A Visit has no cluster, so it has no status")
+
+    @property
+    def people(self) -> list[Person]:
+        return sorted((room.me for room in self._others()), key=lambda one: one.name.casefold())
+
+    def propose(self, command: Any) -> Awaitable[Any]:
+        try:
+            return _Answer(self._visit.replica.propose(command, sender=self.me.id))
+        except Refused as refusal:
+            self._window.refusals.append(str(refusal))
+            return _Answer(refusal=refusal)
+
+    def link(self, route: str) -> str:
+        return f"#{route}"
+
+    def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
+        self._window.title = title or ", ".join(islice(contents, 3))
+
+    def set_activity(self, activity: str) -> None:
+        self.me = self.me._replace(activity=activity)
+
+    def name_of(self, person: str) -> str:
+        return self._met[person].me.name if person in self._met else "Somebody"
+
+    async def ask_name(self) -> bool:
+        if self._window.agrees:
+            self.me = self.me._replace(name=self.me.id, has_name=True)
+        return self.me.has_name
+
+    async def confirm(self, question: str, yes: str = "OK") -> bool:  # noqa: ARG002  (of `Room`)
+        self._window.questions.append(question)
+        return self._window.agrees
+
+    def send_message(self, data: bytes, to: str | None = None) -> None:
+        for room in self._others():
+            for callback in room._observers if to in {None, room.me.id} else ():  # noqa: SLF001  (of this class)
+                callback(self.me.id, data)
+
+    def observe_messages(self, callback: Callable[[str, bytes], None]) -> Callable[[], None]:
+        self._observers.append(callback)
+        return lambda: self._observers.remove(callback)
+
+    def local(self, kind: Callable[[], L]) -> L:
+        if kind not in self._locals:
+            self._locals[kind] = kind()
+        return cast("L", self._locals[kind])
+
+    def refresh(self) -> None:
+        """Do nothing: the view is called whenever the test looks."""

@@ -1,0 +1,141 @@
+"""Views without a browser: elements, what crosses to JavaScript, and `Visit`."""
+
+import json
+import subprocess
+import sys
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+from msgspec import Struct
+
+from tests.docs.follow import blocks_of
+from tools.harness.repository import ROOT
+from wraft.core import Context, command
+from wraft.web import App, Room
+from wraft.web import html as h
+from wraft.web.testing import Visit
+from wraft.web.view import Encoder
+
+
+def test_children_and_attributes_become_plain_values() -> None:
+    element = h.p(
+        *(1, None, False, (text for text in "ab")),
+        class_=["a", None, "b"],
+        aria_pressed=False,
+        hidden=False,
+        title=None,
+        key=7,
+    )
+    assert element.children == ["1", None, None, ["a", "b"]]
+    assert (element.attributes, element.key) == ({"class": "a b", "aria-pressed": False}, "7")
+
+
+@pytest.mark.parametrize(
+    "make, advice",
+    [
+        (lambda: h.p({"a": 1}), "give an element, a text"),
+        (lambda: h.p(style={"a": 1}), "style of <p> must be a text"),
+        (lambda: h.p(onclick=print), "Write on_click"),
+        (lambda: h.p(on_click="go()"), "on_click=lambda"),
+        (lambda: h.p(on_key=print), "must be a dict"),
+        (lambda: h.p(innerHTML="<b>"), "would read a text as HTML"),
+    ],
+)
+def test_a_mistake_in_an_element_says_what_to_do(make: Callable[[], object], advice: str) -> None:
+    with pytest.raises(TypeError, match=advice):
+        make()
+
+
+def test_a_row_is_sent_once_and_forgotten_when_python_frees_it() -> None:
+    encoder, rows = Encoder(), [h.li(f"row {number}", key=number) for number in range(3)]
+    encoder.encode(h.ul(rows))
+    gone = id(rows.pop(0))
+    rows.append(h.li("row 3", key=3))
+    assert encoder.encode(h.ul(rows)).count("row") == 1
+    assert encoder.element(gone) is None
+    freed, (shown,) = json.loads(encoder.encode(h.ul(rows)))
+    assert (freed, shown["children"]) == ([gone], [[id(row) for row in rows]])
+
+
+def test_rows_of_a_view_that_could_not_be_sent_are_sent_again() -> None:
+    encoder, row = Encoder(), h.li("row", key=1)
+    with pytest.raises(UnicodeEncodeError):
+        encoder.encode([row, "\ud83d"])
+    assert "row" in encoder.encode(row)
+
+
+def test_the_guide_runs() -> None:
+    names: dict[str, Any] = {}
+    for block in blocks_of((ROOT / "docs/how_to/write_a_page.md").read_text()):
+        exec(block.code, names)
+    names["test_only_the_author_changes_a_note"]()
+
+
+@pytest.mark.slow
+def test_importing_the_package_loads_neither_the_core_nor_the_builder() -> None:
+    code = "import sys, wraft.web; print(*sys.modules)"
+    loaded = subprocess.check_output([sys.executable, "-c", code], text=True).split()
+    assert not {"wraft.core", "wraft.web.builder"} & set(loaded)
+
+
+class Log(Struct):
+    lines: list[str] = []
+
+    @command
+    def write(self, context: Context, line: str) -> None:
+        self.lines.append(f"{context.sender}: {line}")
+
+
+def view(_log: Log, room: Room[Log]) -> h.Element:
+    async def sign() -> None:
+        if await room.ask_name() and await room.confirm("Sign?"):
+            await room.do.write(room.me.name)
+
+    return h.main(
+        h.form(
+            h.label("Text", h.input(name="text", required=True)),
+            h.label("Count", for_="count"),
+            h.input(id="count", name="count", type="number", value=2),
+            h.input(name="urgent", type="checkbox", aria_label="Urgent"),
+            [h.input(name="size", type="radio", value=one, aria_label=one) for one in "SL"],
+            h.select(h.option("red"), h.option("blue"), name="colour"),
+            h.button("Send"),
+            on_submit=lambda **fields: room.do.write(json.dumps(fields, sort_keys=True)),
+        ),
+        [h.p(one, h.button("Sign", on_click=sign, disabled=one == "b"), key=one) for one in "ab"],
+        h.a("Next", href=room.link("/next")),
+        h.p("Here: ", [person.name for person in room.people]),
+        h.p("secret", hidden=True),
+    )
+
+
+def test_a_form_of_a_visit_gives_what_a_browser_gives() -> None:
+    visit = Visit(App(Log, view))
+    ann = visit.open("Ann")
+    ann.fill("Text", "milk")
+    for label in ("Urgent", "L", "S", "Send", "Send"):  # The second time, the text is missing.
+        ann.click(label)
+    fields = {"colour": "red", "count": 2, "size": "S", "text": "milk", "urgent": True}
+    assert visit.state.lines == [f"Ann: {json.dumps(fields)}"]
+
+
+def test_people_of_a_visit_answer_questions_follow_links_and_leave() -> None:
+    visit = Visit(App(Log, view))
+    ann, ben = visit.open("Ann", has_name=False), visit.open("Ben")
+    assert ben.text.endswith("Here: Quiet Otter")
+    ann.click("Sign", near="a")
+    assert (visit.state.lines, ann.questions) == (["Ann: Ann"], ["Sign?"])
+    ann.click("Next")
+    assert (ann.room.route, ben.room.route) == ("/next", "/")
+    ann.close()
+    assert (ben.room.people, ben.room.name_of("Ann")) == ([], "Ann")
+
+
+@pytest.mark.parametrize(
+    "label, near, why",
+    [("Sign", "", "2 elements"), ("Sign", "b", "disabled"), ("secret", "", "page has .*'Send'")],
+)
+def test_a_visit_says_why_it_cannot_click(label: str, near: str, why: str) -> None:
+    with pytest.raises(LookupError, match=why):
+        Visit(App(Log, view)).open("Ann").click(label, near=near)
