@@ -135,7 +135,7 @@ def test_a_data_directory_is_refused_for_another_state_or_cluster(
     own_key = ("--key-file", new_cluster.key_file, "--data", stopped)
     refused = run(new_cluster, *own_key, "--state", "todo")
     assert refused.code == ExitCode.FAILED
-    assert "Coordination, not todo.state:TodoState" in refused.error
+    assert 'the app "Coordination", but this program is "TodoState"' in refused.error
     refused = run(new_cluster, "--key", "f" * 32, "--data", stopped)
     assert refused.code == ExitCode.FAILED
     assert "a member of another cluster" in refused.error

@@ -55,6 +55,7 @@ class Old(Struct):
 class New(Struct):
     """That of the newer program, which also corrects the addition: there are no negative sums."""
 
+    app_name: ClassVar[str] = "Old"
     state_version: ClassVar[int] = 2
     total: int = 0
 

@@ -14,8 +14,8 @@ from wraft.core.wire.codec import (
 )
 from wraft.core.wire.messages import NO_HEADER, Header, TimeoutNow
 
-HEADER = Header("c1", 1, "b", 500, 1000, 2, 3, False, 1)
-BYTES = b"\x02\x11" + msgspec.msgpack.encode(["c1", 1, "b", 500, 1000, 2, 3, False, 1])
+HEADER = Header("c1", 1, "b", 500, 1000, 2, 3, False, 1, "S")
+BYTES = b"\x02\x13" + msgspec.msgpack.encode(["c1", 1, "b", 500, 1000, 2, 3, False, 1, "S"])
 
 
 def test_the_header_stands_before_the_message() -> None:
@@ -30,7 +30,7 @@ def test_missing_fields_have_their_defaults() -> None:
 
 
 def test_fields_of_a_later_version_are_ignored() -> None:
-    data = msgspec.msgpack.encode(["c1", 0, "", 0, 0, 0, 0, True, 2, 0, "new"])
+    data = msgspec.msgpack.encode(["c1", 0, "", 0, 0, 0, 0, True, 2, "", 0, "new"])
     assert decode_header(b"\x02" + bytes([len(data)]) + data) == Header("c1")
 
 

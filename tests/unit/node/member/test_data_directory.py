@@ -77,26 +77,11 @@ def test_a_child_of_a_killed_process_does_not_keep_the_directory(tmp_path: Path)
         DataDirectory.open(tmp_path, create=False).close()
 
 
-@pytest.mark.parametrize(
-    "changes, message",
-    [
-        ({"cluster_name": "2" * 16}, "another cluster: use its cluster key"),
-        ({"state": "m:Other"}, "with the state m:S, not m:Other"),
-    ],
-)
-def test_another_cluster_or_state_is_refused(
-    tmp_path: Path, changes: dict[str, str], message: str
-) -> None:
+def test_another_cluster_is_refused(tmp_path: Path) -> None:
     directory = DataDirectory.open(tmp_path, create=True)
     directory.save_identity(MEMBER)
-    with pytest.raises(DataDirectoryRefused, match=message):
-        directory.match_identity(msgspec.structs.replace(MEMBER, **changes))
-
-
-def test_the_class_of_the_state_may_move_to_another_module(tmp_path: Path) -> None:
-    directory = DataDirectory.open(tmp_path, create=True)
-    directory.save_identity(MEMBER)
-    directory.match_identity(msgspec.structs.replace(MEMBER, state="other:S"))
+    with pytest.raises(DataDirectoryRefused, match="another cluster: use its cluster key"):
+        directory.match_identity(msgspec.structs.replace(MEMBER, cluster_name="2" * 16))
 
 
 def filled(path: Path) -> DataDirectory:

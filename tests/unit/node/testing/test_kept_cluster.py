@@ -1,10 +1,12 @@
 """`Cluster` starts a kept cluster."""
 
 from pathlib import Path
+from typing import Any
 
 import pytest
 
 from tests.unit.core.test_keepers import Items
+from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.node.testing import Cluster
 
 
@@ -19,3 +21,17 @@ async def test_the_last_member_of_a_kept_cluster_writes_alone(tmp_path: Path) ->
         await cluster.kill(cluster.leader_number)
         await cluster.add()
         assert await (await cluster.wait_for_leader()).propose("c") == ["a", "b", "c"]
+
+
+@pytest.mark.slow
+async def test_a_member_of_another_app_stores_nothing_of_the_keepers(tmp_path: Path) -> None:
+    states: list[Any] = [Items(), KeyValue(), Items()]
+    async with Cluster(states.pop, directory=tmp_path, size=1, keepers=1) as cluster:
+        await cluster.leader.propose("a")
+        await cluster.kill(0)
+        stranger = cluster[await cluster.add()]
+        await cluster.wait_for(lambda: stranger.status().problem is not None, "the stranger stops")
+        assert '"Items", but this program is "KeyValue"' in str(stranger.status().problem)
+        await cluster.restart(0)
+        assert await (await cluster.wait_for_leader()).propose("b") == ["a", "b"]
+        assert stranger.node_id not in cluster.leader.status().learners

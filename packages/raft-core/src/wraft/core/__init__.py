@@ -36,6 +36,7 @@ from wraft.core.errors import (
     Superseded,
     TooLarge,
     UnsupportedVersion,
+    WrongApp,
     WrongJournal,
     WrongThread,
 )
@@ -156,6 +157,7 @@ __all__ = [
     "Transport",
     "UnsupportedVersion",
     "VersionedState",
+    "WrongApp",
     "WrongJournal",
     "WrongThread",
     "command",

@@ -18,6 +18,7 @@ RaftError
 |-- Stopped                    the member does not run
 |   |-- Removed                it was removed, or another cluster goes on in place of its cluster
 |   |-- Diverged               a keeper was rolled back, and others wrote a second history
+|   |-- WrongApp               the cluster or the journal belongs to another app
 |   `-- Superseded             a newer incarnation runs from a clone of its journal
 |-- MalformedMessage           a peer's message cannot be decoded, and was dropped
 |-- StorageError               the journal cannot be used or written; the member stops
@@ -190,6 +191,13 @@ class Removed(Stopped):
 
     Also if another cluster goes on in place of its cluster: see ``Admin.replace_cluster``.
     To rejoin, start it with an empty storage and a new id.
+    """
+
+
+class WrongApp(Stopped):
+    """The cluster or the journal belongs to another app. The message names both. Nothing changed.
+
+    An app has the name of its State's class, or that in ``app_name: ClassVar[str]``.
     """
 
 

@@ -161,6 +161,7 @@ class Node(Generic[Command, Result]):
         :raises StorageError: the journal cannot be used. It was not changed. The subclasses are
             ``JournalDamaged``, ``WrongJournal`` and ``StorageFailed``
         :raises UnsupportedVersion: a later version wrote the journal
+        :raises WrongApp: the journal belongs to another app
         :raises Superseded: a newer incarnation of this member runs from a clone of this journal
         :raises Stopped: this node was started before
         """
@@ -176,6 +177,7 @@ class Node(Generic[Command, Result]):
                 bootstrap=self._bootstrap,
                 cluster=token_hex(8),
                 state_version=self._machine.supported_version,
+                app=self._machine.app,
             )
             refused = None
             if isinstance(self._transport, FencingTransport):
@@ -555,6 +557,7 @@ class Node(Generic[Command, Result]):
             rng=self._rng,
             now=self._clock(),
             state_version=self._machine.supported_version,
+            app=self._machine.app,
         )
         if raft.recovering or raft.amnesia.recovered_alone:
             _log.warning("member %s %s", self.node_id, recovery_warning(raft))

@@ -104,7 +104,7 @@ class DataDirectory:
         Without a journal the member is new, too: it must not vote again under an id whose votes and
         entries are lost.
 
-        :raises DataDirectoryRefused: the member has another cluster name or state than `new`
+        :raises DataDirectoryRefused: the member has another cluster name than `new`
         """
         stored = self.identity
         if stored is None:
@@ -113,12 +113,6 @@ class DataDirectory:
             raise DataDirectoryRefused(
                 f"{self.path} belongs to a member of another cluster: use its cluster key, or "
                 "another directory"
-            )
-        if _class_name(stored.state) != _class_name(new.state):
-            raise DataDirectoryRefused(
-                f"{self.path} belongs to a member with the state {stored.state}, not {new.state}: "
-                "use another directory or, if you renamed the class, change the name in "
-                f"{self.path / _IDENTITY}"
             )
         return stored if self.journal.exists() else new
 
@@ -169,11 +163,6 @@ class DataDirectory:
 def _write_pid(file: int) -> None:
     os.ftruncate(file, 0)
     os.write(file, str(os.getpid()).encode())
-
-
-def _class_name(state: str) -> str:
-    """Return the name without its module: the class may have moved to another one."""
-    return state.rpartition(":")[2]
 
 
 def read_identity(path: Path) -> Identity | None:

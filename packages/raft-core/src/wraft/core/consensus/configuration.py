@@ -60,6 +60,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     ``quota_bytes`` is the quota of the state for the commands after this configuration.
     ``awaits_voters``: the cluster has begun with one voter, and expects others
     (``membership.bootstrap``).
+    ``app`` names the State of the member that began the cluster.
     """
 
     voters: tuple[NodeId, ...] = ()
@@ -79,6 +80,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     forced_at: Count = 0
     quota_bytes: Count = DEFAULT_QUOTA
     awaits_voters: bool = False
+    app: Name = ""
 
     @classmethod
     def of(

@@ -94,6 +94,7 @@ class Raft(RaftState):
     :param rng: the only source of randomness, for election timeouts
     :param now: the time in seconds; it must never decrease between steps
     :param state_version: the latest version of the replicated state that this member can apply
+    :param app: the name of its app
     """
 
     def __init__(
@@ -104,8 +105,9 @@ class Raft(RaftState):
         rng: Random,
         now: float,
         state_version: int = 0,
+        app: str = "",
     ) -> None:
-        super().__init__(config, restored, rng=rng, now=now, state_version=state_version)
+        super().__init__(config, restored, rng=rng, now=now, state_version=state_version, app=app)
         amnesia.on_start(self, restored.incarnation)
 
     def step(self, now: float, inputs: Sequence[Input], time: Time = 0) -> Output:

@@ -48,6 +48,7 @@ class RaftState:
         rng: Random,
         now: float,
         state_version: int,
+        app: str,
     ) -> None:
         self.config = config
         self.rng = rng
@@ -104,6 +105,8 @@ class RaftState:
         self.recovering = False
         """This member may lack entries that it acknowledged. It does not vote until it has them."""
         self.amnesia = Amnesia()
+        self.app = app
+        """Names this member's State (``membership.other_clusters``); "" fits any app."""
         self.state_version = state_version
         self.can_apply = True
         """Whether the state can apply the next entry (``faults.state_versions``)."""

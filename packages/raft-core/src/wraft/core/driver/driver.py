@@ -67,6 +67,7 @@ from wraft.core.errors import (
     StorageFailed,
     Superseded,
     UnsupportedVersion,
+    WrongApp,
 )
 from wraft.core.journal.writer import JournalWriter, LoadedStorage
 from wraft.core.state_machine.sessions import decode_session_commands
@@ -394,6 +395,10 @@ class Driver:
                 self.peer_headers.check_term(peer, term)
         except (MalformedMessage, UnsupportedVersion) as error:
             self._drop(peer, error)
+            return
+        except WrongApp as error:
+            _log.error("member %s stops: %s", self.raft.node_id, error)
+            self.halt(error)
             return
         if type(message) is Datagrams:
             self.datagrams.on_datagrams(peer, message, self.clock())

@@ -3,11 +3,13 @@
 from collections.abc import Callable
 from collections.abc import Set as AbstractSet
 from math import inf
+from typing import Final
 
 from msgspec import Struct
 
 from wraft.core.consensus.effects import HeaderReceived, Input, Send
 from wraft.core.consensus.membership.other_clusters import (
+    are_other_apps,
     are_separate,
     has_data,
     is_replaced,
@@ -15,6 +17,7 @@ from wraft.core.consensus.membership.other_clusters import (
     own_header,
     replacement_notice,
     why_refused,
+    wrong_app,
 )
 from wraft.core.consensus.state import RaftState
 from wraft.core.driver.dropped_messages import DroppedMessages
@@ -30,6 +33,8 @@ from wraft.core.wire.messages import (
     StateChunk,
     StateRequest,
 )
+
+_CLUSTER: Final = "the cluster with this key"
 
 
 class OtherCluster(Struct, frozen=True):
@@ -80,8 +85,12 @@ class PeerHeaders:
         """Make the header again, after the configuration, the leader or the term has changed.
 
         If it has changed, too, this returns True: then call ``greet_all``.
+
+        :raises WrongApp: a keeper has sent the configuration of another app. It is not stored yet
         """
         self.configuration = self._raft.configuration
+        if are_other_apps(self.configuration.app, self._raft.app):
+            raise wrong_app(_CLUSTER, self.configuration.app, self._raft.app)
         own = own_header(self._raft)
         if own == self._own:
             return False
@@ -102,6 +111,7 @@ class PeerHeaders:
         """Return the size of the header, or 0 if the message does not count.
 
         :raises MalformedMessage, UnsupportedVersion: its header cannot be read
+        :raises WrongApp: this member has no cluster, and the peer's is of another app
         """
         start = self._accepted.get(peer)
         if start is not None and payload.startswith(start):
@@ -125,7 +135,13 @@ class PeerHeaders:
         self._received[peer] = header
         if header != known:
             self._put(HeaderReceived(peer, header))
-        if are_separate(own, header):
+        if are_other_apps(own.app, header.app):
+            if header.cluster and not own.cluster:
+                raise wrong_app(_CLUSTER, header.app, own.app)
+            if own.cluster and not header.cluster:
+                self._dropped.count += 1
+                return False  # The peer stops, and says why.
+        elif are_separate(own, header):
             message = decode_any_message(payload)
             is_copy = isinstance(message, StateRequest | StateChunk)
             return is_copy or self._is_removal(peer, header, message)

@@ -37,12 +37,12 @@ def first_record(node_id: NodeId, *, bootstraps: bool = False) -> bytes:
     return encode_record(Identity(1, node_id, bootstraps))
 
 
-def bootstrap_record(node_id: NodeId, cluster: str, state_version: int = 0) -> bytes:
+def bootstrap_record(node_id: NodeId, cluster: str, state_version: int = 0, app: str = "") -> bytes:
     """Encode the second record of a member that starts a new cluster, with itself as only voter.
 
     :param cluster: the id of the cluster
     """
-    configuration = Configuration((node_id,), cluster=cluster, state_version=state_version)
+    configuration = Configuration((node_id,), cluster=cluster, state_version=state_version, app=app)
     data = encode_configuration(configuration)
     entry = Entry(1, BOOTSTRAP_TERM, CONFIGURATION, data)
     incarnation = Incarnation(configuration_index=1)

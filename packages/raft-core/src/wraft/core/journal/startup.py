@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Checkpoint
 from wraft.core.consensus.log import Restored, Snapshot
+from wraft.core.consensus.membership.other_clusters import are_other_apps, wrong_app
 from wraft.core.errors import StorageError, StorageFailed, Superseded
 from wraft.core.interfaces import Journal, State, Storage, TearingStorage
 from wraft.core.journal.records import (
@@ -44,12 +45,15 @@ async def open_journal(
     bootstrap: bool,
     cluster: str,
     state_version: int = 0,
+    app: str = "",
 ) -> Restored:
     """Load a member's journal. A new one gets its first records; they are durable on return.
 
     :param bootstrap: start a new cluster, if the journal is new
     :param cluster: a random id for that cluster
     :param state_version: the version of the replicated state with which it starts
+    :param app: the name of this member's app
+    :raises WrongApp: the journal belongs to another app
     :raises JournalDamaged: a record is damaged or missing
     :raises WrongJournal: the journal belongs to another member
     :raises UnsupportedVersion: a later version wrote it
@@ -59,6 +63,8 @@ async def open_journal(
     """
     restored = restore(await storage.load(), node_id)
     check_cluster_id(restored)
+    if are_other_apps(stored := latest_configuration(restored).app, app):
+        raise wrong_app("the stored data", stored, app)
     if restored.torn and isinstance(storage, TearingStorage):
         storage.drop_last()
     if restored.incarnation.superseded:
@@ -67,7 +73,7 @@ async def open_journal(
         return restored
     records = [first_record(node_id, bootstraps=bootstrap or restored.bootstraps)]
     if bootstrap or restored.bootstraps:
-        records.append(bootstrap_record(node_id, cluster, state_version))
+        records.append(bootstrap_record(node_id, cluster, state_version, app))
     return await _write_first_records(storage, restored, records)
 
 
@@ -111,7 +117,9 @@ async def prepare_bootstrap(
         if machine is not None:
             # The snapshot replaces the first entry. So no member can catch up without it.
             version = machine.supported_version
-            first = Configuration((node_id,), cluster=token_hex(8), state_version=version)
+            first = Configuration(
+                (node_id,), cluster=token_hex(8), state_version=version, app=machine.app
+            )
             snapshot = Snapshot(1, BOOTSTRAP_TERM, 1, first, machine.snapshot())
             incarnation = Incarnation(configuration_index=1)
             await append_and_wait(storage, synced_record(2, BOOTSTRAP_TERM, None, incarnation))

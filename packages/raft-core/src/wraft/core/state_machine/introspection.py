@@ -98,6 +98,16 @@ def supported_version(state: State[Any, Any]) -> int:
     return version
 
 
+def app_name_of(state: object) -> str:
+    """Return the name of the app: the State's ``app_name``, or else the name of its class.
+
+    It has at most 32 bytes, because it is in the header of each message.
+    """
+    name = getattr(type(state), "app_name", None)
+    name = name if name and isinstance(name, str) else type(state).__name__
+    return name.encode()[:32].decode(errors="ignore")
+
+
 _UINT32: Final = b"\xce"
 _OWN_METHODS: Final = "snapshot(self) -> bytes and restore(self, data: bytes) -> None"
 

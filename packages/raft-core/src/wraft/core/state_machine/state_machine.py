@@ -20,6 +20,7 @@ from wraft.core.errors import (
 from wraft.core.interfaces import ApplyState, Command, ForcedState, Result, SizedState, State
 from wraft.core.state_machine.context import Context
 from wraft.core.state_machine.introspection import (
+    app_name_of,
     apply_function,
     result_decoder,
     serializer_of,
@@ -86,6 +87,7 @@ class StateMachine(Generic[Command, Result]):
         self.state = state
         self.sessions = Sessions(max_clients=max_clients)
         self.timeline = Timeline()
+        self.app = app_name_of(state)
         self.supported_version = supported_version(state)
         """The latest version of the state that this member can apply."""
         self.version = 0

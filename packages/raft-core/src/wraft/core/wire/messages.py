@@ -535,7 +535,8 @@ class Header(Struct, frozen=True, array_like=True):
     leader without asking the others, and how long it votes for nobody after it has heard a leader.
     ``state_version`` is the latest version of the replicated state that it can apply. Without
     ``can_apply``, it has stopped at an entry that it cannot apply. ``precedence`` is that of its
-    configuration. ``voter_priority`` is that of its ``Config``.
+    configuration. ``voter_priority`` is that of its ``Config``. ``app`` names its State; a keeper
+    has none.
     """
 
     cluster: Name = ""
@@ -547,6 +548,7 @@ class Header(Struct, frozen=True, array_like=True):
     precedence: Count = 0
     can_apply: bool = True
     voter_priority: Count = 2
+    app: Name = ""
 
     @property
     def cluster_id(self) -> str:

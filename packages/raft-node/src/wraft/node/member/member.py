@@ -13,6 +13,8 @@ from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Generic, Self
 
+from msgspec.structs import replace
+
 from wraft.core import Config, InvalidConfig, Node, NodeId, State, Storage, Transport
 from wraft.core.checks import check_flag, check_methods, check_node_id, check_number, check_type
 from wraft.core.interfaces import Command, Result
@@ -135,7 +137,7 @@ class Member(Generic[Command, Result]):
         """Lock the data directory, load the journal, and start the node.
 
         :raises DataDirectoryInUse: another process runs the member of this data directory
-        :raises DataDirectoryRefused: the directory is another cluster's or state's, or unusable
+        :raises DataDirectoryRefused: the directory is another cluster's, or unusable
         :raises RaftError: as `Node` and `Node.__aenter__`
         """
         async with AsyncExitStack() as stack:
@@ -166,6 +168,8 @@ class Member(Generic[Command, Result]):
                 applying=applying,
             )
             await stack.enter_async_context(self.node)
+            if self._data_directory is not None:  # The class may have a new name, or module.
+                directory.save_identity(replace(identity, state=self.state_reference))
             self.client_server.start(self.node, parts_of(self.transport))
             self._exit = stack.pop_all()
         return self

@@ -52,6 +52,7 @@ _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
         "This browser has an old copy of a device that was started later in another place.",
         'Delete this copy under "Your {noun}s", then open the link again.',
     ),
+    (errors.WrongApp, "This {noun} belongs to another app.", "The details: {error}."),
     (errors.UnsupportedVersion, _NEWER, _UPDATE),
     (
         errors.StorageFailed,
@@ -104,7 +105,9 @@ def error_screen(error: BaseException, noun: str) -> ErrorScreen:
     text = error_text(error)
     for kind, sentence, hint in _SCREENS:
         if isinstance(error, kind):
-            return ErrorScreen(sentence.format(error=text, noun=noun), hint.format(noun=noun))
+            return ErrorScreen(
+                sentence.format(error=text, noun=noun), hint.format(error=text, noun=noun)
+            )
     return ErrorScreen(
         f"An unexpected error stopped this page: {text}.",
         "Try again. What was saved before is still there. The browser's console has the details.",

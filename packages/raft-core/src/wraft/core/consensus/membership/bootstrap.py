@@ -56,6 +56,7 @@ def on_bootstrap(raft: RaftState, item: Bootstrap) -> None:
         cluster=item.cluster,
         state_version=version,
         awaits_voters=item.awaits_voters,
+        app=raft.app,
     )
     raft.become_follower(1, None)
     raft.append((Entry(1, raft.term, CONFIGURATION, encode_configuration(first)),))

@@ -8,6 +8,7 @@ Each message has a header (``Header``). A member ignores the message, its term i
   members may have bootstrapped one each, or a new cluster may have been forced from each of two
   survivors, or twice from one backup.
   Terms and logs of the two have nothing to do with each other;
+- they belong to different apps. If only one of them has a cluster, the other one stops;
 - one member could break the other's read lease (``ReadLease``): it votes earlier
   than the other one relies on.
 
@@ -42,6 +43,7 @@ majority. The other cluster still sees it: choose again, with a higher precedenc
 
 from wraft.core.config import MAX_LEASE, Config
 from wraft.core.consensus.state import RaftState
+from wraft.core.errors import WrongApp
 from wraft.core.types import Index, NodeId, generation_of, is_keeper
 from wraft.core.wire.entries import COMMAND
 from wraft.core.wire.messages import NO_HEADER, Header, Removal
@@ -68,6 +70,7 @@ def own_header(raft: RaftState) -> Header:
         configuration.precedence,
         raft.can_apply,
         raft.config.voter_priority,
+        raft.app,
     )
 
 
@@ -86,8 +89,24 @@ def are_separate(own: Header, other: Header) -> bool:
     return len(survivors) == 2 and own.generation == other.generation
 
 
+def are_other_apps(one: str, other: str) -> bool:
+    """Whether these are the names of two apps."""
+    return one != other and bool(one and other)
+
+
+def wrong_app(what: str, its_app: str, own_app: str) -> WrongApp:
+    """Return the error of a member that has met the cluster or the journal of another app."""
+    return WrongApp(
+        f'{what} belongs to the app "{its_app}", but this program is "{own_app}", so nothing was '
+        "changed. Give each app its own cluster key and storage. If you only renamed the class of "
+        f'the State, add to it: app_name: ClassVar[str] = "{its_app}"'
+    )
+
+
 def why_refused(own: Header, other: Header) -> str | None:
-    """Return why the settings of two members exclude each other, or None."""
+    """Return why the apps or the settings of two members exclude each other, or None."""
+    if are_other_apps(own.app, other.app):
+        return f'it belongs to the app "{other.app}", and this member to "{own.app}"'
     for leader, voter in ((own, other), (other, own)):
         if leader.read_lease > MAX_LEASE * voter.vote_delay:
             here, there = ("here", "there") if leader is own else ("there", "here")
@@ -107,7 +126,11 @@ def is_welcome(raft: RaftState, peer: NodeId, own: Header) -> bool:
     if is_keeper(peer):
         return False  # Only a person adds it.
     header = raft.headers.get(peer)
-    if header is None or header == own:  # The usual case is fast.
+    if header is None:  # Its greeting names its app. That comes at once, unless it is lost.
+        if not own.app or peer == raft.node_id or peer in raft.configuration.members:
+            return True
+        return raft.now - raft.connected_since[peer] >= raft.config.election_timeout
+    if header == own:  # The usual case is fast.
         return True
     return not are_separate(own, header) and why_refused(own, header) is None
 

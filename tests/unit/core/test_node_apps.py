@@ -1,0 +1,76 @@
+"""A cluster and a journal belong to one app."""
+
+from typing import Any, ClassVar
+
+import pytest
+from msgspec import Struct
+
+from tests.unit.core.cluster import QUICK, A, B, eventually
+from wraft.core import Node, Stopped, WrongApp
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+
+pytestmark = pytest.mark.anyio
+
+
+class Shop(Struct):
+    total: int = 0
+
+    def apply(self, command: int) -> int:
+        self.total += command
+        return self.total
+
+
+class Game(Shop):
+    """Another app, whose commands happen to fit."""
+
+
+class Store(Shop):
+    app_name: ClassVar[str] = "Shop"
+
+
+def member(
+    state: Shop, name: str, network: MemoryNetwork, *, bootstrap: bool = False, storage: Any = None
+) -> Node[int, int]:
+    return Node(
+        state,
+        node_id=name,
+        storage=storage or MemoryStorage(),
+        transport=network.transport(),
+        config=QUICK,
+        bootstrap=bootstrap,
+    )
+
+
+async def test_a_member_of_another_app_stops_and_the_cluster_does_not_change() -> None:
+    network = MemoryNetwork()
+    async with member(Shop(), A, network, bootstrap=True) as shop:
+        await shop.propose(1)
+        before = shop.status()
+        async with member(Game(), B, network) as game:
+            with pytest.raises(Stopped, match='the app "Shop", but this program is "Game"'):
+                await game.propose(5)
+            after = shop.status()
+        assert (after.commit_index, after.learners) == (before.commit_index, ())
+        assert (after.incompatible, after.problem) == ({}, None)
+        assert await shop.propose(1) == 2
+
+
+async def test_an_empty_cluster_does_not_give_way_to_one_of_another_app() -> None:
+    network = MemoryNetwork()
+    async with member(Shop(), A, network, bootstrap=True) as shop:
+        await shop.propose(1)
+        async with member(Game(), B, network, bootstrap=True) as game:
+            await eventually(lambda: A in game.status().incompatible)
+            assert game.status().incompatible[A].startswith('it belongs to the app "Shop"')
+            assert (await game.propose(5), await shop.propose(1)) == (5, 2)
+
+
+async def test_only_its_app_starts_on_a_journal_whatever_the_name_of_the_class() -> None:
+    network, storage = MemoryNetwork(), MemoryStorage()
+    async with member(Shop(), A, network, storage=storage) as shop:
+        shop.admin.bootstrap()
+        await shop.propose(1)
+    with pytest.raises(WrongApp, match=r'stored data .* app_name: ClassVar\[str\] = "Shop"'):
+        await member(Game(), A, network, storage=storage).__aenter__()
+    async with member(Store(), A, network, storage=storage), member(Shop(), B, network) as shop:
+        assert await shop.propose(1) == 2
