@@ -32,3 +32,19 @@ def test_injected_html_runs_no_script_and_loads_nothing(
         wait_for(page, "running")
     refused = page.evaluate(INJECT, site.origins[1])
     assert refused == ["img-src", "script-src-attr", "script-src-elem"]
+
+
+FOLLOW = """() => new Promise((resolve) => {
+    addEventListener("securitypolicyviolation", () => resolve("refused"));
+    window.ran = () => resolve("ran");
+    const link = Object.assign(document.createElement("a"), { href: "javascript:ran()" });
+    document.body.append(link);
+    link.click();
+})"""
+
+
+@pytest.mark.slow
+def test_a_javascript_link_does_not_run(context: BrowserContext, site: Site) -> None:
+    page = context.new_page()
+    page.goto(site.url())
+    assert page.evaluate(FOLLOW) == "refused"

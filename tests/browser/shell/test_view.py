@@ -105,7 +105,7 @@ def test_a_handler_decides_what_its_field_shows(page: Page) -> None:
 
 def test_a_form_gives_its_fields_and_is_reset(page: Page) -> None:
     page.get_by_label("Text").fill("milk")
-    page.get_by_role("spinbutton").fill("3")
+    page.get_by_role("spinbutton").press("ArrowUp")
     page.get_by_role("button", name="Add").click()
     assert calls(page) == [{"text": "milk", "count": 3, "urgent": False, "how": "add"}]
     expect(page.get_by_label("Text")).to_have_value("")
@@ -152,6 +152,11 @@ def test_async_raw_and_failing_handlers(page: Page) -> None:
     page.locator("circle").click()
     page.get_by_role("button", name="Fail").click()
     assert calls(page) == ["pointerdown", "ZeroDivisionError('division by zero')"]
+
+
+def test_what_an_app_puts_into_a_node_stays(page: Page) -> None:
+    change(page, title="Trip")
+    expect(page.locator("figure")).to_have_text("by hand")
 
 
 def test_text_is_never_html(page: Page) -> None:

@@ -66,6 +66,7 @@ def view(state: Any, _room: Any) -> h.Element:
         h.button("Edit", on_click=lambda: change(editing=True)),
         h.button("Later", on_click=later),
         h.button("Fail", on_click=lambda: 1 / 0),
+        h.figure(on_mount=lambda node: node.append("by hand")),
         h.svg(h.circle(r=9, cx=9, cy=9, on_pointerdown=h.with_event(lambda e: note(e.type)))),
     )
 

@@ -63,6 +63,7 @@ def test_a_site_is_complete_and_a_second_build_changes_nothing(
     for part in (
         "pyodide 314.0.7: MPL-2.0",
         "mqtt 5",
+        "preact 11",
         "msgspec",
         "anyio",
         f"wraft-core {__version__}: Apache-2.0",
