@@ -145,8 +145,9 @@ bench-introducer: python ## connections, joins and signals of the introducer, be
 	@$(BIN)/python -m benchmarks.introducer $(BENCH)
 
 .PHONY: bench-keeper
-bench-keeper: python ## what stored lists, open lists and writes cost a keeper; BENCH="--postgresql", "--help"
+bench-keeper: python npm browser ## what lists and writes cost a keeper, and how soon a lone window saves; BENCH="--postgresql", "--help"
 	@$(BIN)/python -m benchmarks.keeper $(BENCH)
+	@$(BIN)/python -m benchmarks.lone_window
 
 .PHONY: bench-startup
 bench-startup: python npm browser ## from a link to a usable window, beside bare Pyodide; BENCH="--megabits 20", "--help"
