@@ -58,8 +58,8 @@ class Site:
     def __init__(self, folder: Path, port: int, files: dict[str, bytes]) -> None:
         self.folder = folder
         self.hosts = member_hosts(port)
-        self.origins = [f"http://{host}" for host in member_hosts(port, 4)]
-        """Origins of its pages. The last host is missing in `site.json`."""
+        self.origins = [f"http://{host}" for host in member_hosts(port, 5)]
+        """Origins of its pages. The last two hosts are missing in `site.json`."""
         self._files = files
         self.add("/python.mjs", start_python(folder))
         self.add("/favicon.ico", "")  # browsers request it from pages that name no icon

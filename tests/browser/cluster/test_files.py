@@ -20,6 +20,7 @@ OVERFLOWING = """() => [...document.querySelectorAll("html, dialog[open]")]
     .filter(one => one.scrollWidth > one.clientWidth).map(one => one.tagName)"""
 
 
+@pytest.mark.both
 @pytest.mark.parametrize("durability", ["disk", "browser"])
 def test_a_saved_file_opens_as_a_new_list_that_others_can_join(
     windows: list[Window], durability: str, tmp_path: Path
@@ -29,6 +30,7 @@ def test_a_saved_file_opens_as_a_new_list_that_others_can_join(
     first.add("Käse")
     first.add("milk")
     first.by_id("panel-toggle").click()
+    first.picture("details")
     text, old = first.save_file("save-file"), first.fragment
     (file := tmp_path / "list.json").write_text(text, encoding="utf-8")
     assert '"title": "Käse"' in text
@@ -37,8 +39,10 @@ def test_a_saved_file_opens_as_a_new_list_that_others_can_join(
     first.by_id("overview").click()
     first.by_id("options").click()
     first.by_id(f"durability-{durability}").check()
+    first.picture("overview")
     first.open_file(file)
     first.expect_titles("Käse", "milk")
+    first.picture("opened")
     assert first.fragment != old
     first.reload()
     first.wait_for("running")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import time
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -85,6 +87,13 @@ class Window:
     def by_id(self, name: str) -> Locator:
         """The element with this `data-testid`."""
         return self.page.get_by_test_id(name)
+
+    def picture(self, step: str) -> None:
+        """Save a picture in the folder that the environment variable PICTURES names, if any."""
+        if folder := os.environ.get("PICTURES"):
+            test = os.environ["PYTEST_CURRENT_TEST"].partition("::test_")[2].split()[0]
+            name = f"{time.time_ns()}-{test[:24]}{test[-10:]}-{step}.png"
+            self.page.screenshot(path=Path(folder) / name)
 
     @property
     def _is_firefox(self) -> bool:

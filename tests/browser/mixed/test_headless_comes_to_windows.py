@@ -33,7 +33,7 @@ def member_and_windows(
     member.start(link)
     for window in windows:
         window.wait_for("running")
-        expect(window.by_id("keeper")).to_contain_text("is here and keeps this list")
+        expect(window.by_id("process-here")).to_contain_text("is here and keeps this list")
     member.wait_for(role="leader", settled=True)
     return member, windows
 
@@ -52,7 +52,7 @@ def test_the_command_of_the_invitation_starts_a_member_that_keeps_the_list(
         ["/bin/sh", "-c", f"exec env {command}"], cwd=tmp_path, env={**os.environ, "PATH": path}
     )
     try:
-        expect(window.by_id("keeper")).to_have_text(
+        expect(window.by_id("process-here")).to_have_text(
             "A computer that stays on is here and keeps this list."
         )
         fragment = window.fragment
@@ -64,6 +64,7 @@ def test_the_command_of_the_invitation_starts_a_member_that_keeps_the_list(
         process.wait()
 
 
+@pytest.mark.both
 def test_a_newcomer_reads_and_writes_after_two_windows_have_crashed_together(
     member_and_windows: tuple[Headless, list[Window]], windows: list[Window]
 ) -> None:
@@ -73,11 +74,13 @@ def test_a_newcomer_reads_and_writes_after_two_windows_have_crashed_together(
     member.add(1, "from the process")
     two.expect_titles("from a window", "from the process")
     assert member.status["voters"] == [member.status["node_id"]]
+    two.picture("together")
     one.kill()
     two.kill()
     newcomer.open(fragment)
     newcomer.add("from the newcomer")
     newcomer.expect_titles("from a window", "from the process", "from the newcomer")
+    newcomer.picture("newcomer")
 
 
 def test_a_headless_member_keeps_the_list_while_all_windows_are_closed(

@@ -17,6 +17,7 @@ SERVER = {**GUEST, "voter_priorities": {"a": 2, "b": 1}}
 LEARNER: dict[str, Any] = {"node_id": "d", "learners": ("d",), "connected": ("a", "b", "c")}
 SERVERS = {**LEARNER, "voter_priorities": dict.fromkeys("abc", 2)}
 KEPT: dict[str, Any] = {**ALONE, "voters": ("@k",), "learners": ("a",), "connected": ("@k",)}
+MOVING = {**ALONE, "outgoing": ("@k",), "connected": ("@k",)}
 NOBODY: dict[str, Any] = {"connected": (), "leader": None}
 
 EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
@@ -61,6 +62,14 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
     (KEPT, "safe", "Saved on a server. You can close this page."),
     ({**KEPT, **NOBODY}, "halted", "Changes wait here. The server is not connected."),
     ({**KEPT, "leader": None}, "fragile", "Connecting…"),
+    # A keeper is no device.
+    (
+        {**ALONE, "learners": ("@k",), "connected": ("@k",)},
+        "fragile",
+        "Saved on this device. Nobody else is connected.",
+    ),
+    (MOVING, "fragile", "Changing where it is saved… Keep this page open."),
+    ({**MOVING, **NOBODY}, "halted", "Changes wait here. The server is not connected."),
     (NOBODY, "fragile", "Changes wait here. Nobody else is connected."),
     ({"connected": ()}, "fragile", "Changes wait here. Nobody else is connected."),
     ({**NOBODY, "connected": ("new",)}, "halted", "Changes wait here. A device must come back."),
@@ -103,6 +112,7 @@ def test_the_state_of_another_device_is_marked() -> None:
 def test_each_row_of_the_table_has_an_example() -> None:
     facts = [_facts(make_status(**changes), is_borrowed=False) for changes, _, _ in EXAMPLES]
     facts += [_facts(make_status(), is_borrowed=True), _facts(make_status(), is_refused=True)]
+    facts.append(_facts(make_status(), is_slow=True))
     used = {next(row.state for row in SENTENCES if row.applies(one)) for one in facts}
     assert used == {row.state for row in SENTENCES}
 
@@ -124,6 +134,8 @@ def test_no_sentence_claims_more_than_the_status_says() -> None:
             fault_tolerance=0,
             voter_priorities={"a": 1, **dict.fromkeys("bcde", priority)},
         )
+        slow = " ".join(describe_saving(status, is_slow=True)[1:])
+        assert "Saved" not in slow, (slow, status)
         text = " ".join(describe_saving(status)[1:])
         has_majority = all(
             2 * len({*group} & {"a", *connected}) > len(group)
@@ -138,6 +150,7 @@ def test_no_sentence_claims_more_than_the_status_says() -> None:
             assert not connected, (text, status)
         if "server" in text or "You can close" in text:
             assert priority == 2, (text, status)
+        if "You can close" in text:
             assert "a" not in voters + outgoing, (text, status)
         assert not any(f"{number} {noun}" in text for number in "01" for noun in ("dev", "serv"))
 

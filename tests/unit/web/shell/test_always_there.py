@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from tests.unit.statuses import make_status
 from wraft.node.cli import run
 from wraft.web.page.settings import Settings
-from wraft.web.shell.invitation import keep_command, keeper_text
+from wraft.web.shell.invitation import keep_command, process_text
 
 KEY = "0123456789abcdef" * 2
 SETTINGS = Settings(name="todo", entry="todo.page:Todo", title="Todo", state="todo")
@@ -41,10 +41,12 @@ def test_there_is_no_command_for_an_app_that_no_process_can_run() -> None:
 
 def test_a_process_is_recognised_when_it_is_a_member() -> None:
     priorities = {"a": 1, "b": 1, "c": 2, "d": 2}
-    assert keeper_text(make_status(connected=("b", "d"), voter_priorities=priorities), "list") == ""
+    assert (
+        process_text(make_status(connected=("b", "d"), voter_priorities=priorities), "list") == ""
+    )
     one = make_status(voter_priorities=priorities)
-    assert keeper_text(one, "list") == "A computer that stays on is here and keeps this list."
+    assert process_text(one, "list") == "A computer that stays on is here and keeps this list."
     new = make_status(voters=("a",), learners=("c",), voter_priorities=priorities)
-    assert keeper_text(new, "list").endswith("Wait a moment until it keeps this list.")
+    assert process_text(new, "list").endswith("Wait a moment until it keeps this list.")
     two = make_status(connected=("b", "c", "d"), learners=("d",), voter_priorities=priorities)
-    assert keeper_text(two, "list").startswith("2 computers that stay on are here")
+    assert process_text(two, "list").startswith("2 computers that stay on are here")

@@ -2,11 +2,12 @@
 
 from collections.abc import Callable
 from itertools import pairwise
+from types import SimpleNamespace
 from typing import Any, cast
 
 import pytest
 
-from wraft.web.shell.member_display import MIN_INTERVAL, DrawScheduler
+from wraft.web.shell.member_display import MIN_INTERVAL, SLOW_AFTER, DrawScheduler, WaitingChanges
 
 
 class Window:
@@ -74,3 +75,26 @@ def test_a_hidden_window_is_drawn_only_by_a_flush(window: Window) -> None:
     window.scheduler.request()
     window.wait(0.1)
     assert len(window.drawn) == 2
+
+
+def test_only_a_change_that_waits_long_is_slow(window: Window) -> None:
+    changes: list[Any] = [SimpleNamespace(error="refused")]
+    reports: list[bool] = []
+    waiting: WaitingChanges = WaitingChanges(
+        lambda: changes, lambda: reports.append(waiting.is_slow), cast("Any", window)
+    )
+
+    def write(count: int, *, backlog: int) -> None:
+        for _ in range(count):
+            changes.append(SimpleNamespace(error=None))
+            waiting.watch()
+            window.wait(SLOW_AFTER / 10)
+            del changes[1 : max(1, len(changes) - backlog)]
+
+    write(50, backlog=2)
+    assert reports == []
+    write(50, backlog=20)
+    assert reports == [True]
+    del changes[1:]
+    window.wait(2 * SLOW_AFTER)
+    assert reports == [True, False]

@@ -45,8 +45,14 @@ class Facts(NamedTuple):
     """The page shows the state of another device, because this one is no member yet."""
     is_refused: bool
     """The keepers are connected, but store no changes. A banner says why."""
+    is_slow: bool
+    """A change of this device has waited for so long that people notice it."""
+    is_alone: bool
+    """No other member is connected. A keeper may be."""
     on_servers: bool
     """All voters are processes or keepers."""
+    lacks_servers: bool
+    """The old or the new voters are such servers, and no majority of them is connected."""
     majority: int
     missing: int
     """How many more voters this device would have to reach for a majority."""
@@ -99,17 +105,17 @@ SENTENCES: Final = (
     # --- without a majority ---
     Row(
         "without its server",
-        lambda now: now.waits and now.on_servers and now.majority == 1,
+        lambda now: now.waits and now.lacks_servers and now.majority == 1,
         Saving(Level.HALTED, _WAIT, "The server is not connected."),
     ),
     Row(
         "without enough servers",
-        lambda now: now.waits and now.on_servers,
+        lambda now: now.waits and now.lacks_servers,
         Saving(Level.HALTED, _WAIT, "Too few servers answer."),
     ),
     Row(
         "without anybody",  # as often with a list of few people: this is no alarm
-        lambda now: now.waits and not now.status.connected,
+        lambda now: now.waits and now.is_alone,
         Saving(Level.FRAGILE, _WAIT, _ALONE),
     ),
     Row(
@@ -137,6 +143,18 @@ SENTENCES: Final = (
         "catching up",
         lambda now: now.status.recovering or now.status.node_id not in _members(now.status),
         Saving(Level.FRAGILE, "Getting the newest changes…"),
+    ),
+    Row(
+        "a change waits",  # for a voter that is frozen, and still counts as connected
+        lambda now: now.is_slow,
+        Saving(Level.FRAGILE, "Saving…", "Keep this page open."),
+    ),
+    Row(
+        "the votes move to keepers, or back",
+        lambda now: (
+            any(map(is_keeper, now.status.outgoing + now.status.voters)) and not now.on_servers
+        ),
+        Saving(Level.FRAGILE, "Changing where it is saved…", "Keep this page open."),
     ),
     Row(
         "reaches the majority only through its leader",
@@ -171,7 +189,7 @@ SENTENCES: Final = (
     # --- with a single voter ---
     Row(
         "alone",
-        lambda now: not now.status.connected,
+        lambda now: now.is_alone,
         Saving(Level.FRAGILE, "Saved on this device.", _ALONE),
     ),
     Row(
@@ -199,10 +217,10 @@ SENTENCES: Final = (
 
 
 def describe_saving(
-    status: Status, *, is_borrowed: bool = False, is_refused: bool = False
+    status: Status, *, is_borrowed: bool = False, is_refused: bool = False, is_slow: bool = False
 ) -> Saving:
     """Return what the bar says. For the flags see `Facts`."""
-    facts = _facts(status, is_borrowed=is_borrowed, is_refused=is_refused)
+    facts = _facts(status, is_borrowed=is_borrowed, is_refused=is_refused, is_slow=is_slow)
     level, sentence, advice = next(row.saving for row in SENTENCES if row.applies(facts))
     words = {
         **facts._asdict(),
@@ -212,7 +230,9 @@ def describe_saving(
     return Saving(level, sentence.format_map(words), advice.format_map(words))
 
 
-def _facts(status: Status, *, is_borrowed: bool = False, is_refused: bool = False) -> Facts:
+def _facts(
+    status: Status, *, is_borrowed: bool = False, is_refused: bool = False, is_slow: bool = False
+) -> Facts:
     here = {status.node_id, *status.connected} - {*status.other_clusters}
     electorates = [{*status.voters}, *([{*status.outgoing}] if status.outgoing else [])]
     voters = {*status.voters, *status.outgoing}
@@ -224,17 +244,23 @@ def _facts(status: Status, *, is_borrowed: bool = False, is_refused: bool = Fals
         if progress.match_index < status.configuration_index
     }
     priorities = status.voter_priorities
+    servers = {one for one in voters if is_keeper(one) or priorities.get(one, 0) >= PROCESS}
+    devices = {one for one in here if not is_keeper(one)}
     return Facts(
         status,
         is_borrowed=is_borrowed,
         is_refused=is_refused,
-        on_servers=bool(voters)
-        and all(is_keeper(one) or priorities.get(one, 0) >= PROCESS for one in voters),
+        is_slow=is_slow,
+        is_alone=all(map(is_keeper, status.connected)),
+        on_servers=bool(voters) and voters == servers,
+        lacks_servers=any(
+            one <= servers and 2 * len(one & here) <= len(one) for one in electorates if one
+        ),
         majority=max(len(one) // 2 + 1 for one in electorates),
         missing=missing,
         waits=missing > 0 and status.leader not in status.connected,
         voters_here=len(voters & here - behind),
-        copies=len(_members(status) & here - joining),
+        copies=len(_members(status) & devices - joining),
     )
 
 

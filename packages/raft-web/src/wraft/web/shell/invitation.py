@@ -80,11 +80,11 @@ class Invitation:
         """Close the dialog."""
         self._document.find("part", "invite").close()
 
-    def draw(self, connection_problem: str, keeper: str) -> None:
-        """Say why nobody can join now, and who keeps the data; "" if it does not apply."""
+    def draw(self, connection_problem: str, process: str) -> None:
+        """Say why nobody can join now, and which processes are here; "" if it does not apply."""
         self._document.show_text("invite-problem", connection_problem)
-        self._document.show_text("keeper", keeper)
-        self._document.show_part("together", shown=not keeper)
+        self._document.show_text("process-here", process)
+        self._document.show_part("together", shown=not process)
 
 
 def keep_command(settings: Settings, key: str, introducers: Iterable[str]) -> str:
@@ -105,7 +105,7 @@ def keep_command(settings: Settings, key: str, introducers: Iterable[str]) -> st
     return f"WRAFT_KEY={key} {shlex.join(words)}"
 
 
-def keeper_text(status: Status, noun: str) -> str:
+def process_text(status: Status, noun: str) -> str:
     """Say that processes are here, and whether they keep the data; "" if there is none.
 
     A process that does not vote yet could not continue when the windows are closed.

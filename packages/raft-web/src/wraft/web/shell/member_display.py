@@ -12,7 +12,7 @@ from wraft.web.notices.connection import OFFLINE, VersionNotices
 from wraft.web.notices.saving import Saving, describe_saving, outdated_notice, stopped_notice
 from wraft.web.notices.status_panel import members_text, status_rows
 from wraft.web.page.messages import error_text
-from wraft.web.shell.invitation import keeper_text
+from wraft.web.shell.invitation import process_text
 from wraft.web.shell.opening_screen import OpeningScreen, has_data
 
 if TYPE_CHECKING:
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from wraft.core import Status
     from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.web.administration.panel import AdministrationPanel
-    from wraft.web.app import Page
+    from wraft.web.app import Change, Page
     from wraft.web.dom import JsElement
     from wraft.web.notices.connection import ConnectionProblems
     from wraft.web.notices.status_panel import Row
@@ -38,6 +38,9 @@ _STORAGE: Final = frozenset({"durability", "storage-used", "site-storage", "prom
 MIN_INTERVAL: Final = 0.05
 """Seconds between two drawings. Under load every write changes something, and drawing 60 times a
 second would take a fifth of the processor."""
+
+SLOW_AFTER: Final = 0.5
+"""Seconds after which the bar says that a change waits. It can take twice as long to notice."""
 
 
 class MemberDisplay:
@@ -79,6 +82,11 @@ class MemberDisplay:
             self._draw, services.document.is_hidden, asyncio.get_running_loop()
         )
         self._saving: Saving | None = None
+        self._waiting = WaitingChanges(
+            lambda: () if self._closed else member.changes,
+            self.redraw_frame,
+            asyncio.get_running_loop(),
+        )
         self._closed = False
         self._frame_changed = True
         """The status bar or the opening screen must be drawn."""
@@ -149,6 +157,7 @@ class MemberDisplay:
     def _draw_waiting(self) -> None:
         self._has_proposed = False
         if not self._closed and any(change.error is None for change in self._member.changes):
+            self._waiting.watch()
             self.on_state()
 
     def on_change(self) -> None:
@@ -179,6 +188,7 @@ class MemberDisplay:
         if not (self.app_shown and self.has_own_data):
             self.choose_screen()
         if not self._document.is_hidden():
+            self._waiting.watch()  # for changes from before a reload
             status = self._member.status
             self._panel.poll(status)
             if self.keeping is not None:
@@ -213,7 +223,7 @@ class MemberDisplay:
         self._document.show_part("bar", shown=self.app_shown or status.problem is not None)
         self._draw_status_bar(status, introducer, problem)
         # Keepers relay between devices that have no direct path.
-        self.invitation.draw("" if status.keepers else problem, keeper_text(status, self._noun))
+        self.invitation.draw("" if status.keepers else problem, process_text(status, self._noun))
         if self.keeping is not None:
             self.keeping.draw(status)
         if not self.app_shown:
@@ -257,6 +267,7 @@ class MemberDisplay:
             status,
             is_borrowed=self._member.borrowed is not None,
             is_refused=self.keeping is not None and bool(self.keeping.notice(status)),
+            is_slow=self._waiting.is_slow,
         )
 
     def _draw_facts(self, field: str, rows: Sequence[Row]) -> None:
@@ -271,6 +282,41 @@ class MemberDisplay:
         self._document.fill(field, [row.name for row in rows], elements)
         for row in rows:
             self._document.set_text(row.name, row.value)
+
+
+class WaitingChanges:
+    """Notices that a change waits for `SLOW_AFTER`. It costs nothing for each change.
+
+    :param changes: returns the changes of this window, the newest last
+    :param on_change: called when `is_slow` has changed
+    """
+
+    def __init__(
+        self,
+        changes: Callable[[], Sequence[Change]],
+        on_change: Callable[[], None],
+        loop: asyncio.AbstractEventLoop,
+    ) -> None:
+        self._changes = changes
+        self._on_change = on_change
+        self._loop = loop
+        self._watched: Change | None = None
+        self.is_slow = False
+
+    def watch(self) -> None:
+        """Look at the newest change again later, and so on until none waits."""
+        if self._watched is None:
+            self._check()
+
+    def _check(self) -> None:
+        waiting = [change for change in self._changes() if change.error is None]
+        is_slow = any(change is self._watched for change in waiting)
+        self._watched = waiting[-1] if waiting else None
+        if waiting:
+            self._loop.call_later(SLOW_AFTER, self._check)
+        if is_slow != self.is_slow:
+            self.is_slow = is_slow
+            self._on_change()
 
 
 class DrawScheduler:
