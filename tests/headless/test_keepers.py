@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import shutil
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from random import Random
 from urllib.request import urlopen
 
 import pytest
 
-from tests.headless.processes import MemberProcess, wait_until, wraft
+from tests.headless.processes import MemberProcess, wait_until, wraft, wraft_process
 from tests.headless.writers import writing
 from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.introducer import IntroducerProcess
+from wraft.core import is_keeper
 from wraft.node.errors import ExitCode
 
 pytestmark = pytest.mark.slow
@@ -156,3 +159,38 @@ def test_a_full_copy_is_shown(processes: Processes) -> None:
     wait_until(lambda: "refuses" in (ann.call("status").out))
     assert ann.call("status").code != ExitCode.DONE
     assert "limits of that keeper" in ann.call("doctor").out
+
+
+def test_kills_while_keeping_is_turned_on_and_off_lose_no_write_and_leave_no_copy(
+    processes: Processes,
+) -> None:
+    keeper, rng = processes.start_keeper(), Random()
+    ports = free_ports(2)
+    ann, bob = (
+        processes.start_member(name, f"--listen=127.0.0.1:{own}", f"--join=127.0.0.1:{other}")
+        for name, own, other in (("ann", *ports), ("bob", *reversed(ports)))
+    )
+    everybody: list[MemberProcess | KeeperProcess] = [ann, bob, keeper]
+    ann.run("init", "--alone")
+    with writing([ann, bob]) as writers, ThreadPoolExecutor() as pool:
+        for _ in range(4):
+            before, asked = ann.status, rng.choice((ann, bob))
+            is_kept = any(map(is_keeper, before["voters"]))
+            command = ("members", "keep", "--off") if is_kept else ("members", "keep")
+            change = pool.submit(wraft_process, *command, "--data", asked.directory)
+            steps = rng.randint(1, 3)  # Turning it on takes three configurations, and off two.
+            seen = {before["configuration_index"]}
+            while len(seen) <= steps and not change.done():
+                seen.add(asked.status["configuration_index"])
+            victims = rng.sample(everybody, rng.randint(1, 3))
+            for victim in victims:
+                victim.kill()
+            for victim in victims:
+                victim.start()
+            print(is_kept, seen, [everybody.index(one) for one in victims], change.result())
+            writers.wait_for_writes()
+        for words in "members keep --off", "members keep":
+            ann.run(words, "--timeout", "90")
+    ann.run("members keep --off", "--timeout", "90")
+    [copy] = ann.report["keepers"]
+    assert (copy["connected"], copy["keeper_id"]) == (True, None)

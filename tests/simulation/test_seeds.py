@@ -95,7 +95,7 @@ EXPECTED = {
     ),
     "keeper-changes": Expected(
         ("joint leaders", "keeper lost its disk", "fetched chunks", "one member alone"),
-        {"keeping on: done": 80, "keeping off: done": 15},
+        {"keeping on: done": 80, "keeping off: done": 15, "keeper deleted its copy": 50},
         stuck=2,
     ),
     "keepers": Expected(

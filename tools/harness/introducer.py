@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
+import os
+import signal
 import subprocess
 import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 from tools.harness.processes import kill_tree
 from wraft.web.development.local_cluster import introducer_url, keeper_url
@@ -65,6 +69,15 @@ class IntroducerProcess:
         if not line:
             raise RuntimeError(f"the introducer ended with status {self._process.wait()}")
         self.port = int(line.partition("/v1")[0].rpartition(":")[2])
+
+    @contextmanager
+    def frozen(self) -> Iterator[None]:
+        """Suspend it during the block. Its connections stay open."""
+        os.kill(self.pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(self.pid, signal.SIGCONT)
 
     def begin_to_stop(self) -> None:
         """Let it stop in order, as its service does."""

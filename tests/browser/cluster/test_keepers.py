@@ -1,14 +1,11 @@
-"""With keepers, people share a list although they are not there at the same time.
-
-With the environment variable PICTURES, each story saves pictures of its steps in that folder.
-"""
+"""With keepers, people share a list although they are not there at the same time."""
 
 from __future__ import annotations
 
-import os
 import shutil
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -42,7 +39,7 @@ class Keeper:
 
 
 class World:
-    """A site with keepers, and the phones of four people."""
+    """A site with keepers, and the phones of five people."""
 
     def __init__(
         self, context: BrowserContext, site: Site, keepers: list[Keeper], app: str
@@ -62,11 +59,11 @@ class World:
         """Press Invite, and choose "Always available"."""
         phone.by_id("invite").click()
         expect(phone.by_id("invite-link")).to_be_hidden()
-        picture(phone, "choice")
+        phone.picture("choice")
         phone.by_id("keep-on-server").click()
         expect(phone.by_id("invite-link")).to_be_visible()
         expect(phone.by_id("together")).to_be_hidden()
-        picture(phone, "link")
+        phone.picture("link")
         phone.by_id("close-invite").click()
 
     def begin(self, *titles: str) -> list[Window]:
@@ -107,12 +104,6 @@ def check_errors(phones: list[Window]) -> None:
     assert [error for phone in phones for error in phone.errors] == []
 
 
-def picture(phone: Window, step: str) -> None:
-    if folder := os.environ.get("PICTURES"):
-        test = os.environ["PYTEST_CURRENT_TEST"].partition("::test_")[2].split()[0]
-        phone.page.screenshot(path=Path(folder) / f"{test[:24]}{test[-10:]}-{step}.png")
-
-
 @pytest.mark.both
 def test_a_couple_that_is_never_online_together_shares_a_list(make_world: MakeWorld) -> None:
     world = make_world()
@@ -120,11 +111,12 @@ def test_a_couple_that_is_never_online_together_shares_a_list(make_world: MakeWo
     ann, bob, *_ = world.begin(*titles)
     for phone, title in (bob, "Bread"), (ann, "Milk"), (bob, "Eggs"):
         world.open(phone).expect_titles(*titles)
+        phone.picture(f"before-{title}")
         phone.add(title)
         titles.append(title)
         expect(phone.by_id("saving")).to_have_text("Saved on a server. You can close this page.")
         expect(phone.by_id("message")).to_be_hidden()
-        picture(phone, title)
+        phone.picture(title)
         phone.close()
     files = [file for file in world.keepers[0].folder.rglob("*") if file.is_file()]
     assert files
@@ -132,23 +124,24 @@ def test_a_couple_that_is_never_online_together_shares_a_list(make_world: MakeWo
 
 
 @pytest.mark.both
-def test_people_in_changing_pairs_go_on_without_one_of_three_keepers(make_world: MakeWorld) -> None:
+def test_five_people_in_changing_pairs_need_two_of_three_keepers(make_world: MakeWorld) -> None:
     world = make_world(3)
     titles = ["Tent"]
     phones = world.begin(*titles)
     world.open(phones[1])
-    for number, keeper in enumerate(world.keepers):
-        leaving, coming = phones[number + 1], phones[(number + 2) % 4]
+    for number, (leaving, coming) in enumerate(pairwise([*phones[1:], phones[0]])):
+        keeper = world.keepers[number % 3]
         keeper.process.kill()
         world.open(coming).expect_titles(*titles)
         titles.append(f"Peg {number}")
         coming.add(titles[-1])
         leaving.expect_titles(*titles)
         expect(coming.by_id("saving")).to_contain_text("Saved on 2 servers.")
+        coming.picture(f"pair-{number}")
         leaving.close()
         keeper.start()
         expect(coming.by_id("saving")).to_contain_text("Saved on 3 servers.")
-    picture(phones[0], "end")
+    phones[0].picture("end")
 
 
 @pytest.mark.both
@@ -156,26 +149,27 @@ def test_of_two_guests_who_take_a_slot_while_the_organiser_is_away_the_first_get
     make_world: MakeWorld,
 ) -> None:
     world = make_world(app="booking")
-    organiser, first, second, _ = world.phones
+    organiser, first, second, *_ = world.phones
     world.open(organiser).page.get_by_label("New slot").fill("Ladder")
     organiser.page.get_by_label("New slot").press("Enter")
     world.share(organiser)
     organiser.close()
     take = "Take: Ladder"
     expect(world.open(second).page.get_by_role("button", name=take)).to_be_visible()
-    picture(second, "slots")
+    second.picture("slots")
     world.keepers[0].process.kill()  # So the second guest's click waits on the phone.
     second.page.get_by_role("button", name=take).click()
     expect(second.by_id("saving")).to_have_text("Changes wait here. The server is not connected.")
-    picture(second, "waiting")
+    second.picture("waiting")
     second.close()
     world.keepers[0].start()
     world.open(first).page.get_by_role("button", name=take).click()
     expect(first.page.locator(".news")).to_have_text("Ladder is yours.")
+    first.picture("taken")
     first.close()
     world.open(second)
     expect(second.page.locator("#app-root")).to_contain_text("was faster: Ladder is taken.")
-    picture(second, "too-late")
+    second.picture("too-late")
 
 
 @pytest.mark.both
@@ -183,19 +177,21 @@ def test_windows_without_a_direct_path_go_on_when_others_freeze_and_crash(
     make_world: MakeWorld,
 ) -> None:
     world = make_world()
-    ann, bob, eve, _ = world.begin("One")
+    ann, bob, eve, *_ = world.begin("One")
     world.open(ann, NO_DIRECT_PATH).add("Two")
     world.open(bob, NO_DIRECT_PATH).add("Three")
     ann.expect_titles("One", "Two", "Three")
-    picture(ann, "together")
+    ann.picture("together")
     with frozen(ann.page):
         bob.add("Four")
+        bob.picture("other-frozen")
     ann.expect_titles("One", "Two", "Three", "Four")
     ann.kill()
     bob.kill()
     world.open(eve).add("Five")
     eve.expect_titles("One", "Two", "Three", "Four", "Five")
     expect(eve.by_id("message")).to_be_hidden()
+    eve.picture("newcomer")
 
 
 def test_the_choice_can_be_changed_in_both_directions(make_world: MakeWorld) -> None:
@@ -205,14 +201,14 @@ def test_the_choice_can_be_changed_in_both_directions(make_world: MakeWorld) -> 
     ann.by_id("invite").click()
     ann.by_id("keep-on-devices").click()
     expect(ann.by_id("together")).to_be_visible()
-    picture(ann, "devices")
+    ann.picture("devices")
     ann.by_id("keep-on-server").click()
     expect(ann.by_id("keeping-state")).to_contain_text("if nobody opens the list for 365 days")
     assert [violations(ann.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
     world.open(bob).by_id("invite").click()
     expect(bob.by_id("keep-on-server")).to_be_checked()
     bob.by_id("keep-on-devices").click()
-    picture(bob, "question")
+    bob.picture("question")
     bob.by_id("confirm").click()
     expect(bob.by_id("together")).to_be_visible()
     expect(ann.by_id("keep-on-devices")).to_be_checked()
@@ -220,6 +216,35 @@ def test_the_choice_can_be_changed_in_both_directions(make_world: MakeWorld) -> 
     world.keepers[0].process.kill()
     ann.add("Two")
     bob.expect_titles("One", "Two")
+
+
+def test_a_frozen_keeper_saves_nothing_and_deletes_its_copy_later(make_world: MakeWorld) -> None:
+    world = make_world()
+    ann, bob, eve, *_ = world.phones
+    world.open(ann).add("One")
+    world.share(ann)
+    with world.keepers[0].process.frozen():
+        ann.type("Two")
+        expect(ann.by_id("saving")).to_have_text("Saving… Keep this page open.")
+        ann.picture("saving")
+        ann.by_id("invite").click()
+        ann.by_id("keep-on-devices").click()
+        ann.by_id("confirm").click()
+        expect(ann.by_id("keeping-state")).to_have_text("Deleting the copy…")
+        ann.picture("deleting")
+        ann.close()
+    bob.open(world.link)
+    expect(bob.by_id("opening")).to_contain_text("Nobody who has this list is here.")
+    bob.picture("newcomer")
+    bob.close()
+    world.open(ann).expect_titles("One", "Two")
+    expect(ann.by_id("saving")).to_contain_text("Saved on this device.")
+    ann.by_id("invite").click()
+    expect(ann.by_id("keep-on-server")).not_to_be_checked()
+    ann.picture("back")
+    ann.close()
+    eve.open(world.link)
+    expect(eve.by_id("gone-for-good")).to_be_visible()  # Not while the server has a copy.
 
 
 def test_a_site_can_make_the_choice_and_says_if_its_keeper_is_away(make_world: MakeWorld) -> None:
@@ -249,11 +274,11 @@ def test_a_device_goes_on_with_its_copy_if_the_server_has_lost_its_own(
     keeper.start()
     world.open(ann).expect_titles("One")
     expect(ann.by_id("keeper-problem")).to_contain_text("The server has no copy of this list")
-    picture(ann, "gone")
+    ann.picture("gone")
     ann.by_id("copy-gone").click()
-    picture(ann, "offer")
+    ann.picture("offer")
     ann.by_id("force-new-cluster").click()
-    picture(ann, "question")
+    ann.picture("question")
     with ann.page.expect_event("load"):
         ann.by_id("confirm").click()
     ann.wait_for("running")
@@ -272,7 +297,7 @@ def test_a_full_list_says_so_and_keeps_the_change(make_world: MakeWorld) -> None
     ann.type("Two")  # Not with the leader's first entry, which may use a reserve.
     expect(ann.by_id("keeper-problem")).to_contain_text("is full")
     expect(ann.by_id("saving")).to_have_text("Changes wait here. The server does not save.")
-    picture(ann, "full")
+    ann.picture("full")
     keeper.process.kill()
     keeper.start()
     ann.expect_titles("One", "Two")
@@ -299,7 +324,7 @@ def test_a_device_that_meets_a_second_history_stops_and_keeps_its_list(
     bob.close()
     expect(world.open(ann).by_id("problem")).to_contain_text("The server has lost changes")
     expect(ann.items.filter(has_text="Lost by the restore")).to_have_count(1)
-    picture(ann, "stopped")
+    ann.picture("stopped")
     ann.errors.clear()  # The member logs why it stops.
 
 

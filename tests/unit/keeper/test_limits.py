@@ -12,11 +12,20 @@ from websockets.exceptions import InvalidStatus
 
 from tests.unit.keeper.running import keeper, last_refusal, until
 from tools.harness.keeper_client import KeeperClient
+from wraft.core.types import next_generation
+from wraft.core.wire.codec import encode_header, encode_message
 from wraft.core.wire.entries import CONFIGURATION, NOOP
-from wraft.core.wire.messages import InstallSnapshot, RequestVote, SnapshotReply, VoteReply
+from wraft.core.wire.messages import (
+    Header,
+    InstallSnapshot,
+    Removal,
+    RequestVote,
+    SnapshotReply,
+    VoteReply,
+)
 from wraft.introducer.options import parse
 from wraft.keeper import group_commit
-from wraft.transport.keeper.frames import SEAL_BYTES, Create, Delete, Ping, Refused
+from wraft.transport.keeper.frames import SEAL_BYTES, Copy, Create, Delete, Ping, Raft, Refused
 
 
 def from_address(port: int, address: str, room: int) -> KeeperClient:
@@ -87,13 +96,19 @@ async def test_commands_of_earlier_leaders_leave_space_for_the_next_one(
         await ann.append(bytes(100_000), kind=CONFIGURATION)
 
 
-async def test_a_copy_that_has_grown_is_not_deleted(tmp_path: Path) -> None:
+async def test_a_removal_deletes_a_copy_unless_it_is_late_or_by_a_forcing(tmp_path: Path) -> None:
     async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
         await ann.enter()
         await ann.append(b"one")
         await ann.append(b"two")
-        await ann.send(Delete(ann.keeper_id, last_index=1))
+        forced = next_generation(1)
+        for removal in Removal(0, 1), Removal(9, forced), Removal(9, 1, ("cluster",)):
+            await ann.post(removal)
+        other = encode_message(Removal(9, 1), encode_header(Header("other")))
+        await ann.send(Raft(ann.keeper_id, other))
         assert await ann.read() == [b"one", b"two"]
+        await ann.post(Removal(1, 1))
+        assert (await ann.expect(Copy)).keeper_id is None
 
 
 async def test_a_snapshot_that_is_too_large_does_not_keep_a_smaller_one_out(tmp_path: Path) -> None:

@@ -134,15 +134,23 @@ async def test_keep_changes_nothing_while_a_keeper_is_away(room: Room) -> None:
         await ann.keep()
 
 
-async def test_stop_keeping_says_that_a_copy_is_left(room: Room) -> None:
+async def test_a_copy_that_is_left_over_is_deleted_later(room: Room) -> None:
     first, *_ = [await room.add_keeper() for _ in range(3)]
     await room.begin()
     await first.stop()
     async with room.visit("ann") as ann:
         await ann.node.propose("milk")
-        with pytest.raises(RaftError, match="The members vote again, but a copy may be left"):
+        with pytest.raises(RaftError, match="A copy is left"):
             await ann.transport.stop_keeping(ann.node.admin, timeout=0.2)
         assert ann.node.status().voters == (id_of("ann"),)
+    await first.start()
+    assert (await room.transport().inspect())[0].keeper_id is not None
+    async with room.visit("ann") as ann:
+        await until(
+            lambda: all(one.connected and not one.keeper_id for one in ann.transport.keepers)
+        )
+        await ann.keep()
+    assert await room.add("bob", "eggs") == ["milk", "eggs"]
 
 
 async def test_a_full_copy_is_a_problem_until_a_write_fits_again(room: Room) -> None:

@@ -38,6 +38,13 @@ def test_a_member_has_the_data_when_it_has_applied_the_entry_that_added_it() -> 
             "Getting the list from another device…",
             False,
         ),
+        (
+            {"voters": ("a",), "outgoing": ("@k",), "connected": ("@k",)},
+            {"is_stuck": True},
+            "Nobody who has this list is here.",
+            False,
+        ),
+        ({"voters": ("@k",), "connected": ("@k",)}, {"is_stuck": True}, "from the server", False),
         ({}, {"is_stuck": True}, "Nobody who has this list is here.", True),
         (
             {"connected": ("b",)},

@@ -20,10 +20,10 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 from msgspec import DecodeError, Struct
 
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
-from wraft.core.keeper import Keeper, KeeperRequest
+from wraft.core.keeper import Keeper, KeeperRequest, is_removed
 from wraft.core.types import NodeId, Term
 from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
-from wraft.core.wire.messages import FetchLog, InstallSnapshot
+from wraft.core.wire.messages import FetchLog, Header, InstallSnapshot, Removal
 from wraft.keeper.copies import Limits, RefusalError, StoredCopy, Transaction
 from wraft.keeper.group_commit import SECONDS_IN_DAY, GroupCommit, Job
 from wraft.transport.keeper import frames
@@ -229,7 +229,7 @@ class KeeperServer:
         elif isinstance(frame, frames.Create):
             self._add(connection, room, partial(self._create, room.name, connection.address))
         elif isinstance(frame, frames.Delete):
-            self._add(connection, room, partial(self._delete, room.name, frame))
+            self._add(connection, room, partial(_delete, room.name, frame.keeper_id))
         else:
             self._add(connection, room, partial(_look, room.name))
 
@@ -272,6 +272,9 @@ class KeeperServer:
             raise _invalid("a message of another version") from None
         except MalformedMessage:
             raise _invalid("a damaged message") from None
+        if isinstance(request, Removal):
+            delete = partial(_delete, room.name, frame.keeper_id, removal=(header, request))
+            self._add(connection, room, delete, request_bytes=len(frame.payload))
         if not isinstance(request, KeeperRequest):
             return
         if isinstance(request, InstallSnapshot) and len(request.digest) > _LONGEST_NAME:
@@ -319,12 +322,6 @@ class KeeperServer:
             if address is not None:
                 self._created[address] += 1
         return _describe(copy)
-
-    def _delete(self, room: bytes, frame: frames.Delete, transaction: Transaction) -> _Outcome:
-        copy = transaction.find(room)
-        if copy and copy.keeper_id == frame.keeper_id and copy.state.last_index <= frame.last_index:
-            transaction.delete(room)
-        return _look(room, transaction)
 
     # --- answers ----------------------------------------------------------------------------------
 
@@ -491,6 +488,18 @@ class MemberConnection:
         self._pending += weight
         if was_held != (self._pending > _PENDING_BYTES):
             (self.link.release if was_held else self.link.hold)()
+
+
+def _delete(
+    room: bytes,
+    keeper_id: NodeId,
+    transaction: Transaction,
+    removal: tuple[Header, Removal] | None = None,
+) -> _Outcome:
+    copy = transaction.find(room)
+    if copy and copy.keeper_id == keeper_id and (not removal or is_removed(copy.state, *removal)):
+        transaction.delete(room)
+    return _look(room, transaction)
 
 
 def _look(room: bytes, transaction: Transaction) -> _Outcome:

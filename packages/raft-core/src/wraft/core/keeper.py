@@ -9,6 +9,7 @@ follows Raft's rules for a follower (paper, figure 2), with these differences:
 - It never drops an entry that it knows to be committed.
 - It answers ``FetchLog``, so that a member that was away can catch up without a leader.
 - It cannot take a snapshot. It stores that of the leader, in the chunks in which it arrives.
+- It deletes its copy when it is removed from the cluster (``is_removed``).
 
 ``docs/explanation/keepers.md`` has the proof. A server calls ``Keeper.answer`` in a transaction,
 and sends the reply once that is durable. The simulator calls the same function.
@@ -34,13 +35,14 @@ from wraft.core.wire.messages import (
     FetchReply,
     Header,
     InstallSnapshot,
+    Removal,
     RequestVote,
     SnapshotReply,
     VoteReply,
 )
 
 KeeperRequest: TypeAlias = RequestVote | AppendEntries | InstallSnapshot | FetchLog
-"""What a keeper answers. A member also addresses other messages to it: drop them."""
+"""What a keeper answers. For ``Removal`` see ``is_removed``. Drop all other messages."""
 
 KeeperReply: TypeAlias = VoteReply | AppendReply | SnapshotReply | FetchReply
 
@@ -206,6 +208,23 @@ class Keeper:
             None if self._leader is None else int((now - self._heard) * 1000),
             self._idle,
         )
+
+
+def is_removed(state: KeeperState, header: Header, removal: Removal) -> bool:
+    """Whether this message, with this header, tells a keeper to delete its copy.
+
+    The sender knows a committed configuration that has removed the copy, so no quorum needs it.
+
+    - A forcing removes keepers, too. Their copies stay: they may have writes that it has lost.
+    - A copy can return once its tombstone is forgotten. Then it knows a later commit index before
+      it votes, so a late message does not delete it.
+    """
+    is_same = not state.header.cluster or (
+        state.header.generation == generation_of(removal.term)
+        and state.header.cluster == header.cluster
+        and not are_separate(state.header, header)
+    )
+    return is_same and not removal.replaced_clusters and state.commit_index <= removal.index
 
 
 # --- votes and entries (paper, 5.2 to 5.4) --------------------------------------------------------

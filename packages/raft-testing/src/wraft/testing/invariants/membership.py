@@ -113,7 +113,6 @@ class ConfigurationSafety(Invariant):
         if not tombstones >= set(before.tombstones):
             raise self.fail(f"{where}: {after} lacks tombstones of {before}")
         left = before.all_voters - after.all_voters - {*after.learners, *after.tombstones}
-        left -= before.keepers  # No leader adds one by itself.
         if left and (entry.index, entry.term) not in self._first:
             raise self.fail(f"{where}: {sorted(left)} leave {before} without tombstones")
         if after.change != before.change and any(

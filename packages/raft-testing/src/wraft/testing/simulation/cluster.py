@@ -145,7 +145,14 @@ class SimulatedCluster:
         """Start a keeper with an empty copy, and return its id."""
         name = f"{KEEPER_PREFIX}{len(self.keepers)}"
         rng = self.events.rng(name)
-        self.keepers[name] = SimulatedKeeper(name, self.schedule, self.profile, rng, self._answered)
+        self.keepers[name] = SimulatedKeeper(
+            name,
+            self.schedule,
+            self.profile,
+            rng,
+            answered=self._answered,
+            removed=self._delete_copy,
+        )
         self._durable[name] = self.keepers[name].durable
         self.start_keeper(name)
         return name
@@ -163,6 +170,11 @@ class SimulatedCluster:
         if self.keepers[name].running:
             self.network.stop(name)
             self.keepers[name].stop()
+
+    def _delete_copy(self, name: NodeId) -> None:
+        self.record("keeper deleted its copy", name)
+        self.crash_keeper(name)
+        self.retired.add(name)
 
     def _answered(self, keeper: SimulatedKeeper, to: NodeId, reply: KeeperReply) -> None:
         self.trace("send", keeper.node_id, to, reply)

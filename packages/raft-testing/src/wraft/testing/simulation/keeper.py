@@ -4,10 +4,10 @@ from collections import deque
 from collections.abc import Callable
 from random import Random
 
-from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage
+from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperStorage, is_removed
 from wraft.core.types import NodeId
 from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
-from wraft.core.wire.messages import Header, VoteReply
+from wraft.core.wire.messages import Header, Removal, VoteReply
 from wraft.testing.invariants.durable import Durable
 from wraft.testing.simulation.network import Reply
 from wraft.testing.simulation.profiles import Profile
@@ -19,6 +19,7 @@ class SimulatedKeeper:
     """One copy of a keeper, over all its starts. It answers one request after the other.
 
     :param answered: called with this keeper, the member and the reply, before that leaves
+    :param removed: called with its id when it must delete its copy
     """
 
     def __init__(
@@ -27,7 +28,9 @@ class SimulatedKeeper:
         schedule: Schedule,
         profile: Profile,
         rng: Random,
+        *,
         answered: Callable[["SimulatedKeeper", NodeId, KeeperReply], None],
+        removed: Callable[[NodeId], None],
     ) -> None:
         self.node_id = node_id
         self.storage = MemoryKeeperStorage()
@@ -42,6 +45,7 @@ class SimulatedKeeper:
         self._profile = profile
         self._rng = rng
         self._answered = answered
+        self._removed = removed
         self._rule: Keeper | None = None
         self._peers: frozenset[NodeId] = frozenset()
         self._requests: deque[tuple[NodeId, Header, KeeperRequest, Reply]] = deque()
@@ -76,6 +80,10 @@ class SimulatedKeeper:
         if isinstance(request, KeeperRequest):
             self._requests.append((sender, decode_header(payload), request, reply))
             self._work()
+        elif isinstance(request, Removal) and is_removed(
+            self.storage.state, decode_header(payload), request
+        ):
+            self._schedule.after(0, self._removed, self.node_id)
 
     def answer(self, sender: NodeId, header: Header, request: KeeperRequest) -> KeeperReply | None:
         """Apply a request to the storage at once. The keeper must be running."""

@@ -10,7 +10,7 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from wraft.core import RaftError
+from wraft.core import RaftError, is_keeper
 from wraft.transport.keeper import OtherCopy
 from wraft.web.notices.keepers import (
     expiry_text,
@@ -96,7 +96,9 @@ class Keeping:
         document.show_part("share", shown=is_ready and self._services.can_share)
         for part in "on-devices", "process":
             document.show_part(part, shown=not is_kept)
-        document.show_text("keeping-state", self._state(status))
+        is_open = not (is_kept or on_devices or settings.always_keep)
+        hint = "Choose one to get the link." if is_open else ""
+        document.show_text("keeping-state", self._state(status) or hint)
         document.show_text("keeping-problem", self._failure)
         document.show_text("keeper-problem", self.notice(status))
         can_go_on = is_gone(status, self._transport.keepers) and document.is_shown("new-cluster")
@@ -120,8 +122,11 @@ class Keeping:
             self._start(self._transport.keep, keeps=True)
 
     def _ask_to_stop(self) -> None:
-        if not self._node.status().keepers:
+        status = self._node.status()
+        if not status.keepers:
             self._chose_devices, self._failure = self._under_way is None, ""
+            if any(map(is_keeper, status.learners)):  # "Always available" was interrupted.
+                self._start(self._transport.stop_keeping, keeps=False)
             return
         lines = (
             f"The {self._noun} stays on this device.",
@@ -153,6 +158,9 @@ class Keeping:
                 self._ask_to_replace()
             except RaftError as error:
                 self._failure = f"This did not work: {error_text(error)}. Nothing is lost."
+                if not keeps and not self._node.status().keepers:
+                    self._chose_devices = True
+                    self._failure = "The server does not answer. Its copy is deleted when it does."
             finally:
                 self._under_way = None
                 self._redraw()

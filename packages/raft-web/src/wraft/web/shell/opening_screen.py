@@ -90,6 +90,10 @@ def describe_opening(
     :param problem: see `notices.connection`
     :param is_stuck: this has lasted for a while
     """
+    # The server has a copy, but no majority: somebody has begun to change where the data is stored.
+    needs_device = not all(map(is_keeper, (*status.voters, *status.outgoing)))
+    if is_stuck and needs_device and all(map(is_keeper, status.connected)):
+        return Opening(_nobody(noun), may_last=True)
     if status.peers_in_cluster or (status.voters and status.connected):
         source = "the server" if any(map(is_keeper, status.connected)) else "another device"
         return Opening(f"Getting the {noun} from {source}…", may_last=is_stuck)
@@ -102,11 +106,11 @@ def describe_opening(
     if not is_stuck:
         return Opening(f"Looking for the {noun}…")
     waiting = f" {_waiting(len(peers))}" if peers else ""
-    return Opening(
-        f"Nobody who has this {noun} is here. It appears as soon as one of them opens it.{waiting}",
-        may_last=True,
-        offers_start=True,
-    )
+    return Opening(_nobody(noun) + waiting, may_last=True, offers_start=True)
+
+
+def _nobody(noun: str) -> str:
+    return f"Nobody who has this {noun} is here. It appears as soon as one of them opens it."
 
 
 def _waiting(others: int) -> str:

@@ -24,7 +24,6 @@ from msgspec.structs import replace
 from wraft.core import OperationRefused
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.core.keeper import KeeperReply, KeeperRequest
-from wraft.core.types import MAX_COUNT
 from wraft.core.wire.codec import decode_any_message, decode_header, encode_header, encode_message
 from wraft.core.wire.messages import AppendReply, FetchLog, FetchReply, Header
 from wraft.transport.common import LinkSettings, retry_delay
@@ -196,12 +195,18 @@ class KeeperConnection:
             raise OperationRefused(self.info.problem)
         return self.info.keeper_id
 
-    async def delete_copy(self, keeper_id: str, last_index: int = MAX_COUNT) -> None:
-        """Delete the copy with this id. If it has entries after `last_index`, wait for ever."""
+    async def delete_copy(self, keeper_id: str) -> None:
+        """Delete the copy with this id."""
         await self._ask(
-            partial(self.send, frames.Delete(keeper_id, last_index)),
-            lambda: self.info.connected and self.info.keeper_id != keeper_id,
+            partial(self.send, frames.Delete(keeper_id)), partial(self._lacks, keeper_id)
         )
+
+    async def wait_deleted(self, keeper_id: str) -> None:
+        """Wait until the keeper says that it has no copy with this id."""
+        await self._until(partial(self._lacks, keeper_id))
+
+    def _lacks(self, keeper_id: str) -> bool:
+        return self.info.connected and self.info.keeper_id != keeper_id
 
     async def inquire(self) -> tuple[str, Header] | None:
         """Return the id of the copy, and the header that names its cluster. None: there is none."""

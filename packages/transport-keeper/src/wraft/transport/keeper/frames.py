@@ -14,7 +14,7 @@ import msgspec
 from msgspec import Meta, Struct
 
 from wraft.core import MsgpackDecoder
-from wraft.core.types import MAX_COUNT, MAX_NAME, Count
+from wraft.core.types import MAX_NAME, Count
 
 PATH: Final = "/keeper/v1"
 """The path of a keeper's address."""
@@ -74,10 +74,9 @@ class Create(Struct, frozen=True, array_like=True, tag=4):
 
 
 class Delete(Struct, frozen=True, array_like=True, tag=5):
-    """Deletes the copy, if it has this id and no entry after `last_index`. The answer is `Copy`."""
+    """Deletes the copy, if it has this id. The answer is `Copy`."""
 
     keeper_id: KeeperId
-    last_index: Count = MAX_COUNT
 
 
 class Raft(Struct, frozen=True, array_like=True, tag=6):

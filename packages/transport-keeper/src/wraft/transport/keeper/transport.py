@@ -10,7 +10,7 @@ from wraft.core import Admin, OperationRefused, RaftError, Stopped, is_keeper
 from wraft.core.consensus.membership.other_clusters import are_separate
 from wraft.core.keeper import KeeperRequest
 from wraft.core.wire.codec import decode_any_message, decode_header
-from wraft.core.wire.messages import NO_HEADER, Header
+from wraft.core.wire.messages import NO_HEADER, Header, Removal
 from wraft.transport.common import AddressFailed, LinkSettings, PeerState, PeerStats, new_member_id
 from wraft.transport.common.cluster_key import key_bytes
 from wraft.transport.common.events import Callbacks
@@ -19,7 +19,7 @@ from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.common.member_transport import MemberTransport
 from wraft.transport.keeper.connection import KeeperConnection, Owner, Token, is_keeper_address
 from wraft.transport.keeper.events import KeeperChanged, KeeperEvent, KeeperInfo, OtherCopy
-from wraft.transport.keeper.frames import MAX_FRAME_BYTES
+from wraft.transport.keeper.frames import MAX_FRAME_BYTES, Raft
 from wraft.transport.keeper.platform import Platform
 from wraft.transport.keeper.relay import Relay
 
@@ -209,31 +209,33 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         *,
         timeout: float = 15.0,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> None:
-        """Return the votes to the members, and delete the copies of this cluster.
+        """Return the votes to the members, and wait until the copies of this cluster are deleted.
 
+        A leader has them deleted whenever it meets one, so also if this call is interrupted.
         The relay ends with the copies, so the members need another transport from then on.
 
         :param admin: that of this transport's node. That member becomes the first voter
         :param timeout: seconds for the keepers to answer. `Admin.set_keepers` has its own limit
-        :raises RaftError: the votes have returned, but a keeper does not answer. You can repeat it
+        :raises RaftError: the votes have returned, but a keeper does not answer
         :raises NoLeader, OutcomeUnknown, Stopped: see `Admin.set_keepers`; no copy was deleted
         """
         mesh = self._running()
-        # A copy that gets later entries votes again: another member has just turned keeping on.
-        last_index = await admin.set_keepers(())
+        await admin.set_keepers(())
 
-        async def delete(keeper: KeeperConnection) -> str:
+        async def wait_for(keeper: KeeperConnection) -> str:
             try:
                 async with _answer_of(keeper, timeout):
                     copy = await keeper.inquire()
-                    if copy is not None and not _is_other(mesh.header, copy[1]):
-                        await keeper.delete_copy(copy[0], last_index)
+                    if copy is not None and copy[1].cluster and not _is_other(mesh.header, copy[1]):
+                        await keeper.wait_deleted(copy[0])
             except OperationRefused as error:
                 return str(error)
             return ""
 
-        if problem := next(filter(None, await asyncio.gather(*map(delete, mesh.keepers))), ""):
-            raise RaftError(f"The members vote again, but a copy may be left. {problem}")
+        if problem := next(filter(None, await asyncio.gather(*map(wait_for, mesh.keepers))), ""):
+            raise RaftError(
+                f"The members vote again. A copy is left until its keeper is reached. {problem}"
+            )
 
     def _running(self) -> "_Mesh":
         if self._mesh is None or self._mesh.callbacks.stopped:
@@ -321,6 +323,9 @@ class _Mesh:
         if keeper is None:
             return False
         self.header, message = decode_header(payload), decode_any_message(payload)
+        if isinstance(message, Removal):
+            keeper.send(Raft(peer, payload))
+            return True
         # Other messages are not encrypted, and must never reach a keeper.
         return isinstance(message, KeeperRequest) and keeper.request(
             self.header, message, len(payload)

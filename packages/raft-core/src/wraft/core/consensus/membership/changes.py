@@ -320,12 +320,18 @@ def apply_change(configuration: Configuration, change: MembersChange, name: str)
 def _with_keepers(
     configuration: Configuration, keepers: Sequence[NodeId], successors: Sequence[NodeId]
 ) -> Configuration:
-    """Return the configuration in which these keepers vote, or without any their successors."""
+    """Return the configuration in which these keepers vote, or without any their successors.
+
+    All other keepers are removed for good, so that they can delete their copies.
+    """
     if not keepers and not configuration.is_kept:
-        learners = configuration.replicas  # Without the keepers of a change that has failed.
-        return configuration.with_members(configuration.voters, learners)
-    target = configuration.with_members(keepers or successors, configuration.replicas)
-    return replace(target, chosen=())
+        # Without the keepers of a change that has failed.
+        target = configuration.with_members(configuration.voters, configuration.replicas)
+    else:
+        target = configuration.with_members(keepers or successors, configuration.replicas)
+        target = replace(target, chosen=())
+    removed = configuration.members - target.members
+    return replace(target, tombstones=configuration.tombstones_with(removed))
 
 
 def _chosen(configuration: Configuration, change: MembersChange) -> tuple[NodeId, ...]:
@@ -361,7 +367,7 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
         ),
         (
             set(change.keepers or ()) & set(configuration.tombstones),
-            "it keeps the cluster from before a forcing; let it start an empty copy",
+            "this copy was removed from the cluster; try again when its keeper has deleted it",
         ),
         (
             {*change.promote, *change.demote, *change.remove} - known,

@@ -12,8 +12,8 @@ from wraft.testing.simulation.actors.faults import Partitions
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.random_events import random_delay
 
-_MAX_KEEPERS = 6
-"""In a history, including those that lost their disks."""
+_MAX_KEEPERS = 12
+"""In a history, including those that lost their disks or were removed."""
 
 
 class Keepers(Actor):
