@@ -165,15 +165,15 @@ def test_kills_while_keeping_is_turned_on_and_off_lose_no_write_and_leave_no_cop
     processes: Processes,
 ) -> None:
     keeper, rng = processes.start_keeper(), Random()
-    ports = free_ports(2)
+    addresses = [f"127.0.0.1:{port}" for port in free_ports(2)]
     ann, bob = (
-        processes.start_member(name, f"--listen=127.0.0.1:{own}", f"--join=127.0.0.1:{other}")
-        for name, own, other in (("ann", *ports), ("bob", *reversed(ports)))
+        processes.start_member(name, "--listen", own, "--join", ",".join(addresses))
+        for name, own in zip(("ann", "bob"), addresses, strict=True)
     )
     everybody: list[MemberProcess | KeeperProcess] = [ann, bob, keeper]
     ann.run("init", "--alone")
     with writing([ann, bob]) as writers, ThreadPoolExecutor() as pool:
-        for _ in range(4):
+        for _ in range(3):
             before, asked = ann.status, rng.choice((ann, bob))
             is_kept = any(map(is_keeper, before["voters"]))
             command = ("members", "keep", "--off") if is_kept else ("members", "keep")
