@@ -290,29 +290,24 @@ class Admin:
         check_number("newer_than", newer_than, whole=True, may_be_zero=True)
         seconds = self._config.propose_timeout if timeout is None else timeout
         machine = StateMachine(into)
-        number, data = randbits(47), bytearray()
-        while True:
-            request = StateRequest(number, newer_than, len(data))
-            chunk = await self._fetch_chunk(peer, request, seconds)
-            data += chunk.data
-            if len(data) >= chunk.size or not chunk.data:
-                break
-        if chunk.index:
-            machine.restore(bytes(data), chunk.state_version)
-        return chunk.index
-
-    async def _fetch_chunk(self, peer: NodeId, request: StateRequest, seconds: float) -> StateChunk:
-        driver = self._started()
+        driver, number = self._started(), randbits(47)
         driver.require_running()
-        answered: asyncio.Future[StateChunk] = self._running_loop().create_future()
+        answered: asyncio.Future[StateChunk | None] = self._running_loop().create_future()
+        copies = driver.state_copies
         try:
-            driver.state_copies.ask(peer, request, answered.set_result)
-            await asyncio.wait([answered], timeout=seconds)  # It never cancels the future.
+            copies.fetch(
+                peer, number, newer_than=newer_than, timeout=seconds, done=answered.set_result
+            )
+            driver.tick()
+            await asyncio.wait([answered])  # It never cancels the future.
         finally:
-            driver.state_copies.forget(request)
-        if not answered.done():
+            copies.forget(number)
+        if (copy := answered.result()) is None:
+            driver.require_running()
             raise OperationRefused(f"{peer} has not sent its state within {seconds:g} s: try again")
-        return answered.result()
+        if copy.index:
+            machine.restore(copy.data, copy.state_version)
+        return copy.index
 
     async def _operate(self, start: Callable[[OperationDone], str]) -> Index | NodeId:
         """Start an operation and wait for its result."""

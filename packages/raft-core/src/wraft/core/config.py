@@ -120,6 +120,9 @@ class Config(Struct, frozen=True, kw_only=True):
     manual_upgrade: bool = False
     """Whether the cluster uses a newer version of the state only after ``Admin.upgrade_state``.
     Otherwise it does so as soon as every member can apply it (``interfaces.VersionedState``)."""
+    compare_interval: float = 2.0
+    """How long after a change the members compare digests of their states (``driver.corruption``).
+    A large state is compared less often: a second for each 50 kB. ``math.inf``: never."""
     change_timeout: float = 30.0
     """The default timeout of ``Admin.change_members``."""
 

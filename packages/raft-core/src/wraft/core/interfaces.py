@@ -433,8 +433,24 @@ class SizedState(Protocol):
 
 
 @runtime_checkable
+class ComparedState(Protocol):
+    """A State that says what members must have alike (``docs/explanation/corruption.md``).
+
+    Without this, members compare the fields of a State, and nothing of a ``SnapshotState``.
+    """
+
+    def compared(self) -> object:
+        """Return a value that msgspec can encode, and that is equal for equal states.
+
+        Sets and dicts in it may have any order. ``self.snapshot()`` will do if equal states always
+        give equal bytes. This must not change the state.
+        """
+        ...
+
+
+@runtime_checkable
 class SnapshotState(Protocol):
-    """A State that defines what its snapshots contain."""
+    """A State that defines what its snapshots contain. Make it a ``ComparedState``, too."""
 
     def snapshot(self) -> bytes:
         """Return everything that ``apply`` depends on. Equal states should give equal bytes."""

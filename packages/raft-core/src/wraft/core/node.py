@@ -23,6 +23,7 @@ from wraft.core.consensus.effects import PeersChanged
 from wraft.core.consensus.faults.amnesia import recovery_warning
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
+from wraft.core.driver.corruption import CorruptState
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.durable_queue import DurableQueue, QueuedCommand
 from wraft.core.driver.proposals import Proposals
@@ -89,6 +90,9 @@ class Node(Generic[Command, Result]):
     :param applying: shared memory with one integer of the format "Q". The node sets it to the index
         of an entry while it applies that, and to 0 afterwards. So another thread or process can
         name the entry if ``State.apply`` never returns, or ends this process
+    :param keep_corrupt: stores this member's state before it takes the cluster's, because the two
+        differ (``docs/explanation/corruption.md``). While it raises, the member keeps its state and
+        serves no reads. Without it that state is dropped
     :raises InvalidConfig: an argument has the wrong type, or ``transport`` cannot carry messages as
         large as ``config`` allows
     :raises InvalidState: ``state`` cannot be used: ``apply`` lacks annotations, for example
@@ -110,6 +114,7 @@ class Node(Generic[Command, Result]):
         wall_clock: Callable[[], float] = time.time,
         metrics: Metrics | None = None,
         applying: memoryview | None = None,
+        keep_corrupt: Callable[[CorruptState], None] = lambda _state: None,
     ) -> None:
         check_node_id(node_id)
         if is_keeper(node_id):
@@ -126,6 +131,7 @@ class Node(Generic[Command, Result]):
         check_type("wall_clock", wall_clock, Callable, "a function")
         check_type("metrics", metrics, Metrics | None, "a Metrics")
         check_type("applying", applying, memoryview | None, "a memoryview")
+        check_type("keep_corrupt", keep_corrupt, Callable, "a function")
         self.config = config or Config()
         self.node_id = node_id
         self.admin = Admin(self.config, self._started, self._running_loop)
@@ -141,6 +147,7 @@ class Node(Generic[Command, Result]):
         self._has_queue_storage = queue is not None
         """False after the end of the block: the next node may use the storage."""
         self._refusal = refusal
+        self._keep_corrupt = keep_corrupt
         self._rng = rng or Random()
         self._clock = clock
         self._wall_clock = wall_clock
@@ -380,7 +387,8 @@ class Node(Generic[Command, Result]):
         :param timeout: in seconds; the default is ``Config.propose_timeout``
         :raises NoLeader: no leader confirmed the read in time
         :raises Overloaded: too many reads are pending
-        :raises StateFailed: this member cannot apply an entry, so its state is out of date
+        :raises StateFailed: this member cannot apply an entry, so its state is out of date; or its
+            state differs from the cluster's (``Status.comparison``)
         :raises StorageFailed, Stopped: this member does not run, or stopped meanwhile
         """
         answered: asyncio.Future[None] = self._running_loop().create_future()
@@ -461,8 +469,8 @@ class Node(Generic[Command, Result]):
     def observe_status(self, callback: Callable[[Status], None]) -> Callable[[], None]:
         """Call ``callback(status)`` when an important part of it has changed.
 
-        These are the role, leader, term, members, connections, problem, and recovering members.
-        Returns a function that removes the callback.
+        These are the role, leader, term, members, connections, problem, and recovering or corrupt
+        members. Returns a function that removes the callback.
         """
         return self._notifications.observe_status(callback)
 
@@ -579,6 +587,7 @@ class Node(Generic[Command, Result]):
             wall_clock=self._wall_clock,
             pumped=lambda: self._on_pumped(driver),
         )
+        driver.corruption.keep = self._keep_corrupt
         return driver
 
     async def _start_transport(self, driver: Driver) -> None:

@@ -30,11 +30,12 @@ from wraft.core.wire.messages import InstallSnapshot, SnapshotReply
 def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     """Store a snapshot of this member's state, and compact the log.
 
-    It is ignored if a leader's snapshot has replaced the state in the same step.
+    It is ignored if a leader's snapshot has replaced the state in the same step. It replaces one of
+    the same entry: the state was repaired (``driver.corruption``).
 
     :raises InvariantBroken: the snapshot is of an entry that is not applied here
     """
-    if item.index <= (0 if raft.snapshot is None else raft.snapshot.index):
+    if item.index < (1 if raft.snapshot is None else raft.snapshot.index):
         return
     term = raft.log.term_at(item.index)
     if term is None or item.index > raft.applied_index:

@@ -70,6 +70,22 @@ def apply_committed(
     return follows
 
 
+def apply_again(entries: Iterable[Entry], machine: StateMachine[Any, Any]) -> None:
+    """Apply entries whose results the clients and the observers have had already.
+
+    :raises UnsupportedVersion, StateFailed: an entry cannot be applied
+    """
+    on_applied, machine.on_applied = machine.on_applied, None
+    try:
+        for entry in entries:
+            if entry.kind in (COMMAND, SKIPPED):
+                _apply_commands(entry, machine)
+            else:
+                _take_configuration(entry, machine)
+    finally:
+        machine.on_applied = on_applied
+
+
 def _apply_commands(
     entry: Entry, machine: StateMachine[Any, Any]
 ) -> tuple[str, int, list[Outcome]]:

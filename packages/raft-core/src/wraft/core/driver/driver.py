@@ -11,7 +11,7 @@ import logging
 from collections.abc import Callable
 from functools import partial
 from math import inf
-from typing import Any, Final
+from typing import Any, Final, cast, get_args
 
 from msgspec import msgpack
 from msgspec.structs import replace
@@ -40,6 +40,7 @@ from wraft.core.consensus.membership.needed_peers import NeededPeers, needed_pee
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.apply import apply_committed, split_forwarded
+from wraft.core.driver.corruption import CorruptionCheck
 from wraft.core.driver.datagrams import DatagramRouter
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.driver.durable_queue import DurableQueue
@@ -78,14 +79,18 @@ from wraft.core.wire.messages import (
     OVERLOADED,
     Answer,
     Datagrams,
+    DriverMessage,
     Forward,
     LogSurvey,
     MembersChange,
+    Message,
     StateChunk,
     StateRequest,
 )
 
 _log = logging.getLogger("wraft.core")
+
+_DRIVER_MESSAGES: Final = frozenset(get_args(DriverMessage))
 
 _MAX_STEPS: Final = 128
 """How many steps the pump makes before it waits for the next tick, which is due at once.
@@ -156,7 +161,15 @@ class Driver:
         self.peer_headers = PeerHeaders(raft, self.dropped, self._enqueue, self._outbox.transmit)
         self._outbox.header = self.peer_headers.encoded
         self.datagrams = DatagramRouter(raft, self.dropped, self._outbox.transmit_direct)
-        self.state_copies = StateCopies(raft, machine, self._outbox.transmit_direct)
+        self.state_copies = StateCopies(raft, machine, self._outbox.transmit_direct, clock)
+        self.corruption = CorruptionCheck(
+            raft,
+            machine,
+            self.state_copies,
+            transmit=self._outbox.transmit_direct,
+            clock=clock,
+            on_corrupt=lambda reason: self._reads.fail_all(lambda: StateFailed(reason)),
+        )
         self._pumped = pumped
         self._now = 0.0
         """The time of the current step. Asking the clock costs as much as adding a proposal."""
@@ -253,13 +266,13 @@ class Driver:
         ``done`` is called once, perhaps before this returns.
 
         :raises Overloaded: too many reads are pending; ``done`` is not called
-        :raises StateFailed: the state cannot apply an entry; ``done`` is not called
+        :raises StateFailed: the state cannot apply an entry, or is corrupt; ``done`` is not called
         :raises Stopped: the member has stopped; ``done`` is not called
         """
         if self.problem is not None:
             raise Stopped(f"this member takes no reads: {self.problem}")
-        if self.state_problem is not None:
-            raise StateFailed(self.state_problem)
+        if reason := self._machine.problem or self.corruption.refusal:
+            raise StateFailed(reason)
         now = self.clock()
         at_once = not len(self._reads)
         read = self._reads.add(done, now, timeout)
@@ -400,21 +413,26 @@ class Driver:
             _log.error("member %s stops: %s", self.raft.node_id, error)
             self.halt(error)
             return
-        if type(message) is Datagrams:
-            self.datagrams.on_datagrams(peer, message, self.clock())
-            self._pump()
-            return
-        if type(message) is StateRequest or type(message) is StateChunk:
-            self.state_copies.on_message(peer, message)
-            self._pump()
+        if type(message) in _DRIVER_MESSAGES:
+            self._take_own(peer, cast("DriverMessage", message))
             return
         if len(self._inbox) >= self._config.max_inbox:
             self.dropped.count += 1
             return
         if type(message) is Forward:
             message = self._take_new(peer, message)
-        self._inbox.append(Received(peer, message))
+        self._inbox.append(Received(peer, cast("Message", message)))
         self._pump()
+
+    def _take_own(self, peer: NodeId, message: DriverMessage) -> None:
+        """Take a message that the algorithm never sees."""
+        if isinstance(message, Datagrams):
+            self.datagrams.on_datagrams(peer, message, self.clock())
+        elif isinstance(message, StateRequest | StateChunk):
+            self.state_copies.on_message(peer, message)
+        else:
+            self.corruption.on_message(peer, message)
+        self._pump(tick=self.corruption.copy is not None)
 
     def send_datagram(self, data: bytes, to: NodeId) -> None:
         """Send data to another member, or with "" to all others (``driver.datagrams``)."""
@@ -462,6 +480,7 @@ class Driver:
                 self.peer_headers.peers_changed(item.connected)
                 self.datagrams.peers_changed(item.connected)
                 self.state_copies.peers_changed(item.connected)
+                self.corruption.on_change(self.clock())
             self._inbox.append(item)
             self._pump()
 
@@ -493,6 +512,7 @@ class Driver:
         self._proposals.fail_all(lambda: pending(*error.args))
         self.operations.fail_all(lambda: pending(*error.args))
         self._reads.fail_all(lambda: type(error)(*error.args))
+        self.state_copies.give_up()
         if not self._pumping:
             self._pumped()
 
@@ -550,6 +570,8 @@ class Driver:
             self._queue.deadline,
             self._timers.deadline,
             self._log_clock.deadline,
+            self.state_copies.deadline,
+            self.corruption.deadline,
         )
 
     def _make_steps(self, *, tick: bool) -> None:
@@ -562,6 +584,8 @@ class Driver:
             self.datagrams.due(now)
             self._timers.due(now)
             self._inbox.extend(self._log_clock.due(now))
+            self.state_copies.due(now)
+            self.corruption.due(now)
             if now >= self._queue.deadline:
                 self._inbox.extend(self._queue.retry(now, raft))
             # A client that was just answered may read at once: see ``state.read_lease``.
@@ -651,6 +675,9 @@ class Driver:
                 return
         if out.apply or out.install is not None:
             self._apply(out)
+        if self.corruption.copy is not None and self.problem is None and self.corruption.repair():
+            self._timers.on_applied(self._now)
+            self._take_snapshot(is_repaired=True)
         due = out.apply and self._compaction.is_due(self.raft.applied_index)
         if (due or self.raft.wants_snapshot) and self.problem is None:
             self._take_snapshot()
@@ -668,6 +695,22 @@ class Driver:
             self.dropped.add_incompatible(peer, sentence)
 
     def _apply(self, out: Output) -> None:
+        """Apply the snapshot and the entries, and pause where the leader wants a digest."""
+        corruption = self.corruption
+        later = self.raft.applied_index - corruption.stop_at
+        if corruption.stop_at and later >= 0:
+            count = len(out.apply) - later
+            if count > 0 or (count == 0 and out.install is not None):
+                self._apply_part(replace(out, apply=out.apply[:count]))
+                corruption.answer()
+                if self._machine.problem is not None:
+                    return
+                out = replace(out, install=None, apply=out.apply[count:])
+            corruption.stop_at = 0
+        self._apply_part(out)
+        corruption.on_change(self._now)
+
+    def _apply_part(self, out: Output) -> None:
         had_failed = self._machine.problem is not None
         follows = apply_committed(out, self._machine, self._proposals, self._queue, self.clients)
         self._timers.on_applied(self._now)
@@ -717,13 +760,15 @@ class Driver:
         if not self._unreported_write:
             self.put(Persisted(write_id))
 
-    def _take_snapshot(self) -> None:
+    def _take_snapshot(self, *, is_repaired: bool = False) -> None:
         """Give the algorithm a snapshot of the state, which has applied all of its entries."""
+        if self.corruption.is_repairing:
+            return
         self.raft.wants_snapshot = False
         if self._machine.problem is not None:
             return  # The state may have changed in part.
         index = self.raft.applied_index
-        if index <= self._compaction.snapshot_index:
+        if index <= self._compaction.snapshot_index and not is_repaired:
             return  # The journal has this snapshot, or the storage is writing it.
         started = self.clock()
         data = self._compaction.take_snapshot(self._machine)

@@ -1,26 +1,40 @@
-"""Gives a peer a copy of this member's state, to look at (``Admin.fetch_state``).
+"""Gives a peer a copy of this member's state: for ``Admin.fetch_state``, or ``driver.corruption``.
 
-The algorithm sees none of these messages, and the receiver never stores the copy or applies entries
-to it. So this needs no leader, works between two clusters, and cannot harm either of them. The copy
-has only applied entries, which are committed.
+The algorithm sees none of these messages. So this needs no leader, and works between two clusters.
+The copy has only applied entries, which are committed.
 
-The receiver asks for one chunk at a time. The sender keeps one copy for each peer, until it has
-sent the last chunk or the peer is gone.
+The receiver asks for one chunk at a time, and asks again if it does not come. The sender keeps one
+copy for each peer, until it has sent the last chunk or the peer is gone.
 """
 
 import logging
 from collections.abc import Callable
 from collections.abc import Set as AbstractSet
+from math import inf
 from typing import Any
 
+from msgspec import Struct
 from msgspec.structs import replace
 
 from wraft.core.consensus.state import RaftState
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import NodeId
+from wraft.core.types import Index, NodeId
 from wraft.core.wire.messages import StateChunk, StateRequest
 
 _log = logging.getLogger("wraft.core")
+
+
+class _Fetch(Struct):
+    """A copy that this member receives."""
+
+    peer: NodeId
+    request: StateRequest
+    timeout: float
+    done: Callable[[StateChunk | None], None]
+    expires: float = inf
+    retry_at: float = inf
+    first: StateChunk | None = None
+    data: bytearray = bytearray()
 
 
 class StateCopies:
@@ -34,33 +48,83 @@ class StateCopies:
         raft: RaftState,
         machine: StateMachine[Any, Any],
         transmit: Callable[[NodeId, StateRequest | StateChunk], None],
+        clock: Callable[[], float],
     ) -> None:
+        self.deadline = inf
+        """Call ``due`` no later than this."""
         self._raft = raft
         self._machine = machine
         self._transmit = transmit
+        self._clock = clock
         self._sending: dict[NodeId, StateChunk] = {}
         """Each has the whole copy as its data."""
-        self._waiting: dict[int, tuple[NodeId, int, Callable[[StateChunk], None]]] = {}
-        """By the number of a request: the peer, the offset, and who waits for that chunk."""
+        self._fetches: dict[int, _Fetch] = {}
 
-    def ask(self, peer: NodeId, request: StateRequest, done: Callable[[StateChunk], None]) -> None:
-        """Ask for a chunk. ``done`` is called once or never. Call ``forget`` afterwards."""
-        self._waiting[request.request] = peer, request.offset, done
-        self._transmit(peer, request)
+    def fetch(
+        self,
+        peer: NodeId,
+        number: int,
+        *,
+        newer_than: Index,
+        timeout: float,
+        done: Callable[[StateChunk | None], None],
+    ) -> None:
+        """Ask for a copy. ``done`` gets all of it as one chunk, or None if a chunk has not come.
 
-    def forget(self, request: StateRequest) -> None:
-        """Wait no longer for this chunk."""
-        self._waiting.pop(request.request, None)
+        :param number: random; it identifies this copy
+        :param timeout: in seconds, for each chunk
+        """
+        fetch = self._fetches[number] = _Fetch(
+            peer, StateRequest(number, newer_than, 0), timeout, done
+        )
+        self._ask(fetch, is_new=True)
+
+    def forget(self, number: int) -> None:
+        """Do not call ``done`` of this copy."""
+        self._fetches.pop(number, None)
+
+    def give_up(self) -> None:
+        """End all fetches, because this member stops."""
+        while self._fetches:
+            self._fetches.popitem()[1].done(None)
+
+    def due(self, now: float) -> None:
+        """Ask again for the chunks that have not come, or give up."""
+        if now < self.deadline:
+            return
+        for number, fetch in tuple(self._fetches.items()):
+            if now >= fetch.expires:
+                del self._fetches[number]
+                fetch.done(None)
+            elif now >= fetch.retry_at:
+                self._ask(fetch, is_new=False)
+        self.deadline = min((fetch.retry_at for fetch in self._fetches.values()), default=inf)
 
     def on_message(self, peer: NodeId, message: StateRequest | StateChunk) -> None:
         """Take a message. Call it between steps, when the state has all applied entries."""
         if isinstance(message, StateRequest):
             self._answer(peer, message)
-        elif (waiting := self._waiting.get(message.request)) is not None:
-            sender, offset, done = waiting
-            if (sender, offset) == (peer, message.offset):
-                del self._waiting[message.request]
-                done(message)
+            return
+        fetch = self._fetches.get(message.request)
+        if fetch is None or (peer, message.offset) != (fetch.peer, len(fetch.data)):
+            return
+        first = fetch.first = fetch.first or message
+        if (message.index, message.size) != (first.index, first.size):
+            return  # A repeated request has made the peer begin another copy.
+        fetch.data += message.data
+        if len(fetch.data) < message.size and message.data:
+            self._ask(fetch, is_new=True)
+        else:
+            del self._fetches[message.request]
+            fetch.done(replace(first, data=bytes(fetch.data)))
+
+    def _ask(self, fetch: _Fetch, *, is_new: bool) -> None:
+        now = self._clock()
+        if is_new:
+            fetch.expires = now + fetch.timeout
+        fetch.retry_at = min(now + self._raft.config.retry_interval, fetch.expires)
+        self.deadline = min(self.deadline, fetch.retry_at)
+        self._transmit(fetch.peer, replace(fetch.request, offset=len(fetch.data)))
 
     def peers_changed(self, connected: AbstractSet[NodeId]) -> None:
         """Forget the copies for peers that are gone."""

@@ -38,6 +38,7 @@ class Notifications(Generic[Command, Result]):
         self._messages: Observers[[NodeId, bytes]] = Observers()
         self._changes: Changes | None = None
         self._applied_index: Index = 0
+        self._repairs = 0
         self._last_status: object = None
         self._causes: object = None
         """What events and the status depended on when they were looked at last; None: look."""
@@ -81,8 +82,9 @@ class Notifications(Generic[Command, Result]):
         Most steps only replicate entries, so this first compares what else can have changed.
         """
         raft, dropped = driver.raft, driver.dropped
-        if self._applied_index != raft.applied_index:
-            self._applied_index = raft.applied_index
+        corruption = driver.corruption
+        if self._applied_index != raft.applied_index or self._repairs != corruption.repairs:
+            self._applied_index, self._repairs = raft.applied_index, corruption.repairs
             self._state.call()
         # These change in place, or depend on more.
         look_always = bool(
@@ -107,6 +109,7 @@ class Notifications(Generic[Command, Result]):
             driver.problem,
             dropped.count,
             raft.lagging,
+            corruption.corrupt_members,
             raft.pending_writes.is_stalled(raft.now, raft.config.election_timeout),
             raft.storage_hangs(),
         )
@@ -133,6 +136,7 @@ class Notifications(Generic[Command, Result]):
             tuple(driver.dropped.incompatible),
             tuple(driver.peer_headers.other_clusters),
             driver.state_problem,
+            driver.corruption.corrupt_members,
             outdated_members(raft),
             lagging_members(raft),
             (raft.recovering, len(raft.amnesia.recovering_members)),

@@ -10,6 +10,7 @@ from wraft.core.consensus.membership.bootstrap import awaits_voters, peers_in_cl
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.quorum import fault_tolerance
 from wraft.core.consensus.raft import Raft
+from wraft.core.driver.corruption import Comparison
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.peer_headers import OtherCluster
 from wraft.core.driver.quota import QuotaUsage
@@ -139,6 +140,8 @@ class Status(Struct, frozen=True, kw_only=True):
     """``snapshot_index``, as soon as that snapshot is durable."""
     awaits_voters: bool = False
     """The cluster is new or forced, and commands wait until it has more than one voter."""
+    comparison: Comparison = Comparison()
+    """Whether the members have the same state."""
 
     @property
     def keepers(self) -> tuple[NodeId, ...]:
@@ -154,6 +157,7 @@ def status_of_member(driver: Driver) -> Status:
         incompatible=dict(driver.dropped.incompatible),
         other_clusters=dict(driver.peer_headers.other_clusters),
         state_problem=driver.state_problem,
+        comparison=driver.corruption.comparison(),
         stuck_entry=driver.stuck_entry,
         storage_failed=driver.storage_failed,
         quota=driver.quota.usage(),

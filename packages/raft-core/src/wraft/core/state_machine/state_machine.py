@@ -19,6 +19,7 @@ from wraft.core.errors import (
 )
 from wraft.core.interfaces import ApplyState, Command, ForcedState, Result, SizedState, State
 from wraft.core.state_machine.context import Context
+from wraft.core.state_machine.digest import Digest, digest_of
 from wraft.core.state_machine.introspection import (
     app_name_of,
     apply_function,
@@ -236,6 +237,16 @@ class StateMachine(Generic[Command, Result]):
             kind = type(state).__name__
             raise TypeError(f"{type(self.state).__name__}.snapshot must return bytes, not {kind}")
         return self._encode(_Snapshot(self.sessions, state, self.timeline))
+
+    def state_in(self, snapshot: bytes) -> bytes:
+        """Return the part of a snapshot that the State has made."""
+        return _decode_snapshot(snapshot).state
+
+    def digest(self) -> Digest:
+        """Return the digest of all that members must have alike. See ``digest_of``."""
+        # Not the stored results: they are encoded, with sets in any order and Python's messages.
+        beside = (self.sessions.command_count, self.sessions.horizon)
+        return digest_of(self.state, version=self.supported_version, beside=beside)
 
     def use_version(self, version: int) -> None:
         """Apply the next commands in this version of the state.

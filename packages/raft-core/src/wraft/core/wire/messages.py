@@ -453,7 +453,7 @@ class Datagrams(Struct, frozen=True, array_like=True, tag=21):
     datagrams: tuple[Datagram, ...]
 
 
-# --- copies of the state, to look at (``driver.state_copies``) ------------------------------------
+# --- copies of the state (``driver.state_copies``) ------------------------------------------------
 
 
 @final
@@ -478,6 +478,51 @@ class StateChunk(Struct, frozen=True, array_like=True, tag=41, gc=False):
     size: Count
     offset: Count
     data: bytes
+
+
+# --- digests of the state (``driver.corruption``) -------------------------------------------------
+
+
+@final
+class DigestRequest(Struct, frozen=True, array_like=True, tag=42, gc=False):
+    """The leader asks for the digest of the state after entry ``index``. It numbers its rounds."""
+
+    leader_term: Term
+    round: Count
+    index: Index
+
+
+@final
+class DigestReply(Struct, frozen=True, array_like=True, tag=43, gc=False):
+    """The sender's digest; empty if it has none. Only those of one ``layout`` can be compared.
+
+    ``agreed_index``: the latest entry after which the sender had the same state as another member.
+    ``warns``: it believes that some member is corrupt.
+    """
+
+    leader_term: Term
+    round: Count
+    layout: bytes
+    digest: bytes
+    agreed_index: Index
+    warns: bool
+
+
+@final
+class DigestVerdict(Struct, frozen=True, array_like=True, tag=44):
+    """Who has the cluster's state in the receiver's layout, and who in any layout has not.
+
+    ``agreed_index`` is the lowest of the ``corrupt`` members.
+    """
+
+    leader_term: Term
+    round: Count
+    right: tuple[NodeId, ...]
+    corrupt: tuple[NodeId, ...]
+    agreed_index: Index
+
+
+DigestMessage: TypeAlias = DigestRequest | DigestReply | DigestVerdict
 
 
 # --- all messages ---------------------------------------------------------------------------------
@@ -516,7 +561,7 @@ WithoutTerm: TypeAlias = (
 Message: TypeAlias = WithTerm | WithoutTerm
 """Messages of the algorithm."""
 
-DriverMessage: TypeAlias = Datagrams | StateRequest | StateChunk
+DriverMessage: TypeAlias = Datagrams | StateRequest | StateChunk | DigestMessage
 """Messages that the algorithm never sees."""
 
 AnyMessage: TypeAlias = Message | DriverMessage

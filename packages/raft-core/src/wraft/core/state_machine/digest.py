@@ -1,0 +1,170 @@
+"""The digest of a State: equal for equal states, in every process and every version of Python.
+
+The bytes of a snapshot are not. A set has the order of its hashes, and a field ``float`` that was
+given 0 comes back from a snapshot as 0.0. So the digest follows ``==``: sets and dicts have no
+order, and a whole float is an int. Every NaN is the same, because processors make different ones.
+"""
+
+from dataclasses import fields, is_dataclass
+from functools import cache
+from hashlib import sha256
+from typing import Any, Final
+
+import msgspec
+from msgspec import Struct, inspect
+from msgspec.msgpack import Ext
+from msgspec.structs import astuple
+
+from wraft.core.interfaces import ComparedState, SnapshotState
+
+DIGEST_BYTES: Final = 16
+
+_encode = msgspec.msgpack.Encoder(order="deterministic").encode
+_NAN: Final = Ext(1, b"")
+_UNSET: Final = Ext(2, b"")
+
+
+class Digest(Struct, frozen=True):
+    """Two values can be compared only if their layouts are equal."""
+
+    layout: bytes
+    """A hash of the names and types of all fields. Another program may have other ones."""
+    value: bytes
+    size: int
+    """How many bytes were hashed."""
+
+
+class Parts(dict[str, object]):
+    """What ``compared`` returns for a State that consists of other States, by their names."""
+
+
+def is_compared(state: object) -> bool:
+    """Whether this State has a digest. What a ``snapshot`` of its own returns may have any order."""
+    return isinstance(state, ComparedState) or not isinstance(state, SnapshotState)
+
+
+def digest_of(state: object, *, version: int, beside: object = None) -> Digest:
+    """Return the digest of a State. It raises what ``compared`` raises, and what msgspec does.
+
+    :param version: the latest version of the state that this program can apply
+    :param beside: what else all members must have alike
+    """
+    layout: list[object] = [version]
+    data = _encode([_canonical(beside), _compared(state, layout)])
+    return Digest(_hash(_encode(layout)), _hash(data), len(data))
+
+
+def _hash(data: bytes) -> bytes:
+    return sha256(data).digest()[:DIGEST_BYTES]
+
+
+def _compared(state: object, layout: list[object]) -> object:
+    """Return what to hash of a State, and add to ``layout``."""
+    if not is_compared(state):
+        return None
+    layout.append(sorted(_names_in(type(state))))
+    value = state.compared() if isinstance(state, ComparedState) else state
+    if isinstance(value, Parts):
+        layout.append(sorted(value))
+        return [_compared(value[name], layout) for name in sorted(value)]
+    return _canonical(value)
+
+
+def _canonical(value: Any) -> object:  # noqa: PLR0911 - one for each kind of value
+    """Return a value that ``_encode`` turns into the same bytes as that of any equal one."""
+    kind = type(value)
+    if _is_exact(kind):
+        return value
+    if isinstance(value, float):
+        if value.is_integer() and abs(value) < 2**63:
+            return int(value)
+        return value if value == value else _NAN  # noqa: PLR0124 - only NaN is not
+    if isinstance(value, Struct):
+        return value.__struct_config__.tag, _each(astuple(value))
+    if isinstance(value, list | tuple):
+        return _each(value)
+    if isinstance(value, dict):
+        values = _each(list(value.values()))
+        if set(map(type, value)) <= {str}:
+            return dict(zip(value, values, strict=True))
+        return sorted(map(_encode, zip(_each(list(value)), values, strict=True)))
+    if isinstance(value, set | frozenset):
+        return sorted(map(_encode, _each(list(value))))
+    if is_dataclass(value):
+        return _each([getattr(value, field.name) for field in fields(value)])
+    if hasattr(kind, "__attrs_attrs__"):
+        return _each([getattr(value, field.name) for field in kind.__attrs_attrs__])
+    return _UNSET if value is msgspec.UNSET else value
+
+
+def _each(items: list[Any] | tuple[Any, ...]) -> list[Any] | tuple[Any, ...]:
+    if all(map(_is_exact, set(map(type, items)))):
+        return items
+    return [_canonical(item) for item in items]
+
+
+@cache
+def _is_exact(kind: type) -> bool:
+    """Whether msgspec alone encodes equal values of this type alike. That is ten times as fast."""
+    if kind in (str, int, bool, bytes, type(None)):
+        return True
+    return issubclass(kind, Struct) and all(map(_has_one_encoding, _types_in(kind)))
+
+
+def _has_one_encoding(node: inspect.Type) -> bool:
+    if isinstance(node, inspect.DictType):
+        return isinstance(node.key_type, inspect.StrType)
+    if isinstance(node, inspect.StructType):  # It tells defaults by identity.
+        return not node.cls.__struct_config__.omit_defaults
+    return isinstance(
+        node,
+        inspect.StrType
+        | inspect.IntType
+        | inspect.BoolType
+        | inspect.BytesType
+        | inspect.NoneType
+        | inspect.LiteralType
+        | inspect.EnumType
+        | inspect.UnionType
+        | inspect.ListType
+        | inspect.TupleType
+        | inspect.VarTupleType,
+    )
+
+
+@cache
+def _names_in(kind: type) -> frozenset[str]:
+    """Describe each class in this type, but not by its name: a module may be ``__main__``."""
+    return frozenset(
+        " ".join(f"{field.encode_name}:{_kinds(field.type)}" for field in node.fields)
+        + f" {getattr(node, 'tag', None)}"
+        for node in _types_in(kind)
+        if hasattr(node, "fields")
+    )
+
+
+def _kinds(node: inspect.Type) -> str:
+    parts = () if hasattr(node, "fields") else sorted(map(_kinds, _children(node)))
+    return f"{type(node).__name__}[{','.join(parts)}]"
+
+
+def _types_in(kind: type) -> list[inspect.Type]:
+    try:
+        waiting = [inspect.type_info(kind)]
+    except (TypeError, NameError):  # A State with its own ``snapshot`` may have any annotations.
+        return [inspect.AnyType()]
+    found: dict[int, inspect.Type] = {}
+    while waiting:
+        node = waiting.pop()
+        if id(node) not in found:
+            found[id(node)] = node
+            waiting += _children(node)
+    return list(found.values())
+
+
+def _children(node: inspect.Type) -> list[inspect.Type]:
+    values = [
+        item for part in astuple(node) for item in (part if type(part) is tuple else (part,))
+    ]
+    values = [value.type if isinstance(value, inspect.Field) else value for value in values]
+    return [value for value in values if isinstance(value, inspect.Type)]
