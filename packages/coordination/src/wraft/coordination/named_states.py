@@ -21,6 +21,7 @@ from wraft.core import (
     State,
     TimedState,
 )
+from wraft.core.state_machine.digest import Parts
 from wraft.core.state_machine.introspection import (
     apply_function,
     result_decoder,
@@ -204,6 +205,10 @@ class NamedStates:
         saved = {name: part.serializer.save() for name, part in self._parts.items()}
         self._measure(saved)
         return _encode(saved)
+
+    def compared(self) -> Parts:
+        """See `ComparedState`. Each part is compared as it would be alone."""
+        return Parts(self.states)
 
     def restore(self, data: bytes) -> None:
         """See `SnapshotState`. A state that the snapshot does not have is new."""

@@ -43,6 +43,7 @@ from wraft.core.errors import (
 from wraft.core.interfaces import (
     ApplyState,
     BoundedStorage,
+    ComparedState,
     ContextState,
     FencingTransport,
     ForcedState,
@@ -68,6 +69,7 @@ from wraft.core.types import NodeId, Role, generation_of, is_keeper, name_of
 if TYPE_CHECKING:
     from wraft.core.admin import Admin
     from wraft.core.blocking import BlockingNode
+    from wraft.core.driver.corruption import Comparison, CorruptState, Mismatch
     from wraft.core.driver.durable_queue import QueuedCommand
     from wraft.core.driver.quota import QuotaUsage
     from wraft.core.journal.startup import prepare_bootstrap
@@ -82,6 +84,7 @@ else:
         "node",
         "observability.status",
         "driver.durable_queue",
+        "driver.corruption",
         "journal.startup",
         "wire.codec",
     )
@@ -104,9 +107,12 @@ __all__ = [
     "Call",
     "ClusterVersionTooLow",
     "CommandFailed",
+    "ComparedState",
+    "Comparison",
     "Config",
     "Context",
     "ContextState",
+    "CorruptState",
     "Diverged",
     "FencingTransport",
     "ForcedState",
@@ -119,6 +125,7 @@ __all__ = [
     "LossyJournal",
     "MalformedMessage",
     "ManyTimersState",
+    "Mismatch",
     "MsgpackDecoder",
     "NoLeader",
     "Node",

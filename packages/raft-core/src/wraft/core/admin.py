@@ -15,7 +15,7 @@ from wraft.core.errors import OperationRefused, RaftError, StateFailed, Stopped
 from wraft.core.interfaces import State
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId
-from wraft.core.wire.messages import MembersChange, StateChunk, StateRequest
+from wraft.core.wire.messages import MembersChange, StateChunk
 
 
 class Admin:

@@ -322,6 +322,10 @@ class Coordination(Struct):
         """See `SnapshotState`."""
         return msgspec.msgpack.encode(self)
 
+    def compared(self) -> bytes:
+        """See `ComparedState`. There is no set in the snapshot, and no dict that depends on one."""
+        return self.snapshot()
+
     def restore(self, data: bytes) -> None:
         """See `SnapshotState`."""
         other = _decode(data)

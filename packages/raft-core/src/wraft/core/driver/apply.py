@@ -75,7 +75,8 @@ def apply_again(entries: Iterable[Entry], machine: StateMachine[Any, Any]) -> No
 
     :raises UnsupportedVersion, StateFailed: an entry cannot be applied
     """
-    on_applied, machine.on_applied = machine.on_applied, None
+    observers = machine.on_applied, machine.on_failed
+    machine.on_applied = machine.on_failed = None
     try:
         for entry in entries:
             if entry.kind in (COMMAND, SKIPPED):
@@ -83,7 +84,7 @@ def apply_again(entries: Iterable[Entry], machine: StateMachine[Any, Any]) -> No
             else:
                 _take_configuration(entry, machine)
     finally:
-        machine.on_applied = on_applied
+        machine.on_applied, machine.on_failed = observers
 
 
 def _apply_commands(

@@ -94,8 +94,6 @@ class CorruptState(Struct, frozen=True):
     index: Index
     """The last entry that it has applied."""
     mismatch: Mismatch
-    is_first: bool
-    """No other one was replaced since this member started."""
 
 
 def judge(
@@ -419,7 +417,7 @@ class CorruptionCheck:
         try:
             own, version, quota = machine.snapshot(), machine.version, machine.quota_bytes
             data = machine.state_in(own)
-            self.keep(CorruptState(data, raft.applied_index, mismatch, not self.repairs))
+            self.keep(CorruptState(data, raft.applied_index, mismatch))
         except Exception as error:  # noqa: BLE001 - the user's code
             self._report(f"its state is not replaced, because no copy of it can be kept: {error}")
             return False

@@ -221,7 +221,8 @@ def prometheus_text(metrics: Metrics, status: Status) -> str:
     Each value has the member's id as the label ``node``, so the texts of several members can be
     joined.
     """
-    text = _Text(status.node_id)
+    text, comparison = _Text(status.node_id), status.comparison
+    corrupt, mismatch = comparison.corrupt_members, comparison.mismatch
     for name, what, value in (
         ("term", "The current term.", status.term),
         ("leader", "1 on the leader.", int(status.role is Role.LEADER)),
@@ -240,6 +241,10 @@ def prometheus_text(metrics: Metrics, status: Status) -> str:
         ("state_version", "The version of the state in use.", status.state_version),
         ("outdated", "1 if this member applies no entries.", int(status.state_problem is not None)),
         ("outdated_members", "Known members of this kind.", len(status.outdated_members)),
+        ("agreed_index", "The last entry after which states agreed.", comparison.agreed_index),
+        ("corrupt", "1 if this member's state differs.", int(status.node_id in corrupt)),
+        ("corrupt_members", "Known members of this kind.", len(corrupt)),
+        ("mismatch_index", "Where states last differed.", mismatch.last_index if mismatch else 0),
         ("state_bytes", "The size of the state.", status.quota.state_bytes),
         ("quota_bytes", "The quota of the state.", status.quota.quota_bytes),
         ("quota_alarm", "1 from 80% of the quota on.", int(status.quota.alarm)),
@@ -261,6 +266,7 @@ def prometheus_text(metrics: Metrics, status: Status) -> str:
     ):
         counts = [(_label(label, of), count) for of, count in values.items()]
         text.add(name, "counter", what, counts)
+    text.add("repairs_total", "counter", "Corrupt states replaced.", [("", comparison.repairs)])
     text.add("messages_dropped_total", "counter", "Messages dropped.", [("", metrics.dropped)])
     text.add(
         "written_bytes_total",

@@ -43,13 +43,16 @@ def is_compared(state: object) -> bool:
     return isinstance(state, ComparedState) or not isinstance(state, SnapshotState)
 
 
-def digest_of(state: object, *, version: int, beside: object = None) -> Digest:
+def digest_of(
+    state: object, *, version: int = 0, commands: Any = None, beside: object = None
+) -> Digest:
     """Return the digest of a State. It raises what ``compared`` raises, and what msgspec does.
 
     :param version: the latest version of the state that this program can apply
+    :param commands: the type of its commands
     :param beside: what else all members must have alike
     """
-    layout: list[object] = [version]
+    layout: list[object] = [version, sorted(_names_in(commands))]
     data = _encode([_canonical(beside), _compared(state, layout)])
     return Digest(_hash(_encode(layout)), _hash(data), len(data))
 
@@ -62,7 +65,8 @@ def _compared(state: object, layout: list[object]) -> object:
     """Return what to hash of a State, and add to ``layout``."""
     if not is_compared(state):
         return None
-    layout.append(sorted(_names_in(type(state))))
+    kind: Any = type(state)
+    layout.append(sorted(_names_in(kind)))
     value = state.compared() if isinstance(state, ComparedState) else state
     if isinstance(value, Parts):
         layout.append(sorted(value))
@@ -133,7 +137,7 @@ def _has_one_encoding(node: inspect.Type) -> bool:
 
 
 @cache
-def _names_in(kind: type) -> frozenset[str]:
+def _names_in(kind: Any) -> frozenset[str]:
     """Describe each class in this type, but not by its name: a module may be ``__main__``."""
     return frozenset(
         " ".join(f"{field.encode_name}:{_kinds(field.type)}" for field in node.fields)
@@ -148,7 +152,7 @@ def _kinds(node: inspect.Type) -> str:
     return f"{type(node).__name__}[{','.join(parts)}]"
 
 
-def _types_in(kind: type) -> list[inspect.Type]:
+def _types_in(kind: Any) -> list[inspect.Type]:
     try:
         waiting = [inspect.type_info(kind)]
     except (TypeError, NameError):  # A State with its own ``snapshot`` may have any annotations.
@@ -163,8 +167,6 @@ def _types_in(kind: type) -> list[inspect.Type]:
 
 
 def _children(node: inspect.Type) -> list[inspect.Type]:
-    values = [
-        item for part in astuple(node) for item in (part if type(part) is tuple else (part,))
-    ]
+    values = [item for part in astuple(node) for item in (part if type(part) is tuple else (part,))]
     values = [value.type if isinstance(value, inspect.Field) else value for value in values]
     return [value for value in values if isinstance(value, inspect.Type)]

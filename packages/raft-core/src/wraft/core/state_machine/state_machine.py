@@ -86,6 +86,7 @@ class StateMachine(Generic[Command, Result]):
     def __init__(self, state: State[Command, Result], *, max_clients: int = MAX_CLIENTS) -> None:
         command_type, result_type = types_of_apply(state)
         self.state = state
+        self._command_type = command_type
         self.sessions = Sessions(max_clients=max_clients)
         self.timeline = Timeline()
         self.app = app_name_of(state)
@@ -245,8 +246,17 @@ class StateMachine(Generic[Command, Result]):
     def digest(self) -> Digest:
         """Return the digest of all that members must have alike. See ``digest_of``."""
         # Not the stored results: they are encoded, with sets in any order and Python's messages.
-        beside = (self.sessions.command_count, self.sessions.horizon)
-        return digest_of(self.state, version=self.supported_version, beside=beside)
+        sessions, timeline = self.sessions, self.timeline
+        timers = {
+            number: (timer.when, self.decode_command(timer.command))
+            for number, timer in timeline.timers.items()
+        }
+        return digest_of(
+            self.state,
+            version=self.supported_version,
+            commands=self._command_type,
+            beside=(sessions.command_count, timeline.now, timeline.next_timer, timers),
+        )
 
     def use_version(self, version: int) -> None:
         """Apply the next commands in this version of the state.

@@ -256,6 +256,8 @@ class StateMachineSafety(Invariant):
     name = "state machine safety"
 
     def __init__(self) -> None:
+        self.compares_snapshots = True
+        """Whether snapshots of one entry must be equal: not if a fault corrupts states."""
         self._applied: dict[int, list[Entry | None]] = {0: [None]}
         """By generation and index: the entry that members apply there."""
         self._snapshots: dict[tuple[int, Index], Snapshot] = {}
@@ -331,7 +333,7 @@ class StateMachineSafety(Invariant):
     def _compare_snapshot(self, member: MemberView, snapshot: Snapshot) -> None:
         place = (generation_of(member.term), snapshot.index)
         known = self._snapshots.setdefault(place, snapshot)
-        if known is not snapshot and known != snapshot:
+        if known is not snapshot and known != snapshot and self.compares_snapshots:
             raise self.fail(
                 f"{member.node_id} has another snapshot of entry {snapshot.index} than the rest"
             )

@@ -19,11 +19,11 @@ from collections.abc import Callable, Mapping
 
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import NodeId, Term
-from wraft.core.wire.codec import decode_message
+from wraft.core.wire.codec import decode_any_message
 from wraft.core.wire.messages import (
+    AnyMessage,
     AppendEntries,
     InstallSnapshot,
-    Message,
     RequestVote,
     TimeoutNow,
     VoteReply,
@@ -110,7 +110,7 @@ class CloneDetection:
 
     def receiving(self, name: NodeId, payload: bytes) -> None:
         """An undetected clone is about to receive this message."""
-        if self._is_dangerous(name, decode_message(payload)):
+        if self._is_dangerous(name, decode_any_message(payload)):
             self._detect(name, "in time")
 
     def _detect_at_start(self, name: NodeId) -> None:
@@ -129,7 +129,7 @@ class CloneDetection:
             if nonce not in nonces and number > start - len(nonces):
                 self._detect(peer, "by a peer")
 
-    def _is_dangerous(self, name: NodeId, message: Message) -> bool:
+    def _is_dangerous(self, name: NodeId, message: AnyMessage) -> bool:
         raft = self._members[name].raft
         if raft is not None and raft.configuration.keepers >= raft.configuration.all_voters > set():
             return isinstance(message, RequestVote)

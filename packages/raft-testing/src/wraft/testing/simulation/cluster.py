@@ -27,9 +27,9 @@ from wraft.core.journal.records import BOOTSTRAP_TERM, bootstrap_record, first_r
 from wraft.core.keeper import KeeperReply
 from wraft.core.state_machine.introspection import supported_version
 from wraft.core.types import KEEPER_PREFIX, NodeId, Role, generation_of, is_keeper, name_of
-from wraft.core.wire.codec import decode_message
+from wraft.core.wire.codec import decode_any_message
 from wraft.core.wire.entries import CONFIGURATION, Entry
-from wraft.core.wire.messages import AppendEntries, FetchReply, Header
+from wraft.core.wire.messages import AppendEntries, DigestVerdict, DriverMessage, FetchReply, Header
 from wraft.core.wire.records import Step, encode_record
 from wraft.testing.invariants import Invariants, InvariantViolated
 from wraft.testing.invariants.base import MemberView
@@ -38,7 +38,13 @@ from wraft.testing.invariants.durable import Durable
 from wraft.testing.simulation.clone_detection import CloneDetection
 from wraft.testing.simulation.intact_quorum import IntactQuorum
 from wraft.testing.simulation.keeper import SimulatedKeeper
-from wraft.testing.simulation.ledgers import PROGRAMS, Append, TimedLedger, TimerInvariant
+from wraft.testing.simulation.ledgers import (
+    PROGRAMS,
+    Append,
+    StainedLedger,
+    TimedLedger,
+    TimerInvariant,
+)
 from wraft.testing.simulation.member import MemberClock, MemberTimer, SimulatedMember
 from wraft.testing.simulation.network import Network
 from wraft.testing.simulation.profiles import NARROW_LIMITS, SLOW_CLOCK, Profile
@@ -88,6 +94,7 @@ class SimulatedCluster:
         self._durable: dict[NodeId, Durable] = {}
         self._timers: dict[NodeId, MemberTimer] = {}
         self.invariants = Invariants(self._running, self._durable)
+        self.invariants.state_machine_safety.compares_snapshots = not profile.corrupt_every
         self.intact_quorum = IntactQuorum(self.members, self.retired, self.keepers)
         self.clone_detection = CloneDetection(self.members, self.record)
         self.timer_invariant = TimerInvariant()
@@ -206,6 +213,8 @@ class SimulatedCluster:
             member.program = PROGRAMS[0]
         elif profile.state_timers:
             member.program = TimedLedger
+        elif profile.corrupt_every:
+            member.program = StainedLedger
         if self._few_sessions:
             member.max_clients = 1
         else:
@@ -258,6 +267,8 @@ class SimulatedCluster:
             return
         if member.storage.flipped is not None:
             raise InvariantViolated("damage", f"{name} starts with a flipped bit")
+        assert member.driver is not None
+        member.driver.corruption.keep = lambda _: self.record("repaired", name)
         self._running[name] = raft
         self.invariants.started(raft, member.storage.durable)
         self.network.start(name, member.incarnation)
@@ -393,11 +404,22 @@ class SimulatedCluster:
     def send(self, sender: NodeId, to: NodeId, payload: bytes) -> bool:
         sent = self.network.send(sender, to, payload)
         if sent:
-            message = decode_message(payload)
-            self.check(self.invariants.transmitted, self._durable[sender], to, message)
+            message = decode_any_message(payload)
+            if not isinstance(message, DriverMessage):
+                self.check(self.invariants.transmitted, self._durable[sender], to, message)
+            elif isinstance(message, DigestVerdict):
+                self._check_verdict(message)
             if self._trace is not None:
                 self.trace("send", sender, to, message)
         return sent
+
+    def _check_verdict(self, verdict: DigestVerdict) -> None:
+        self.counts["states agreed"] += len(verdict.right) > 1
+        self.counts["states differed"] += bool(verdict.corrupt)
+        self.counts["nobody was right"] += bool(verdict.corrupt) and not verdict.right
+        if verdict.corrupt and not self.counts["corrupted"]:
+            violation = InvariantViolated("no false alarm", f"nobody is corrupt, but {verdict}")
+            self.violation = self.violation or violation
 
     def stepped(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
         self.steps += 1

@@ -32,6 +32,16 @@ class Ledger(Struct):
         return len(self.names)
 
 
+class StainedLedger(Ledger):
+    """A fault changes ``stain``. Each command changes it further, so that a repair can go wrong."""
+
+    stain: int = 0
+
+    def apply(self, command: Append) -> int:
+        self.stain = (self.stain * 31 + command.name) % 1_000_003
+        return super().apply(command)
+
+
 def duration_of(name: int) -> float:
     """Return how many seconds the timer of this command lasts; 0: it has none."""
     return 0.0 if name % 3 else 0.2 + name % 5 * 0.3

@@ -10,7 +10,7 @@ from random import Random
 from typing import NamedTuple
 
 from wraft.core.types import NodeId, is_keeper
-from wraft.core.wire.codec import decode_message
+from wraft.core.wire.codec import decode_any_message
 from wraft.core.wire.messages import VoteReply
 from wraft.testing.simulation.profiles import Profile
 from wraft.testing.simulation.random_events import RandomEvents, random_delay
@@ -197,7 +197,7 @@ class Network:
             return False
         if clones[0] == self._clones[sender]:
             return True
-        message = decode_message(payload)
+        message = decode_any_message(payload)
         is_vote = isinstance(message, VoteReply) and message.granted and not message.pre
         return self._connected_clone.get((receiver, sender)) != self._clones[sender] and not is_vote
 

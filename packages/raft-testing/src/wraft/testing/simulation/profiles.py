@@ -4,6 +4,7 @@ Each of the predefined ``PROFILES`` concentrates on some faults. ``python -m wra
 campaign`` runs those without keepers in turn, and any one by its name.
 """
 
+from math import inf
 from typing import Final
 
 from msgspec import Struct
@@ -26,8 +27,12 @@ CONFIG: Final = Config(
     retry_interval=0.4,
     snapshot_entries=60,
     trailing_entries=20,
+    compare_interval=inf,
 )
 """Shorter times than in a real cluster, so that more happens in a history."""
+
+COMPARE_INTERVAL: Final = 0.15
+"""The ``Config.compare_interval`` of a profile in which members compare their states."""
 
 NARROW_LIMITS: Final[dict[str, int]] = {
     "max_append_entries": 2,
@@ -113,6 +118,10 @@ class Profile(Struct, frozen=True, kw_only=True):
     """
     update_every: float = 0.0
     """A member restarts with a newer program, or by mistake with an older one."""
+
+    corrupt_every: float = 0.0
+    """Something changes a member's state. Use it with a ``Config.compare_interval``. Without it, no
+    member may ever be called corrupt."""
 
     # Clocks and timers
     state_timers: bool = False
@@ -679,8 +688,33 @@ _WITH_KEEPERS: Final = (
 )
 """They run only by name: adding one to the others would give each seed another history."""
 
+_CORRUPTION: Final = Profile(
+    name="corruption",
+    spare_members=2,
+    kept=0.25,
+    corrupt_every=0.5,
+    crash_every=1.5,
+    down_time=0.3,
+    partition_every=3.0,
+    partition_length=0.5,
+    pause_every=3.0,
+    transfer_every=2.0,
+    change_members_every=4.0,
+    snapshot_every=0.4,
+    notice_delay=0.05,
+    loss=0.03,
+    duplicate=0.03,
+    slow=0.02,
+    slow_delay=0.5,
+    reorder=0.05,
+    write_every=0.15,
+    read_every=0.5,
+    config=replace(CONFIG, compare_interval=COMPARE_INTERVAL),
+)
+"""It runs only by name, too."""
+
 PROFILES: Final[dict[str, Profile]] = {
-    profile.name: profile for profile in (*_PROFILES, *_WITH_KEEPERS)
+    profile.name: profile for profile in (*_PROFILES, *_WITH_KEEPERS, _CORRUPTION)
 }
 """All predefined profiles by name."""
 

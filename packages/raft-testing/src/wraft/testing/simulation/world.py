@@ -10,7 +10,12 @@ from wraft.core.types import Role
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.clients import Linearizability
 from wraft.testing.simulation.actors.clients import QueueWriters, Readers, Writers
-from wraft.testing.simulation.actors.data_loss import Clones, LostMajorities, LostStorages
+from wraft.testing.simulation.actors.data_loss import (
+    Clones,
+    Corruptions,
+    LostMajorities,
+    LostStorages,
+)
 from wraft.testing.simulation.actors.faults import MemberFaults, Partitions, StorageFaults
 from wraft.testing.simulation.actors.keepers import Keepers
 from wraft.testing.simulation.actors.operators import Operators, Updates
@@ -51,6 +56,7 @@ class SimulatedWorld:
         self.lost_storages = LostStorages(cluster)
         self.partitions = Partitions(cluster)
         self.clones = Clones(cluster, self.partitions)
+        self.corruptions = Corruptions(cluster)
         self.updates = Updates(cluster)
         self.keepers = Keepers(cluster, self.partitions)
 
@@ -72,6 +78,7 @@ class SimulatedWorld:
             self.clones,
             self.updates,
             self.keepers,
+            self.corruptions,
         ):
             actor.start()
         while self.cluster.steps < steps:
@@ -139,6 +146,8 @@ class SimulatedWorld:
         self._run_until(lambda: not self.queue_writers.waiting, "all queued commands have ended")
         self.writers.call_everywhere()
         self._run_until(lambda: not self.writers.open, "a write at every member is acknowledged")
+        if self.cluster.profile.corrupt_every:
+            self._require_repairs()
         self.readers.call_everywhere()
         self._run_until(lambda: not self.readers.open, "a read at every member succeeds")
         if self.cluster.profile.state_timers:
@@ -147,6 +156,13 @@ class SimulatedWorld:
         check_states(self.cluster)
         self.queue_writers.check()
 
+    def _require_repairs(self) -> None:
+        """The last writes have caused a round. A member that was often repaired waits longer."""
+        self._run_until(self.corruptions.are_repaired, "all states are repaired", patience=3)
+        end = self.cluster.now + self.cluster.config.storage_timeout
+        self._run_until(lambda: self.cluster.now > end, "late verdicts have arrived")
+        self._run_until(self.corruptions.are_repaired, "all states stay repaired", patience=3)
+
     def _has_converged(self) -> bool:
         return has_converged(self.cluster)
 
@@ -154,10 +170,10 @@ class SimulatedWorld:
         ledgers = [member.ledger for member in self.cluster.members.values()]
         return not any(ledger.timers() for ledger in ledgers if isinstance(ledger, TimedState))
 
-    def _run_until(self, reached: Callable[[], bool], goal: str) -> None:
+    def _run_until(self, reached: Callable[[], bool], goal: str, *, patience: int = 1) -> None:
         cluster = self.cluster
-        deadline = cluster.now + _MAX_SECONDS
-        last_step = cluster.steps + _MAX_STEPS
+        deadline = cluster.now + _MAX_SECONDS * patience
+        last_step = cluster.steps + _MAX_STEPS * patience
         while not reached():
             if cluster.schedule.next_time > deadline or cluster.steps > last_step:
                 if cluster.intact_quorum.is_lost:

@@ -14,7 +14,7 @@ from wraft.testing.offline_storage import OfflineStorage, recover
 from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.actors.faults import Partitions, links_between
 from wraft.testing.simulation.cluster import SimulatedCluster
-from wraft.testing.simulation.ledgers import Append, Ledger
+from wraft.testing.simulation.ledgers import Append, Ledger, StainedLedger
 from wraft.testing.simulation.member import SimulatedMember
 from wraft.testing.simulation.network import Link
 from wraft.testing.simulation.random_events import random_delay
@@ -308,3 +308,25 @@ def _replay(journal: Restored, last: Index, max_clients: int) -> list[int]:
         if first < entry.index <= last and entry.kind == COMMAND:
             machine.apply(entry.data)
     return ledger.names
+
+
+class Corruptions(Actor):
+    """Something changes the state of a member, as an ``apply`` that is not deterministic does."""
+
+    def start(self) -> None:
+        self._repeat_at_member("corrupt", self._profile.corrupt_every, self._corrupt)
+
+    def _corrupt(self, name: NodeId, rng: Random) -> None:
+        ledger = self._cluster.members[name].ledger
+        assert isinstance(ledger, StainedLedger)
+        ledger.stain += rng.randrange(1, 1000)
+        self._cluster.record("corrupted", name)
+
+    def are_repaired(self) -> bool:
+        """Whether all members have the same state, and know it."""
+        members = [member for member in self._cluster.members.values() if member.running]
+        return all(
+            member.ledger == members[0].ledger and not member.driver.corruption.corrupt_members
+            for member in members
+            if member.driver is not None
+        )

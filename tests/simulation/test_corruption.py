@@ -1,0 +1,25 @@
+"""Members compare their states: they find and repair a corrupt one, and never a correct one."""
+
+import pytest
+from msgspec.structs import replace
+
+from tests.simulation.test_seeds import require, total_counts
+from wraft.testing import PROFILES
+from wraft.testing.simulation.profiles import COMPARE_INTERVAL
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", sorted(PROFILES.keys() - {"corruption"}))
+def test_no_other_fault_causes_an_alarm(name: str) -> None:
+    profile = PROFILES[name]
+    config = replace(profile.config, compare_interval=COMPARE_INTERVAL)
+    counts = total_counts(range(10), replace(profile, config=config))
+    require(counts, ["states agreed"])
+    assert not counts["states differed"]
+
+
+@pytest.mark.slow
+def test_corrupt_states_are_found_and_repaired() -> None:
+    counts = total_counts(range(60), PROFILES["corruption"])
+    require(counts, ["nobody was right", "crash", "snapshots installed"])
+    assert counts["repaired"] > 60
