@@ -106,7 +106,7 @@ VERSION_BUGS = (
     Bug(
         "a read sees a state that is out of date",
         "read",
-        "if self.state_problem is not None:",
+        "if reason := self._machine.problem or self.corruption.refusal:",
         "if False:",
         (),
         shown_by="test_reads_are_refused_if_the_state_cannot_apply_an_entry",

@@ -37,21 +37,23 @@ async def test_a_newcomer_gets_what_is_committed_from_a_member_without_a_majorit
 
 
 async def test_a_member_of_another_cluster_sends_its_state_in_chunks() -> None:
-    network, config = MemoryNetwork(), replace(QUICK, snapshot_chunk_bytes=16)
+    network, config = MemoryNetwork(), replace(QUICK, snapshot_chunk_bytes=16, retry_interval=0.05)
     network.disconnect(A, B)
     async with (
-        member(A, network=network, bootstrap=True) as one,
+        member(A, network=network, bootstrap=True, config=config) as one,
         member(B, network=network, bootstrap=True, config=config) as other,
     ):
         await one.propose(Put("x", "one"))
         await other.propose(Put("x", "other" * 200))
         network.connect(A, B)
         await eventually(lambda: B in one.status().other_clusters)
-        copy = KeyValue()
+        copy, copies = KeyValue(), other._started().state_copies
+        transmit, copies._transmit = copies._transmit, lambda *_: None  # Chunks get lost at first.
         async with anyio.create_task_group() as tasks:
             tasks.start_soon(one.admin.fetch_state, B, copy)
-            await eventually(lambda: bool(other._started().state_copies._sending))
+            await eventually(lambda: bool(copies._sending))
             await other.propose(Put("x", "later" * 200))
+            copies._transmit = transmit
         assert (copy.items, items(one)) == ({"x": "other" * 200}, {"x": "one"})
 
 

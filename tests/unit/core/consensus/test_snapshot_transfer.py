@@ -85,7 +85,7 @@ def test_a_snapshot_contains_the_configuration_in_force_at_its_index() -> None:
     assert member.raft.configuration == ABC, "the later one can still be truncated"
 
 
-@pytest.mark.parametrize("index", [0, 3, 5])
+@pytest.mark.parametrize("index", [0, 3, 4])
 def test_an_older_snapshot_is_ignored(index: int) -> None:
     member = Member([1] * 6, config=TIGHT)
     member.follow(commit=5)

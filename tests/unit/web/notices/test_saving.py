@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 
 from tests.unit.statuses import make_status
+from wraft.core import Comparison, Mismatch
 from wraft.core.errors import Superseded
 from wraft.core.observability.status import PeerStatus
 from wraft.web.notices.saving import SENTENCES, _facts, describe_saving, stopped_notice
@@ -90,6 +91,16 @@ EXAMPLES: list[tuple[dict[str, Any], str, str]] = [
         {"leader": None, "recovering_members": ("a", "b")},
         "halted",
         "Changes may be missing. Open the other devices.",
+    ),
+    (
+        {"comparison": Comparison(3, ("a",), Mismatch(("a",), 4, 9))},
+        "halted",
+        "This device has other data. The app has an error.",
+    ),
+    (
+        {"comparison": Comparison(12, (), Mismatch(("b",), 4, 9))},
+        "fragile",
+        "Devices had different data. The app has an error.",
     ),
     ({"state_problem": "It is too new."}, "halted", "This page is out of date. Reload it."),
     ({"problem": "No disk."}, "halted", "This device has stopped. It saves no more changes."),

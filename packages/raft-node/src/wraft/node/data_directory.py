@@ -5,6 +5,9 @@ It contains `member.json` (the identity), the journal, the control socket, `appl
 exclusive lock on `lock`. The system releases it when the process ends, also after SIGKILL, and
 although processes that it has forked go on.
 
+If the member's state differed from the cluster's, what it had is in `corrupt-first.json`, and from
+the second time on in `corrupt-latest.json`.
+
 If another cluster has replaced that of the member, its identity and journal are in `replaced-1`,
 and the directory is free for a new member.
 """
@@ -28,11 +31,15 @@ from wraft.transport.common.decoding import JsonDecoder
 if TYPE_CHECKING:
     from filelock import BaseFileLock
 
+    from wraft.core import CorruptState
+
 FORMAT: Final = 1
 JOURNAL: Final = "journal.sqlite"
 SOCKET: Final = "control.sock"
 ADDRESSES: Final = "addresses.json"
 APPLYING: Final = "applying"
+FIRST_CORRUPT: Final = "corrupt-first.json"
+LATEST_CORRUPT: Final = "corrupt-latest.json"
 
 _IDENTITY: Final = "member.json"
 
@@ -154,6 +161,23 @@ class DataDirectory:
             ) from error
         self.identity = None
         return target
+
+    def keep_corrupt(self, state: object, corrupt: CorruptState) -> None:
+        """Store a state that is about to be replaced. The first one stays until it is deleted.
+
+        :raises DataDirectoryRefused: the file cannot be written
+        """
+        fields = None
+        with suppress(TypeError, ValueError):  # JSON cannot hold every State; `snapshot` can.
+            fields = msgspec.Raw(msgspec.json.encode(state))
+        content = {
+            "mismatch": corrupt.mismatch,
+            "applied_index": corrupt.index,
+            "state": fields,
+            "snapshot": corrupt.data,
+        }
+        name = LATEST_CORRUPT if (self.path / FIRST_CORRUPT).exists() else FIRST_CORRUPT
+        _write(self.path / name, msgspec.json.encode(content) + b"\n")
 
     def close(self) -> None:
         """Release the lock. You can call this more than once."""

@@ -63,12 +63,15 @@ class Mismatch(Struct, frozen=True):
     first_index: Index
     last_index: Index
 
+    def __str__(self) -> str:
+        return f"the state of {', '.join(self.members)} came to differ at {self.entries}"
+
     @property
     def entries(self) -> str:
-        """The range in words: "entries 4 to 9"."""
+        """The range in words: "one of the entries 4 to 9"."""
         if self.first_index == self.last_index:
             return f"entry {self.last_index}"
-        return f"entries {self.first_index} to {self.last_index}"
+        return f"one of the entries {self.first_index} to {self.last_index}"
 
 
 class Comparison(Struct, frozen=True):
@@ -90,7 +93,7 @@ class CorruptState(Struct, frozen=True):
     """The state that a member had before it took the cluster's."""
 
     data: bytes
-    """What ``SnapshotState.snapshot`` returned, or else the fields in MessagePack."""
+    """Its snapshot. ``Node.state`` still is this state, too."""
     index: Index
     """The last entry that it has applied."""
     mismatch: Mismatch
@@ -318,7 +321,9 @@ class CorruptionCheck:
 
     def _digest(self) -> tuple[bytes, bytes]:
         machine = self._machine
-        if machine.problem is not None or not is_compared(machine.state):
+        # What a newer program adds is not in use yet, and a snapshot of an older one lacks it.
+        is_ahead = machine.version < machine.supported_version
+        if machine.problem is not None or is_ahead or not is_compared(machine.state):
             return b"", b""
         started, size = self._clock(), 0
         try:
@@ -354,15 +359,14 @@ class CorruptionCheck:
         self.mismatch = mismatch = Mismatch(corrupt, min(agreed + 1, request.index), request.index)
         if is_news:
             _log.error(
-                "member %s: the state of %s differs from that of other members, since %s. Either "
-                "apply is not deterministic, or something else has changed a state",
+                "member %s: %s. Either apply is not deterministic, or something else has changed "
+                "a state",
                 own,
-                ", ".join(corrupt),
-                mismatch.entries,
+                mismatch,
             )
         if own in verdict.corrupt:
             self.refusal = (
-                f"this member's state differs from that of other members, since {mismatch.entries}: "
+                f"this member's state differs from the cluster's, since {mismatch.entries}: "
                 "read at another member, or when this one has taken the cluster's state"
             )
             self._on_corrupt(self.refusal)

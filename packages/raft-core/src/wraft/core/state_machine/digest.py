@@ -39,7 +39,7 @@ class Parts(dict[str, object]):
 
 
 def is_compared(state: object) -> bool:
-    """Whether this State has a digest. What a ``snapshot`` of its own returns may have any order."""
+    """Whether this State has a digest. A ``snapshot`` of its own may give any order."""
     return isinstance(state, ComparedState) or not isinstance(state, SnapshotState)
 
 
@@ -76,7 +76,7 @@ def _compared(state: object, layout: list[object]) -> object:
 
 def _canonical(value: Any) -> object:  # noqa: PLR0911 - one for each kind of value
     """Return a value that ``_encode`` turns into the same bytes as that of any equal one."""
-    kind = type(value)
+    kind: Any = type(value)
     if _is_exact(kind):
         return value
     if isinstance(value, float):

@@ -151,6 +151,8 @@ def _why_incomplete(report: Report) -> str:
     status = report.status
     if not status.settled:
         return "The members are changing."
+    if status.comparison.corrupt_members:
+        return f"Corruption: {status.comparison.mismatch}."
     problems = (f"{peer}: {problem}" for peer, problem in status.incompatible.items())
     return "\n".join((report.safety, *problems, *_keeper_problems(report)))
 
@@ -166,4 +168,5 @@ def is_complete(status: Status) -> bool:
         and status.node_id in members
         and set(status.voters) <= reachable
         and not status.lagging_members
+        and not status.comparison.corrupt_members
     )

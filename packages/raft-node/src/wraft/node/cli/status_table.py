@@ -12,7 +12,7 @@ from rich.text import Text
 from wraft.core import NodeId, Role, Status
 from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
 from wraft.node.cli.members import roles
-from wraft.node.doctor.diagnosis import advice_without_majority, check_size
+from wraft.node.doctor.diagnosis import advice_without_majority, check_size, check_states
 from wraft.node.doctor.keepers import advice_for_missing
 from wraft.node.member.network import describe_keeper
 from wraft.node.service.requests import Report
@@ -58,7 +58,7 @@ def _advice(report: Report) -> Iterator[Text]:
         yield Text(skip_advice(status.stuck_entry), style="bold red")
     if status.problem is None and (advice := advice_without_majority(status)):
         yield Text(advice)
-    for finding in check_size(status):
+    for finding in (check_states(status), *check_size(status)):
         if finding.advice:
             yield Text(f"{finding.text} {finding.advice}", style="bold red")
 

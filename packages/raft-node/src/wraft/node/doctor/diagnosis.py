@@ -10,7 +10,7 @@ from pathlib import Path
 from wraft.core import Status, is_keeper
 from wraft.core.observability.fault_tolerance import Level, describe_fault_tolerance
 from wraft.node.client.command_connection import call_member
-from wraft.node.data_directory import ADDRESSES, read_identity
+from wraft.node.data_directory import ADDRESSES, FIRST_CORRUPT, read_identity
 from wraft.node.doctor.addresses import (
     check_addresses,
     check_certificates,
@@ -112,6 +112,7 @@ def is_running(directory: Path) -> bool:
 def _examine_cluster(report: Report) -> Iterator[Finding]:
     yield check_cluster(report)
     yield check_versions(report)
+    yield check_states(report.status)
     yield from check_size(report.status)
     yield from check_keepers(report.keepers, report.status)
     yield from check_introducers(report.introducers)
@@ -170,6 +171,26 @@ def check_cluster(report: Report) -> Finding:
     else:
         advice = "Start the other members."
     return Finding("cluster", sentence, advice)
+
+
+def check_states(status: Status) -> Finding:
+    """Say whether the members have the same state."""
+    comparison = status.comparison
+    problem = comparison.problem and f"Here, {comparison.problem}."
+    if comparison.mismatch is None:
+        if problem:
+            return Finding("states", f"They are not compared. {problem}", "Correct the State.")
+        if not comparison.agreed_index:
+            return Finding("states", "This member has not yet compared its state with another.")
+        return Finding("states", f"They were equal after entry {comparison.agreed_index}.")
+    corrupt = ", ".join(comparison.corrupt_members)
+    now = f"No reads at {corrupt} until it is repaired." if corrupt else "It was repaired."
+    return Finding(
+        "states",
+        " ".join(filter(None, (f"Corruption: {comparison.mismatch}.", now, problem))),
+        "Make `apply` deterministic, change the State nowhere else, and restart each member. A "
+        f"repaired process keeps what it had in {FIRST_CORRUPT}, in its data directory.",
+    )
 
 
 def check_size(status: Status) -> Iterator[Finding]:

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Generic, Self
 
 from msgspec.structs import replace
 
-from wraft.core import Config, InvalidConfig, Node, NodeId, State, Storage, Transport
+from wraft.core import Config, CorruptState, InvalidConfig, Node, NodeId, State, Storage, Transport
 from wraft.core.checks import check_flag, check_methods, check_node_id, check_number, check_type
 from wraft.core.interfaces import Command, Result
 from wraft.core.memory import MemoryStorage
@@ -141,7 +141,7 @@ class Member(Generic[Command, Result]):
         :raises RaftError: as `Node` and `Node.__aenter__`
         """
         async with AsyncExitStack() as stack:
-            storage, applying = self._storage, None
+            storage, applying, directory = self._storage, None, None
             identity = Identity(
                 node_id=self._new_id,
                 cluster_name=self.cluster_name,
@@ -157,6 +157,11 @@ class Member(Generic[Command, Result]):
                 )
                 stack.push_async_callback(storage.close)
                 applying = stack.enter_context(watch_applying(directory.path))
+
+            def keep_corrupt(corrupt: CorruptState) -> None:
+                if directory is not None:
+                    directory.keep_corrupt(self._state, corrupt)
+
             self.node_id = identity.node_id
             self.node = Node(
                 self._state,
@@ -166,6 +171,7 @@ class Member(Generic[Command, Result]):
                 config=self._config,
                 metrics=self._metrics,
                 applying=applying,
+                keep_corrupt=keep_corrupt,
             )
             await stack.enter_async_context(self.node)
             if self._data_directory is not None:  # The class may have a new name, or module.

@@ -90,6 +90,9 @@ class ClientServer:
             # Other members can serve the clients. Commands get the response of this one.
             for served in clients:
                 served.close(f"this member has stopped: {status.problem or status.state_problem}")
+        elif status.node_id in status.comparison.corrupt_members:
+            for served in clients:  # Their watches follow this state.
+                served.close("this member's state differs from the cluster's")
         elif (leader := _leader_for_clients(status)) != self._leader:
             self._leader = leader
             for served in clients:

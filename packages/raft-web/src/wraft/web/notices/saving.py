@@ -140,6 +140,16 @@ SENTENCES: Final = (
     ),
     # --- with a leader ---
     Row(
+        "corrupt",
+        lambda now: now.status.node_id in now.status.comparison.corrupt_members,
+        Saving(Level.HALTED, "This device has other data.", "The app has an error."),
+    ),
+    Row(
+        "after a mismatch",  # Its cause is still there, so this stays until the page is reloaded.
+        lambda now: now.status.comparison.mismatch is not None,
+        Saving(Level.FRAGILE, "Devices had different data.", "The app has an error."),
+    ),
+    Row(
         "catching up",
         lambda now: now.status.recovering or now.status.node_id not in _members(now.status),
         Saving(Level.FRAGILE, "Getting the newest changes…"),
@@ -292,6 +302,24 @@ def outdated_notice(status: Status) -> str:
     return (
         "This is an older version of this page, which does not understand the newest changes. "
         "What you see is out of date. Reload the page. Nothing is lost."
+    )
+
+
+def mismatch_notice(status: Status) -> str:
+    """What a mismatch of the states means, also for the developer; "" if there was none."""
+    comparison = status.comparison
+    if comparison.mismatch is None:
+        return ""
+    if status.node_id in comparison.corrupt_members:
+        now = "What you see may be wrong, until this device has taken the data of the others."
+    elif comparison.repairs:
+        now = "This device has taken the data of the others."
+    else:
+        now = "The data of this device counts."
+    return (
+        f"The same changes have given different data on different devices. {now} For the app's "
+        f"developer: the states came to differ at {comparison.mismatch.entries}. Either a command "
+        "is not deterministic, or other code changes the State."
     )
 
 

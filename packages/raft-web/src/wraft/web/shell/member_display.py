@@ -9,7 +9,13 @@ from typing import TYPE_CHECKING, Final
 
 from wraft.transport.common.cluster_key import Durability
 from wraft.web.notices.connection import OFFLINE, VersionNotices
-from wraft.web.notices.saving import Saving, describe_saving, outdated_notice, stopped_notice
+from wraft.web.notices.saving import (
+    Saving,
+    describe_saving,
+    mismatch_notice,
+    outdated_notice,
+    stopped_notice,
+)
 from wraft.web.notices.status_panel import members_text, status_rows
 from wraft.web.page.messages import error_text
 from wraft.web.shell.invitation import process_text
@@ -245,7 +251,8 @@ class MemberDisplay:
             self._document.set_text("saving-advice", saving.advice)
             self._document.find("field", "lamp").className = f"lamp {saving.level}"
         waits = status.leader is None and status.problem is None and not status.removed
-        self._document.show_text("problem", stopped_notice(status) or outdated_notice(status))
+        notice = stopped_notice(status) or outdated_notice(status) or mismatch_notice(status)
+        self._document.show_text("problem", notice)
         self._document.show_text("connection-problem", connection_problem if waits else "")
         self._document.show_part("why", shown=connection_problem != OFFLINE)
         self._panel.draw(status)

@@ -49,7 +49,9 @@ from wraft.web.shell.replaced_data import ReplacedDataBanner
 from wraft.web.shell.window_member import WindowInternals, WindowMember
 from wraft.web.storage.browser_storage import BrowserStorage
 from wraft.web.storage.cluster_store import (
+    CORRUPT_DATA,
     MAX_TITLE,
+    REPLACED_DATA,
     MemberNames,
     WaitingChanges,
     clear_cluster,
@@ -114,7 +116,8 @@ class MemberRunner:
         self._asked_to_keep = False
         self._saved_title = ""
         self._refusal = ""  # the text of the last `Refused`
-        self._replaced_data = ReplacedDataBanner(services, store)
+        self._replaced_data = ReplacedDataBanner(services, store, REPLACED_DATA, "replaced-data")
+        self._corrupt_data = ReplacedDataBanner(services, store, CORRUPT_DATA, "corrupt-data")
         self.transport: BrowserTransport | None = None
         self._storage: MemberStorage | None = None
         self._storage_loss: Exception | None = None
@@ -160,6 +163,7 @@ class MemberRunner:
             node.observe_state(display.on_state)
             display.choose_screen()
             self._replaced_data.show_saved()
+            self._corrupt_data.show_saved()
             try:
                 await self._stop.wait()
             finally:
@@ -194,6 +198,7 @@ class MemberRunner:
             queue=WaitingChanges(store, services.tab_area, self._on_fragile_changes),
             refusal=page.refusal if isinstance(page, RefusalPage) else lambda _command, _result: "",
             clock=freezable.clock,
+            keep_corrupt=lambda _: self._corrupt_data.keep(self._node.state),
         )
         internals = WindowInternals(
             node,
@@ -307,13 +312,11 @@ class MemberRunner:
 
     def act(self, action: str, target: JsElement) -> None:
         """The user has clicked something that only a running member offers."""
-        if action == "delete-replaced-data":
-            self._replaced_data.ask_to_delete()
-        elif action == "save-replaced-data":
-            self._replaced_data.download()
-        elif self._display is None:
+        if self._replaced_data.act(action) or self._corrupt_data.act(action):
             return
-        elif action == "save-file":
+        if self._display is None:
+            return
+        if action == "save-file":
             self._save_file()
         elif action == "invite":
             self._display.open_invitation()

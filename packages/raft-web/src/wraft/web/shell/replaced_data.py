@@ -1,14 +1,16 @@
-"""The last state of a window whose part of a split cluster was given up, until the user deletes it.
+"""A state that a window had before it took another one, until the user deletes it.
 
+Either its part of a split cluster was given up, or its state was corrupt. Each has a banner.
 Local storage has the text of its file (`storage.data_file`).
 """
 
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any
 
 from wraft.web.page.messages import Question
-from wraft.web.storage.cluster_store import REPLACED_DATA, ClusterStore
+from wraft.web.storage.cluster_store import ClusterStore
 from wraft.web.storage.data_file import encode_file
 
 if TYPE_CHECKING:
@@ -16,12 +18,17 @@ if TYPE_CHECKING:
 
 
 class ReplacedDataBanner:
-    """The banner with buttons that save the data as a file, and delete it."""
+    """The banner with buttons that save the data as a file, and delete it.
 
-    def __init__(self, services: Services, store: ClusterStore) -> None:
+    :param item: the item of local storage
+    :param part: the banner's name in the page
+    """
+
+    def __init__(self, services: Services, store: ClusterStore, item: str, part: str) -> None:
         self._services = services
         self._store = store
-        self._key = store.item_key(REPLACED_DATA)
+        self._key = store.item_key(item)
+        self._part = part
         self._text = ""
 
     def show_saved(self) -> None:
@@ -43,11 +50,24 @@ class ReplacedDataBanner:
             return False
         return True
 
-    def download(self) -> None:
-        """Let the browser save the file."""
-        self._services.document.download(self._text)
+    def keep(self, state: Any) -> None:
+        """Store the state in place of an earlier one, and offer it now.
 
-    def ask_to_delete(self) -> None:
+        One that is too large is offered until the page is closed. Raises what `encode_file` raises.
+        """
+        self._show(encode_file(self._store.app, state))
+        with suppress(Exception):  # JsException exists only inside Pyodide.
+            self._store.area.setItem(self._key, self._text)
+
+    def act(self, action: str) -> bool:
+        """Handle a click. Returns whether it was on a button of this banner."""
+        if action == f"save-{self._part}":
+            self._services.document.download(self._text)
+        elif action == f"delete-{self._part}":
+            self._ask_to_delete()
+        return action.endswith(self._part)
+
+    def _ask_to_delete(self) -> None:
         """Delete the data if the user confirms it."""
         question = Question(
             f"Delete the old version of this {self._services.settings.noun}?",
@@ -63,4 +83,4 @@ class ReplacedDataBanner:
 
     def _show(self, text: str) -> None:
         self._text = text
-        self._services.document.show_part("replaced-data", shown=bool(text))
+        self._services.document.show_part(self._part, shown=bool(text))

@@ -53,6 +53,8 @@ _NAMES: Final = "raft-web-names/{app}/{name}"
 """`MemberNames` as JSON."""
 REPLACED_DATA: Final = "raft-web-replaced/{app}/{name}"
 """The state as JSON, after another part of a split cluster was chosen."""
+CORRUPT_DATA: Final = "raft-web-corrupt/{app}/{name}"
+"""Likewise, after it differed from the cluster's."""
 
 MAX_NAMES: Final = 50
 """The names that are remembered: of those who were seen last."""
@@ -303,7 +305,7 @@ async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> N
     """Remove all that this browser stores about a cluster. Raises as `clear_cluster`."""
     await clear_cluster(area, browser, app, name)
     delete_waiting_changes(area, app, name)
-    for item in (_NAMES, REPLACED_DATA):
+    for item in (_NAMES, REPLACED_DATA, CORRUPT_DATA):
         area.removeItem(item.format(app=app, name=name))
 
 

@@ -1,0 +1,239 @@
+"""Members find a state that differs, and repair it. Simulated members have the real driver."""
+
+from collections.abc import Callable
+from typing import ClassVar
+
+import pytest
+from msgspec.structs import replace
+
+from wraft.core import CorruptState, RaftError, StateFailed
+from wraft.core.driver.corruption import CorruptionCheck, judge
+from wraft.core.wire.messages import DigestReply
+from wraft.testing import Profile
+from wraft.testing.simulation.cluster import SimulatedCluster
+from wraft.testing.simulation.ledgers import Append, Ledger, StainedLedger
+from wraft.testing.simulation.profiles import CONFIG
+
+PROFILE = Profile(
+    name="digests",
+    established=1.0,
+    few_sessions=0.0,
+    notice_delay=0.01,
+    corrupt_every=1.0,  # It allows other snapshots; no actor runs here.
+    config=replace(CONFIG, compare_interval=0.2),
+)
+
+
+class Cluster:
+    """Members that have started and have a leader."""
+
+    def __init__(self, program: type[Ledger] = StainedLedger, **settings: object) -> None:
+        self.simulated = SimulatedCluster(1, replace(PROFILE, **settings))
+        self.simulated.counts["corrupted"] = 1
+        self.members = self.simulated.members
+        self.counts = self.simulated.counts
+        self._names = iter(range(1, 10**6))
+        for member in self.members.values():
+            member.program = program
+        self.run(3)
+        (self.leader,) = self.simulated.leaders
+        self.followers = sorted(self.members.keys() - {self.leader})
+
+    def run(self, seconds: float) -> None:
+        end = self.simulated.now + seconds
+        self.until(lambda: self.simulated.now >= end, seconds + 2)
+
+    def until(self, condition: Callable[[], object], seconds: float = 30) -> None:
+        end = self.simulated.now + seconds
+        while not condition():
+            assert self.simulated.now < end
+            self.simulated.run_next()
+
+    def write(self) -> None:
+        self.members[self.leader].submit(next(self._names), lambda _: None)
+
+    def check(self, name: str) -> CorruptionCheck:
+        driver = self.members[name].driver
+        assert driver is not None
+        return driver.corruption
+
+    def ledger(self, name: str) -> StainedLedger:
+        ledger = self.members[name].ledger
+        assert isinstance(ledger, StainedLedger)
+        return ledger
+
+    def read(self, name: str) -> RaftError | None:
+        results: list[RaftError | None] = []
+        self.members[name].read(results.append)
+        self.until(lambda: results)
+        return results[0]
+
+    def are_equal(self) -> bool:
+        return all(self.ledger(name) == self.ledger(self.leader) for name in self.members)
+
+
+@pytest.mark.parametrize(
+    "digests, voters, is_complete, right",
+    [
+        ("xyy", "abc", True, "bc"),  # Also against the leader, a.
+        ("xyz", "abc", True, "a"),
+        ("xy", "ab", True, "a"),
+        ("xy", "abc", False, ""),  # c could decide.
+        ("xxy", "abcde", False, "ab"),
+        ("xyyzz", "abcde", True, "bc"),
+        ("xxyyyy", "abc", True, "ab"),  # Learners do not outvote voters.
+        ("xyzy", "abc", True, "bd"),
+        ("xyy", "", True, "bc"),  # Keepers vote.
+    ],
+)
+def test_who_is_right(digests: str, voters: str, is_complete: bool, right: str) -> None:
+    replies = {
+        name: DigestReply(1, 1, b"", digest.encode(), 0, warns=False)
+        for name, digest in zip("abcdef", digests, strict=False)
+    }
+    found = judge(replies, set(voters), "a", is_complete=is_complete)
+    assert found == (list(right), sorted(replies.keys() - set(right)))
+
+
+def test_an_idle_cluster_compares_once_and_adds_no_entry() -> None:
+    cluster = Cluster()
+    cluster.write()
+    cluster.run(1)
+    raft, verdicts = cluster.members[cluster.leader].raft, cluster.counts["states agreed"]
+    assert raft is not None
+    last = raft.log.last_index
+    assert [cluster.check(name).comparison().agreed_index for name in cluster.members] == [last] * 3
+    cluster.run(100)
+    assert (raft.log.last_index, cluster.counts["states agreed"]) == (last, verdicts)
+
+
+@pytest.mark.parametrize("is_leader", [False, True])
+@pytest.mark.parametrize("kept", [0.0, 1.0])
+def test_a_corrupt_member_serves_no_read_until_it_is_repaired(is_leader: bool, kept: float) -> None:
+    cluster = Cluster(kept=kept)
+    name = cluster.leader if is_leader else cluster.followers[0]
+    check = cluster.check(name)
+    copies: list[CorruptState] = []
+    check.keep = copies.append
+    agreed = check.comparison().agreed_index
+    cluster.ledger(name).stain = 7
+    cluster.write()
+    cluster.until(lambda: check.corrupt_members)
+    assert isinstance(cluster.read(name), StateFailed)
+    cluster.run(3)
+    assert (cluster.ledger(name).stain, cluster.are_equal(), cluster.read(name)) == (1, True, None)
+    (copy,) = copies
+    assert bytes([7 * 31 + 1]) in copy.data
+    for each in cluster.members:
+        comparison = cluster.check(each).comparison()
+        assert (comparison.mismatch, comparison.corrupt_members) == (copy.mismatch, ())
+    assert (copy.mismatch.members, copy.mismatch.first_index) == ((name,), agreed + 1)
+
+
+def test_a_member_under_constant_load_is_repaired() -> None:
+    cluster = Cluster(narrow_limits=1.0)  # The copy has many chunks, so entries follow it.
+    for number in range(400):
+        cluster.ledger(cluster.followers[0]).stain += number == 200
+        cluster.write()
+        cluster.run(0.005)
+    assert cluster.counts["repaired"] == 1
+    cluster.run(2)
+    assert (cluster.counts["repaired"], cluster.are_equal()) == (1, True)
+
+
+@pytest.mark.parametrize("crashes_early", [False, True])
+def test_a_repair_replaces_a_corrupt_snapshot_also_with_a_crash(crashes_early: bool) -> None:
+    cluster = Cluster(asynchronous_storage=1.0)
+    name = cluster.followers[0]
+    cluster.ledger(name).stain = 7
+    cluster.write()
+    cluster.until(lambda: cluster.ledger(name).names)
+    cluster.members[name].take_snapshot()
+    cluster.until(lambda: cluster.counts["repaired"])
+    if not crashes_early:
+        cluster.run(1)
+    cluster.simulated.crash(name)
+    cluster.simulated.start(name)
+    assert cluster.are_equal() != crashes_early
+    cluster.run(3)
+    assert (cluster.are_equal(), cluster.counts["repaired"]) == (True, 1 + crashes_early)
+
+
+def test_of_two_that_differ_neither_is_replaced_while_the_third_is_away() -> None:
+    cluster = Cluster()
+    good, away = cluster.followers
+    cluster.simulated.crash(away)
+    cluster.ledger(cluster.leader).stain = 7
+    cluster.write()
+    cluster.run(20)
+    assert not cluster.counts["repaired"]
+    assert all(isinstance(cluster.read(name), StateFailed) for name in (good, cluster.leader))
+    cluster.simulated.start(away)
+    cluster.run(3)
+    assert (cluster.ledger(good).stain, cluster.are_equal(), cluster.read(good)) == (1, True, None)
+
+
+def test_a_state_that_cannot_be_kept_is_not_replaced() -> None:
+    def refuse(_: CorruptState) -> None:
+        raise OSError("the disk is full")
+
+    cluster = Cluster()
+    name = cluster.followers[0]
+    check = cluster.check(name)
+    check.keep = refuse
+    cluster.ledger(name).stain = 7
+    cluster.write()
+    cluster.run(3)
+    assert "the disk is full" in str(check.problem)
+    assert isinstance(cluster.read(name), StateFailed)
+    check.keep = lambda _: None
+    cluster.until(cluster.are_equal)
+    assert check.problem is None
+
+
+def test_a_state_that_always_differs_is_repaired_ever_more_rarely() -> None:
+    class Different(StainedLedger):
+        def apply(self, command: Append) -> int:
+            self.stain += id(self) % 1_000_003
+            return super().apply(command)
+
+    cluster = Cluster(Different)
+    for _ in range(100):
+        cluster.write()
+        cluster.run(0.5)
+    assert 2 <= cluster.counts["repaired"] <= 2 * 8
+    assert all(cluster.check(name).mismatch for name in cluster.members)
+    assert cluster.read(cluster.leader) is None
+
+
+def test_fields_that_the_cluster_does_not_use_yet_are_not_compared() -> None:
+    class Newer(StainedLedger):
+        state_version: ClassVar[int] = 1
+
+    cluster = Cluster()
+    for stain, name in enumerate(cluster.followers):
+        cluster.members[name].program = Newer
+        cluster.simulated.crash(name)
+        cluster.simulated.start(name)
+        cluster.ledger(name).stain = stain
+    cluster.run(5)
+    assert not cluster.counts["states differed"]
+
+
+def test_a_snapshot_of_its_own_is_compared_only_if_the_state_says_how() -> None:
+    class Own(StainedLedger):
+        def snapshot(self) -> bytes:
+            return str(id(self)).encode()
+
+        def restore(self, data: bytes) -> None:
+            """No snapshot is due in this test."""
+
+    class Compared(Own):
+        def compared(self) -> object:
+            return self.names
+
+    for program in (Own, Compared):
+        cluster = Cluster(program)
+        comparison = cluster.check(cluster.leader).comparison()
+        assert (comparison.mismatch, comparison.agreed_index > 0) == (None, program is Compared)
+        assert ("compared()" in str(comparison.problem)) == (program is Own)

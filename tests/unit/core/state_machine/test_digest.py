@@ -1,0 +1,158 @@
+"""Equal states have equal digests, wherever and however they were made. Others have not."""
+
+import subprocess
+import sys
+from collections import OrderedDict
+from dataclasses import dataclass, field
+from datetime import UTC, datetime, timedelta, timezone
+from math import inf, nan
+from typing import Any
+
+import msgspec
+import pytest
+from msgspec import UNSET, Struct, UnsetType
+
+from wraft.core import Context, command
+from wraft.core.state_machine.digest import digest_of
+from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
+from wraft.core.state_machine.state_machine import StateMachine
+
+
+class Cat(Struct, frozen=True, tag=True):
+    name: str
+
+
+class Dog(Struct, frozen=True, tag=True):
+    name: str
+
+
+class Sparse(Struct, omit_defaults=True):
+    text: str = "the default"
+
+
+@dataclass
+class Box:
+    weight: float = 0.0
+    labels: set[str] = field(default_factory=set)
+
+
+class Everything(Struct):
+    tags: set[str] = set()
+    groups: set[frozenset[str]] = set()
+    pets: set[Cat | Dog] = set()
+    total: float = 0.0
+    by_name: dict[str, int] = {}
+    by_place: dict[tuple[int, int], float] = {}
+    boxes: list[Box] = []
+    sparse: Sparse | None = None
+    at: datetime | None = None
+    maybe: int | UnsetType = UNSET
+
+    @command
+    def remind(self, context: Context, when: float, tags: list[str]) -> None:
+        context.call_at(when, Everything.tag, set(tags))
+
+    @command
+    def tag(self, context: Context, tags: set[str]) -> None:
+        self.tags |= tags
+
+
+NOON = datetime(2026, 1, 1, 12, tzinfo=UTC)
+WORDS = [f"word {number}" for number in range(50)]
+
+
+def example() -> Everything:
+    return Everything(
+        tags=set(WORDS),
+        groups={frozenset(WORDS[start : start + 3]) for start in range(9)},
+        pets={Cat("a"), Dog("a"), Dog("ä")},
+        total=0.1 + 0.2,
+        by_name=dict.fromkeys(set(WORDS), 1),
+        by_place={(1, 2): 3, (0, 5): inf - inf},
+        boxes=[Box(2, set(WORDS))],
+        at=NOON,
+    )
+
+
+def value(**fields: Any) -> bytes:
+    return digest_of(Everything(**fields)).value
+
+
+def test_the_digest_is_the_same_in_every_python() -> None:
+    """This file also runs in Pyodide."""
+    digest = digest_of(example())
+    assert (digest.layout.hex(), digest.value.hex()) == (
+        "6ef84df109e5fbd73318990127ca627f",
+        "3f7dd0f14b785f06ae77136b4abc23f6",
+    )
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform == "emscripten", reason="it has no processes")
+@pytest.mark.parametrize("seed", ["1", "2"])
+def test_the_seed_of_hashes_does_not_matter(seed: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("PYTHONHASHSEED", seed)
+    code = f"import {__name__} as test; test.test_the_digest_is_the_same_in_every_python()"
+    subprocess.run([sys.executable, "-c", code], check=True)
+
+
+def test_a_restored_state_has_the_digest_of_the_original() -> None:
+    original: StateMachine[Any, Any] = StateMachine(example())
+    restored: StateMachine[Any, Any] = StateMachine(Everything())
+    restored.restore(original.snapshot())
+    assert restored.snapshot() != original.snapshot()
+    assert restored.digest() == original.digest()
+
+
+@pytest.mark.parametrize(
+    "name, one, other",
+    [
+        ("total", 1, 1.0),
+        ("total", 0.0, -0.0),
+        ("total", nan, -nan),
+        ("by_name", {"a": 1, "b": 2}, OrderedDict(b=2, a=1)),
+        ("by_place", {(1, 1): 1, (2, 2): 2}, {(2, 2): 2.0, (1, 1): 1.0}),
+        ("sparse", Sparse(), Sparse("THE DEFAULT".lower())),
+        ("at", NOON, NOON.astimezone(timezone(timedelta(hours=2)))),
+    ],
+)
+def test_equal_values_have_one_digest(name: str, one: object, other: object) -> None:
+    assert value(**{name: one}) == value(**{name: other})
+
+
+@pytest.mark.parametrize(
+    "name, one, other",
+    [
+        ("total", 0.3, 0.1 + 0.2),
+        ("tags", {"ab", "c"}, {"a", "bc"}),
+        ("pets", {Cat("a")}, {Dog("a")}),
+        ("by_name", {"a": 1, "b": 2}, {"a": 2, "b": 1}),
+        ("boxes", [Box(1), Box(2)], [Box(2), Box(1)]),
+        ("maybe", UNSET, 0),
+    ],
+)
+def test_other_values_have_other_digests(name: str, one: object, other: object) -> None:
+    assert value(**{name: one}) != value(**{name: other})
+
+
+def test_timers_and_the_time_count() -> None:
+    def digest(now: float, when: float, *tags: str) -> bytes:
+        machine: StateMachine[Any, Any] = StateMachine(Everything())
+        data = machine.encode_command(Everything.remind(when, list(tags)))
+        machine.apply(encode_session_commands(SessionCommands("a", 1, 1, (data,))), now)
+        return machine.digest().value
+
+    assert digest(1, 9, *WORDS) == digest(1, 9, *reversed(WORDS))
+    assert len({digest(1, 9, "a"), digest(2, 9, "a"), digest(1, 8, "a"), digest(1, 9, "b")}) == 4
+
+
+def test_another_program_has_another_layout() -> None:
+    def layout(*inner: tuple[str, type], name: str = "Item", version: int = 0) -> bytes:
+        item: Any = msgspec.defstruct(name, inner)
+        state = msgspec.defstruct("State", [("items", list[item], [])])
+        return digest_of(state(), version=version).layout
+
+    first = layout(("a", int))
+    assert first == layout(("a", int), name="Renamed")
+    others = {layout(("a", str)), layout(("a", int), ("b", int)), layout(("a", int), version=1)}
+    assert len({first, *others}) == 4
