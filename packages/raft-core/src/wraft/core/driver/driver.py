@@ -676,7 +676,7 @@ class Driver:
         if out.apply or out.install is not None:
             self._apply(out)
         if self.corruption.copy is not None and self.problem is None and self.corruption.repair():
-            self._timers.on_applied(self._now)
+            self._update_timers()
             self._take_snapshot(is_repaired=True)
         due = out.apply and self._compaction.is_due(self.raft.applied_index)
         if (due or self.raft.wants_snapshot) and self.problem is None:
@@ -713,15 +713,18 @@ class Driver:
     def _apply_part(self, out: Output) -> None:
         had_failed = self._machine.problem is not None
         follows = apply_committed(out, self._machine, self._proposals, self._queue, self.clients)
-        self._timers.on_applied(self._now)
-        if self._machine.takes_context:
-            self._log_clock.on_applied(self._now)
+        self._update_timers()
         if self.problem is None:  # A callback may have halted the member.
             self._inbox.extend(follows)
         if self._machine.problem is not None:
             self._on_state_failed(self._machine.problem)
         elif had_failed:  # A leader's snapshot has replaced the entry.
             self._last_leader = (None, 0)  # Tell the peers.
+
+    def _update_timers(self) -> None:
+        self._timers.on_applied(self._now)
+        if self._machine.takes_context:
+            self._log_clock.on_applied(self._now)
 
     def _on_state_failed(self, problem: str) -> None:
         """The state stays as it is until the next start. This member still stores and votes."""

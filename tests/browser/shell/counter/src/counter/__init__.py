@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import random
 from typing import Any
 
 import msgspec
@@ -13,7 +14,10 @@ from wraft.web.dom import JsElement
 
 
 class Add(msgspec.Struct, tag=True):
-    """Add to the number; 13 fails, on every member alike, and 99 recurses for ever."""
+    """Add to the number; 13 fails, on every member alike, and 99 recurses for ever.
+
+    77 adds another number on each member.
+    """
 
     amount: int
 
@@ -26,7 +30,7 @@ class Counter(msgspec.Struct):
     def apply(self, command: Add) -> int:
         if command.amount == 13:
             raise ValueError("13 is not counted")
-        self.total += command.amount
+        self.total += int(random.random() * 1e9) if command.amount == 77 else command.amount
         return self.apply(command) if command.amount == 99 else self.total
 
 
@@ -43,7 +47,7 @@ class CounterPage:
         self.route = self.add("output", root, "route")
         self.writable = self.add("output", root, "writable")
         self.count = self.add("output", root, "refreshes")
-        for amount in (1, 13, 99):
+        for amount in (1, 13, 77, 99):
             button = self.add("button", root, f"add-{amount}")
             button.textContent = f"add {amount}"
             listener = create_proxy(lambda _event, amount=amount: member.propose(Add(amount)))

@@ -1,0 +1,43 @@
+"""Windows compare their states."""
+
+from __future__ import annotations
+
+import json
+from typing import TYPE_CHECKING
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.cluster.conftest import Cluster
+
+if TYPE_CHECKING:
+    from tests.browser.cluster.window import Window
+    from tools.harness.introducer import IntroducerProcess
+
+
+@pytest.mark.slow
+def test_windows_with_a_random_state_say_so_and_offer_their_own(
+    windows: list[Window], introducer: IntroducerProcess
+) -> None:
+    for window in windows:
+        window.app = "counter"
+    Cluster(windows, introducer).form()
+    windows[0].by_id("add-77").click()
+    for window in windows:
+        expect(window.by_id("saving-sentence")).to_have_text("Devices had different data.")
+        expect(window.by_id("problem")).to_contain_text("came to differ at")
+    total = windows[0].by_id("total").inner_text()
+    for window in windows:
+        expect(window.by_id("total")).to_have_text(total)
+    repaired, _ = (window for window in windows if window.by_id("corrupt-data").is_visible())
+    repaired.page.screenshot(path="/tmp/out/digests.png")
+    own = json.loads(repaired.save_file("save-corrupt-data"))["state"]["total"]
+    assert 0 < own != int(total)
+
+    repaired.reload()
+    repaired.expect_fault_tolerance()
+    expect(repaired.by_id("total")).to_have_text(total)
+    expect(repaired.by_id("corrupt-data")).to_be_visible()
+    for window in windows:
+        assert all("came to differ" in error or "has taken" in error for error in window.errors)
+        window.errors.clear()
