@@ -30,7 +30,6 @@ def test_windows_with_a_random_state_say_so_and_offer_their_own(
     for window in windows:
         expect(window.by_id("total")).to_have_text(total)
     repaired, _ = (window for window in windows if window.by_id("corrupt-data").is_visible())
-    repaired.page.screenshot(path="/tmp/out/digests.png")
     own = json.loads(repaired.save_file("save-corrupt-data"))["state"]["total"]
     assert 0 < own != int(total)
 

@@ -149,10 +149,13 @@ def test_a_repair_replaces_a_corrupt_snapshot_also_with_a_crash(crashes_early: b
     cluster.write()
     cluster.until(lambda: cluster.ledger(name).names)
     cluster.members[name].take_snapshot()
-    cluster.until(lambda: cluster.counts["repaired"])
-    if not crashes_early:
-        cluster.run(1)
+    cluster.until(lambda: cluster.check(name).corrupt_members)
+    storage = cluster.members[name].storage
+    storage.full = crashes_early  # The new snapshot never arrives there.
+    cluster.run(1)
+    assert cluster.are_equal()
     cluster.simulated.crash(name)
+    storage.full = False
     cluster.simulated.start(name)
     assert cluster.are_equal() != crashes_early
     cluster.run(3)
