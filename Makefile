@@ -153,6 +153,10 @@ bench-keeper: python npm browser ## what lists and writes cost a keeper, and how
 bench-startup: python npm browser ## from a link to a usable window, beside bare Pyodide; BENCH="--megabits 20", "--help"
 	@$(BIN)/python -m benchmarks.startup $(BENCH)
 
+.PHONY: bench-list
+bench-list: python npm browser ## opening and changing a list of 5,000 items, beside one of 10; BENCH="--help"
+	@$(BIN)/python -m benchmarks.long_list $(BENCH)
+
 .PHONY: bench-idle
 bench-idle: python npm browser ## what open windows cost while nobody does anything; BENCH="--seconds 60"
 	@$(BIN)/python -m benchmarks.idle $(BENCH)
