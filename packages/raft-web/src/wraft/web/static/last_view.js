@@ -85,17 +85,22 @@
     observer.observe(root, { attributeFilter: ["data-raft"] });
   }
 
+  // Copies a node down to MAX_HEIGHT. It does not visit the rest of a long list.
+  function copyTop(node) {
+    const copy = node.cloneNode();
+    if ("checked" in node) copy.toggleAttribute("checked", node.checked);
+    for (const child of node.childNodes) {
+      if (child.getBoundingClientRect?.().top + scrollY > MAX_HEIGHT) break;
+      copy.append(copyTop(child));
+    }
+    return copy;
+  }
+
   function keep() {
     const found = root.dataset.raft === "running" && bookmark();
     if (!found) return;
-    const copy = app.cloneNode(true);
-    const copies = [...copy.querySelectorAll("*")];
-    for (const [index, element] of app.querySelectorAll("*").entries()) {
-      if (element.getBoundingClientRect().top + scrollY > MAX_HEIGHT) copies[index].remove();
-      else if ("checked" in element) copies[index].toggleAttribute("checked", element.checked);
-    }
     const lineHeight = part("bar").lastElementChild.offsetHeight;
-    const view = JSON.stringify({ time: Date.now(), lineHeight, html: copy.innerHTML });
+    const view = JSON.stringify({ time: Date.now(), lineHeight, html: copyTop(app).innerHTML });
     if (view.length > MAX_LENGTH) localStorage.removeItem(`${found.place}/view`);
     else localStorage.setItem(`${found.place}/view`, view);
   }
