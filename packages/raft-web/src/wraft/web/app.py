@@ -168,6 +168,10 @@ class Room(Protocol[T_co]):
     def discard(self, change: Change) -> None:
         """Remove a refused change from `changes`."""
 
+    def __hash__(self) -> int:
+        """A room can be an argument of a cached function."""
+        return id(self)
+
     def link(self, route: str) -> str:
         """The `href` of `route` in this cluster: "#<key>/active"."""
 

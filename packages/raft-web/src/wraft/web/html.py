@@ -22,6 +22,7 @@ Keyword arguments are attributes. An underscore stands for a dash, and one at th
     that edit yet.
 `autofocus`
     The element gets the focus when it appears with a true value, or changes to another true one.
+    Otherwise, if the keyboard's focus is in an element that goes, the nearest control gets it.
 `on_click`, `on_blur`, and so on for each DOM event
     A function without arguments. It may be async. See also `with_event`.
 `on_input`, `on_change`
@@ -31,6 +32,7 @@ Keyword arguments are attributes. An underscore stands for a dash, and one at th
     gets its texts back if the handler fails, or returns a proposal that is refused.
 `on_key`
     A dict of functions without arguments by `KeyboardEvent.key`, such as "Enter" or "Escape".
+    Modifiers stand before it, in this order: "Control+Alt+Shift+Meta+ArrowUp".
 `on_mount`
     Gets the DOM node, once, when it is in the page.
 """

@@ -8,27 +8,31 @@ For example::
     ann.click("Add")
     assert "milk" in ben.text
 
-Each command is applied at once, by `wraft.testing.Replica`. There is no DOM and no style sheet, and
-`on_mount` is not called. Call this from plain tests, not from async ones.
+Each command is applied at once, by `wraft.testing.Replica`, unless its window is offline. There is
+no DOM and no style sheet, and `on_mount` is not called. Call this from plain tests, not from async
+ones.
 """
 
 from __future__ import annotations
 
 import asyncio
 import inspect
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator
+from contextlib import suppress
+from copy import deepcopy
+from dataclasses import dataclass
 from functools import partial
 from itertools import islice
 from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
 
-from wraft.core import Refused
+from wraft.core import RaftError, Refused
 from wraft.testing import Replica
 from wraft.web.app import Commands, L, Person
 from wraft.web.html import Element, Node, nodes
 from wraft.web.view import App, call_handler
 
 if TYPE_CHECKING:
-    from wraft.web.app import Change, Room
+    from wraft.web.app import Room
 
 T = TypeVar("T")
 
@@ -138,12 +142,23 @@ class Window(Generic[T]):
         """Cause another event, such as "dblclick". A handler in `with_event` gets `event`."""
         self._fire(self._usable(label, near), kind, None, event)
 
+    def go_offline(self) -> None:
+        """Let this person's commands wait. A handler that awaits one of them ends there."""
+        self._room.is_offline = True
+
+    def go_online(self) -> None:
+        """Apply the commands that wait."""
+        self._room.is_offline = False
+        for change in self._room.changes:
+            if change.error is None:
+                self._room.apply(change)
+
     def close(self) -> None:
         """Leave the room."""
         self._visit.windows.remove(self)
 
     def _draw(self) -> list[Node]:
-        return nodes([self._visit.app.view(self._visit.state, self.room)])
+        return nodes([self._visit.app.view(self._room.optimistic_state, self.room)])
 
     def _find(self, label: str, near: str, *, fields: bool = False) -> _Path:
         page = self._draw()
@@ -230,8 +245,8 @@ def _run(handler: Callable[[], object]) -> None:
         try:
             if inspect.isawaitable(result := handler()):
                 await result
-        except Refused:
-            pass  # It is in `Window.refusals`.
+        except (Refused, _Waits):
+            pass  # A refusal is in `Window.refusals`.
 
     asyncio.run(call())
 
@@ -292,17 +307,27 @@ def _value(field: Element, content: object) -> object:
             return str(content)
 
 
+class _Waits(BaseException):
+    """Ends a handler that awaits a command of a window that is offline."""
+
+
+@dataclass(eq=False)
+class _Change:
+    command: Any
+    error: RaftError | None = None
+
+
 class _Answer:
     """The outcome of a command, which nobody needs to await."""
 
-    def __init__(self, result: object = None, refusal: Refused | None = None) -> None:
+    def __init__(self, result: object = None, error: BaseException | None = None) -> None:
         self._result = result
-        self._refusal = refusal
+        self._error = error
 
     def __await__(self) -> Any:
         yield from ()
-        if self._refusal is not None:
-            raise self._refusal
+        if self._error is not None:
+            raise self._error
         return self._result
 
 
@@ -310,7 +335,8 @@ class _Room:
     """A `wraft.web.Room`, which documents the methods."""
 
     can_write = True
-    changes: Sequence[Change] = ()
+    is_offline = False
+    changes: tuple[_Change, ...] = ()
 
     def __init__(
         self, visit: Visit[Any], window: Window[Any], name: str, *, has_name: bool
@@ -335,7 +361,16 @@ class _Room:
     def state(self) -> Any:
         return self._visit.state
 
-    optimistic_state = state
+    @property
+    def optimistic_state(self) -> Any:
+        waiting = [change.command for change in self.changes if change.error is None]
+        if not waiting:
+            return self.state
+        guess = Replica(deepcopy(self.state), now=self._visit.replica.now)
+        for command in waiting:
+            with suppress(Refused):
+                guess.propose(command, sender=self.me.id)
+        return guess.state
 
     @property
     def status(self) -> NoReturn:
@@ -346,11 +381,23 @@ class _Room:
         return sorted((room.me for room in self._others()), key=lambda one: one.name.casefold())
 
     def propose(self, command: Any) -> Awaitable[Any]:
+        change = _Change(command)
+        self.changes += (change,)
+        return _Answer(error=_Waits()) if self.is_offline else self.apply(change)
+
+    def apply(self, change: _Change) -> _Answer:
         try:
-            return _Answer(self._visit.replica.propose(command, sender=self.me.id))
+            return _Answer(self._visit.replica.propose(change.command, sender=self.me.id))
         except Refused as refusal:
             self._window.refusals.append(str(refusal))
-            return _Answer(refusal=refusal)
+            change.error = refusal
+            return _Answer(error=refusal)
+        finally:
+            if change.error is None or not self._visit.app.keeps_refused:
+                self.discard(change)
+
+    def discard(self, change: object) -> None:
+        self.changes = tuple(one for one in self.changes if one is not change)
 
     def link(self, route: str) -> str:
         return f"#{route}"

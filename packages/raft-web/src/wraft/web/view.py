@@ -32,6 +32,8 @@ class App(Generic[T]):
         handler.
     :param start: called once in each window, before the first view
     :param missing_items: see `Page`
+    :param keeps_refused: the view shows refused changes, and the shell does not. They stay in
+        `Room.changes`, also after a reload, until `Room.discard`.
     """
 
     make_state: Callable[[], T]
@@ -39,6 +41,7 @@ class App(Generic[T]):
     _: KW_ONLY
     start: Callable[[Room[T]], object] | None = None
     missing_items: Callable[[T, T], Iterable[tuple[str, Any]]] | None = None
+    keeps_refused: bool = False
 
     def __call__(self) -> Page:
         """Make the page for one window. The shell calls this."""
@@ -136,6 +139,7 @@ class _ViewPage:
     def __init__(self, app: App[Any]) -> None:
         self.make_state = app.make_state
         self.missing_items = app.missing_items
+        self.keeps_refused = app.keeps_refused
         self._app = app
         self._encoder = Encoder()
         self._tasks: set[asyncio.Future[Any]] = set()

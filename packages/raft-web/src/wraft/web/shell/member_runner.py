@@ -217,7 +217,7 @@ class MemberRunner:
             ask_name=lambda: self._people_bar.ask_name(),  # noqa: PLW0108  (it is made below)
             confirm=services.dialog.confirm,
             known_name=self._names.get,
-            keeps_refused=isinstance(page, RefusalPage),
+            keeps_refused=getattr(page, "keeps_refused", isinstance(page, RefusalPage)),
         )
         people = self._member.presence = People(
             load_profile(store.area),

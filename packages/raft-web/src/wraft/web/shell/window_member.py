@@ -5,9 +5,12 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from copy import deepcopy
 from itertools import islice
 from typing import TYPE_CHECKING, Any, NoReturn, cast
+
+import msgspec
 
 from wraft.core import CommandFailed, Config, Context, Node, RaftError, Status
 from wraft.core.state_machine.introspection import apply_function
@@ -23,6 +26,15 @@ if TYPE_CHECKING:
     from wraft.web.presence.people import People
     from wraft.web.runtime.freezable_transport import FreezableTransport
     from wraft.web.storage.cluster_store import MemberStorage
+
+
+def _copy(state: Any) -> Any:
+    """Copy a state. msgspec does that many times as fast as `deepcopy`, see `make bench-list`."""
+    if not hasattr(state, "snapshot"):
+        with suppress(TypeError, msgspec.MsgspecError):  # A value may break its annotation.
+            data = msgspec.msgpack.encode(state)
+            return msgspec.msgpack.decode(data, type=type(state))  # noqa: TID251  (our own data)
+    return deepcopy(state)
 
 
 class _Guess(Context):
@@ -104,7 +116,7 @@ class WindowMember:
         waiting = [change for change in self._node.queued if change.error is None]
         self._not_guessed.intersection_update(waiting)
         while guessed := [change for change in waiting if change not in self._not_guessed]:
-            state = deepcopy(self.state)
+            state = _copy(self.state)
             apply = apply_function(state)
             context = _Guess(self._node.node_id, time.time(), self.status.state_version)
             for change in guessed:

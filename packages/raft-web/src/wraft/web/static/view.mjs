@@ -17,6 +17,29 @@ function valueOf(field) {
   return field.value?.toWellFormed?.() ?? field.value ?? null;
 }
 
+const modifiersOf = (event) =>
+  ["Control", "Alt", "Shift", "Meta"]
+    .map((name) => (event.getModifierState?.(name) ? `${name}+` : ""))
+    .join("");
+
+// Where to look for a control if `node` goes: around it, and in rows beside its own.
+function surroundings(node, root) {
+  if (node === root) return [root];
+  const rows = [node.nextElementSibling, node.previousElementSibling].filter(
+    (one) => node.matches("li, tr") && one,
+  );
+  return [node, ...rows, ...surroundings(node.parentNode, root)];
+}
+
+function focusFirst(places) {
+  for (const place of places.filter((one) => one.isConnected)) {
+    for (const control of place.querySelectorAll("a, button, input, select, textarea")) {
+      if (document.activeElement !== document.body) return;
+      control.focus(); // does nothing if it is hidden or disabled
+    }
+  }
+}
+
 function fieldsOf(form, submitter) {
   const counts = (field) =>
     field.matches("button, [type=submit]")
@@ -36,9 +59,9 @@ function fill(dom, force) {
   const { name, given, unedited } = field;
   if (dom[name] !== given) {
     if (dom[name] !== unedited && !force) return;
-    const { selectionStart, selectionEnd } = dom;
+    const { selectionStart, selectionEnd, value } = dom;
     dom[name] = given;
-    if (selectionStart != null && dom.matches(":focus")) {
+    if (value && selectionStart != null && dom.matches(":focus")) {
       dom.setSelectionRange(selectionStart, selectionEnd);
     }
   }
@@ -111,9 +134,10 @@ export function mount(root, onEvent) {
     let undo;
     let delivered = []; // the fields whose edits the app gets now
     if (kind === "key") {
-      if (event.isComposing || !how.includes(event.key)) return;
+      value = [modifiersOf(event) + event.key, event.key].find((key) => how.includes(key));
+      // Safari sends the key that ends an input method after its end, with this code.
+      if (!value || event.isComposing || event.keyCode === 229) return;
       event.preventDefault();
-      value = event.key;
     } else if (kind === "submit") {
       event.preventDefault();
       value = fieldsOf(currentTarget, event.submitter);
@@ -139,6 +163,8 @@ export function mount(root, onEvent) {
     const [freed, nodes] = JSON.parse(json);
     for (const id of freed) known.delete(id);
     const active = document.activeElement;
+    const usesKeys = root.contains(active) && active.matches(":focus-visible");
+    const around = usesKeys ? surroundings(active, root) : [];
     const then = (afterDrawing = []);
     try {
       render(child(resolve(nodes)), root);
@@ -148,5 +174,6 @@ export function mount(root, onEvent) {
       afterDrawing = undefined;
     }
     for (const step of then) step();
+    if (!active?.isConnected) focusFirst(around);
   };
 }
