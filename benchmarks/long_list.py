@@ -35,7 +35,7 @@ CHANGE = """async (what) => {
   const [before, since] = [count.textContent, performance.now()];
   if (what === "add") {
     field.value = "One more";
-    field.dispatchEvent(new KeyboardEvent("keydown", { key: "Enter", bubbles: true }));
+    field.form.requestSubmit();
   } else row.querySelector(what === "tick" ? ".toggle" : ".destroy").click();
   const shown = () => (what === "delete" ? !row.isConnected : count.textContent !== before);
   return until(() => shown() && !document.querySelector("li.pending"), since);
@@ -70,8 +70,8 @@ def measure(site: Path, length: int, rounds: int) -> None:
 
 def _create(page: Page, origin: str, items: int) -> str:
     """Open a saved file with so many items; return the link of the list."""
-    todos = {f"{n:016x}": {"title": f"Item number {n}"} for n in range(items)}
-    saved = json.dumps({"app": "todo", "state_version": 0, "state": {"todos": todos}})
+    todos = {f"{n:016x}": {"title": f"Item {n}", "completed": False} for n in range(items)}
+    saved = json.dumps({"app": "todo", "state_version": 0, "state": {"todos": todos, "name": ""}})
     page.goto("about:blank")
     page.goto(f"{origin}/todo/#overview")
     page.wait_for_selector("html[data-raft=overview]", state="attached")

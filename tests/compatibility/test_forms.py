@@ -8,7 +8,6 @@ import pytest
 
 from bench.state import BenchState
 from tests.compatibility.kept import kept
-from todo.state import TodoState
 from wraft.core.consensus.configuration import decode_configuration, encode_configuration
 from wraft.core.consensus.log import decode_snapshot, encode_snapshot
 from wraft.core.state_machine.keyvalue import KeyValue
@@ -47,7 +46,7 @@ def _extends(new: Any, old: Any) -> bool:
 
 @pytest.mark.parametrize(
     "name, kind",
-    [("key-value.json", KeyValue), ("todo.json", TodoState), ("bench.json", BenchState)],
+    [("key-value.json", KeyValue), ("bench.json", BenchState)],
 )
 def test_a_log_comes_to_the_same_state_and_applies_nothing_twice(
     name: str, kind: Callable[[], Any]

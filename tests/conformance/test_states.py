@@ -5,19 +5,10 @@ from collections.abc import Sequence
 from bench.state import KEYS, MAX_VALUE, BenchState
 from bench.state import Command as BenchCommand
 from bench.state import Put as Write
-from todo.state import (
-    MAX_TITLE_LENGTH,
-    Add,
-    ClearCompleted,
-    Command,
-    Remove,
-    Retitle,
-    SetAllCompleted,
-    SetCompleted,
-    TodoState,
-)
+from todo.state import MAX_TITLE_LENGTH, Todo, TodoState
 from wraft.coordination import Coordination
 from wraft.coordination.state import commands
+from wraft.core import Call
 from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, KeyValue, KeyValueCommand, Put
 from wraft.testing.conformance import StateConformance
 
@@ -45,25 +36,23 @@ class TestTodoState(StateConformance):
     def make(self) -> TodoState:
         return TodoState()
 
-    def commands(self) -> Sequence[Command]:
-        first, second, third, absent = (f"{number:016x}" for number in range(4))
+    def commands(self) -> Sequence[Call[None]]:
         return [
-            Add(first, "  milk "),
-            Add(first, "milk again"),
-            Add(second, "bread"),
-            Add(third, "x" * MAX_TITLE_LENGTH),
-            Add("no id", "title"),
-            Add(absent, " \u2003 "),
-            Add(absent, "x" * (MAX_TITLE_LENGTH + 1)),
-            Retitle(second, "rye bread"),
-            Retitle(absent, "nothing"),
-            SetCompleted(first, completed=True),
-            SetCompleted(absent, completed=True),
-            ClearCompleted(),
-            SetAllCompleted(completed=True),
-            SetCompleted(second, completed=False),
-            Remove(third),
-            Remove(third),
+            TodoState.add("a", "  milk "),
+            TodoState.add("a", "milk again"),
+            TodoState.add("b", "bread"),
+            TodoState.add("c", "x" * MAX_TITLE_LENGTH),
+            TodoState.add("absent", " \u2003 "),
+            TodoState.retitle("b", "rye bread"),
+            TodoState.retitle("absent", "nothing"),
+            TodoState.move("c", "a"),
+            TodoState.set_completed("a", completed=True),
+            TodoState.clear_completed(),
+            TodoState.restore("a", Todo("milk", completed=True), "b"),
+            TodoState.set_all_completed(completed=True),
+            TodoState.remove("c"),
+            TodoState.remove("c"),
+            TodoState.rename("Shopping"),
         ]
 
 

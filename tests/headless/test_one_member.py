@@ -30,7 +30,7 @@ def test_an_installed_state_is_changed_and_read_as_json(new_cluster: Cluster) ->
     member = new_cluster.start_single("a", state="todo")
     item = "0123456789abcdef"
     command = {"type": "add", "id": item, "title": "Buy milk"}
-    assert json.loads(member.run("propose", json.dumps(command)))["revision"] == 1
+    assert json.loads(member.run("propose", json.dumps(command))) is None
     completed = wraft(
         *("propose", "-", "--data", member.directory),
         stdin=json.dumps({"type": "set_completed", "id": item, "completed": True}),

@@ -15,7 +15,7 @@ TYPE_MANY = """async (count) => {
     const field = document.querySelector(".new-todo");
     for (let number = 0; number < count; number++) {
         field.value = `item ${number} `.padEnd(480, "字");
-        field.dispatchEvent(new KeyboardEvent("keydown", {key: "Enter", bubbles: true}));
+        field.form.requestSubmit();
         if (number % 20 === 0) await new Promise((turn) => setTimeout(turn));
     }
 }"""

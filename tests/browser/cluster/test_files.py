@@ -68,8 +68,8 @@ def test_a_bad_file_gets_a_sentence_and_changes_nothing(
         (b"\x89PNG\xff\x00", "was not saved by this page"),
         (saved("booking"), "belongs to another app, “booking”"),
         (b"[" * 100_000, "was not saved by this page"),
-        (saved("todo", todos=5), "is damaged"),
-        (saved("todo", name="x" * 12_000_000), "cannot store this file"),
+        (saved("todo", todos=5, name=""), "is damaged"),
+        (saved("todo", todos={}, name="x" * 12_000_000), "cannot store this file"),
     ):
         (file := tmp_path / "list.json").write_bytes(content)
         window.open_file(file)
@@ -82,7 +82,7 @@ def test_the_text_of_others_stays_text_and_fits_a_phone(
     windows: list[Window], tmp_path: Path
 ) -> None:
     window, text = windows[0], "<img src=x>" + "W" * 400
-    state = {"name": text, "todos": {'"]': {"title": text}}}
+    state = {"name": text, "todos": {'"]': {"title": text, "completed": False}}}
     file = tmp_path / "list.json"
     file.write_text(json.dumps({"app": "todo", "state_version": 0, "state": state}))
     window.open("#overview")

@@ -108,7 +108,7 @@ class Headless:
     def add(self, number: int, title: str) -> None:
         """Add an item to the list."""
         todo = {"type": "add", "id": f"{number:016x}", "title": title}
-        assert self.command("propose", json.dumps(todo))["outcome"] == "done"
+        self.command("propose", json.dumps(todo))
 
     def wait_for(self, **facts: object) -> dict[str, Any]:
         """Wait until its status has these values; return it."""

@@ -25,8 +25,9 @@ FILES = {
 @pytest.fixture(scope="session")
 def harness(served: Site) -> str:
     """The URL of the page."""
+    script = next(served.folder.glob("static/*/view.mjs")).relative_to(served.folder)
     for path, file in FILES.items():
-        served.add(path, file.read_text(encoding="utf-8"))
+        served.add(path, file.read_text(encoding="utf-8").replace("/VIEW", f"/{script}"))
     return f"{served.origins[0]}/harness.html"
 
 

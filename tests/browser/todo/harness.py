@@ -7,53 +7,66 @@ By default each proposal is committed at once. JavaScript finds the methods of `
 from __future__ import annotations
 
 import asyncio
+import operator
 from collections.abc import Callable, Iterable, Sequence
-from types import SimpleNamespace
+from contextlib import suppress
+from copy import deepcopy
+from dataclasses import dataclass
+from functools import cache, reduce
 from typing import Any
 
 import msgspec
 from js import document, history, location, window
 from pyodide.ffi import create_proxy, to_js
 
-from todo.page import TodoPage
-from todo.state import Command, Result, TodoState
-from todo.writes import refusal
-from wraft.core.errors import CommandFailed, OutcomeUnknown, RaftError
-from wraft.web.app import Person
+from todo.page import app
+from todo.state import TodoState
+from wraft.core import Context, OutcomeUnknown, RaftError, Refused
+from wraft.core.state_machine.commands import commands_of
+from wraft.core.state_machine.introspection import apply_function
+from wraft.web.app import Commands, Person
 from wraft.web.page.urls import parse_fragment
 
 KEY = "0123456789abcdef" * 2
+COMMAND = reduce(operator.or_, (one.call_type for one in commands_of(TodoState).values()))
 
 
+@dataclass(eq=False)
 class LocalChange:
     """Satisfies `wraft.web.app.Change`."""
 
-    def __init__(self, command: Command) -> None:
-        self.command = command
-        self.error: RaftError | None = None
+    command: Any
+    error: RaftError | None = None
 
 
-class LocalMember:
-    """Satisfies `wraft.web.app.Room`."""
+class LocalRoom:
+    """What the app uses of `wraft.web.Room`."""
 
-    status: Any = SimpleNamespace(state_version=1)
-    can_write = True
-    me = Person("a", "Ada", "#2a74c8", "")
     people: Sequence[Person] = ()
 
-    def __init__(self, changed: Callable[[], object]) -> None:
-        self.state = self.optimistic_state = TodoState()
-        self.proposed: list[Command] = []
-        self.changes: list[LocalChange] = []
+    def __init__(self, refresh: Callable[[], object]) -> None:
+        self.state = TodoState()
+        self.proposed: list[Any] = []
+        self.changes: tuple[LocalChange, ...] = ()
         self.holding = False
-        self._changed = changed
+        self.refresh = refresh
+        self.do = Commands(TodoState, self.propose)
+        self.local = cache(lambda kind: kind())
+
+    @property
+    def optimistic_state(self) -> TodoState:
+        state = deepcopy(self.state)
+        for change in self.changes:
+            if change.error is None:
+                with suppress(Refused):
+                    apply_function(state)(change.command, Context())
+        return state
 
     @property
     def route(self) -> str:
         return parse_fragment(str(location.hash)).route
 
-    def set_activity(self, activity: str) -> None:
-        self.activity = activity
+    def set_activity(self, activity: str) -> None: ...
 
     def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
         document.title = title or ", ".join(contents) or "todos on a fake member"
@@ -61,60 +74,62 @@ class LocalMember:
     def link(self, route: str) -> str:
         return f"#{KEY}{route}"
 
-    def propose(self, command: Command) -> Any:
+    def report(self, error: Exception) -> None:
+        raise error
+
+    def propose(self, command: Any) -> None:
         self.proposed.append(command)
-        self.changes.append(LocalChange(command))
+        self.changes += (LocalChange(command),)
         if not self.holding:
             self.end_waiting()
 
-    def discard(self, change: Any) -> None:
-        self.changes.remove(change)
+    def discard(self, change: LocalChange) -> None:
+        self.changes = tuple(one for one in self.changes if one is not change)
 
-    def commit(self, command: Command) -> Result:
-        result = self.state.apply(command)
-        self._changed()
-        return result
+    def commit(self, command: Any) -> None:
+        apply_function(self.state)(command, Context())
 
     def end_waiting(self, error: RaftError | None = None) -> None:
         """Apply the changes that wait, or refuse them with `error`."""
         for change in [change for change in self.changes if change.error is None]:
-            if error is None:
-                reason = refusal(change.command, self.state.apply(change.command))
-                change.error = CommandFailed(reason) if reason else None
-            else:
-                change.error = error
-            if change.error is None:
-                self.changes.remove(change)
-        self._changed()
+            change.error = error
+            try:
+                if error is None:
+                    self.commit(change.command)
+                    self.discard(change)
+            except Refused as refusal:
+                change.error = refusal
+        self.refresh()
 
 
 class Harness:
     """Controls the mounted page."""
 
-    page: TodoPage
-    member: LocalMember
+    member: Any
 
     def reset(self) -> None:
         """Mount a new page on a new, empty member."""
-        root = document.getElementById("root")
-        root.replaceChildren()
-        self.page = TodoPage()
+        old = document.getElementById("root")
+        root = old.cloneNode()  # The timers of the old page draw into the old one.
+        old.replaceWith(root)
+        page = app()
         # Later, as the shell does: an app need not expect it during `propose`.
-        self.member = LocalMember(lambda: asyncio.get_running_loop().call_soon(self.page.refresh))
-        self.page.mount(self.member, root)
+        self.member = LocalRoom(lambda: asyncio.get_running_loop().call_soon(page.refresh))
+        page.mount(self.member, root)
 
     def refresh(self, _event: Any = None) -> None:
-        self.page.refresh()
+        self.member.refresh()
 
     def remote(self, encoded: str) -> None:
         """Commit commands of other windows, given as JSON."""
-        for command in msgspec.json.decode(encoded, type=list[Command]):
-            self.member.commit(command)
+        for command in msgspec.json.decode(encoded):
+            self.member.commit(msgspec.convert(command, COMMAND))
+        self.refresh()
 
     def let_two_edit(self, item: str) -> None:
         """Let two other people edit an item."""
         self.member.people = [Person(name, name, "#2a74c8", item) for name in ("Ben", "Cleo")]
-        self.page.refresh()
+        self.refresh()
 
     def hold(self) -> None:
         """Let changes wait from now on."""

@@ -49,18 +49,6 @@ def test_the_trimmed_text_is_saved_once(
     assert window.expect_proposed(*THREE, "retitle")[-1]["title"] == "feed the dog"
 
 
-@pytest.mark.parametrize("finish", [press_enter, blur])
-def test_an_empty_title_removes_the_item(
-    window: TodoWindow, finish: Callable[[TodoWindow], None]
-) -> None:
-    window.three_items()
-    window.begin_edit(1)
-    window.edit.fill("   ")
-    finish(window)
-    window.expect_titles("buy milk", "write a letter")
-    window.expect_proposed(*THREE, "remove")
-
-
 @pytest.mark.parametrize("text", ["feed the dog", ""])
 def test_escape_discards_the_text(window: TodoWindow, text: str) -> None:
     window.three_items()

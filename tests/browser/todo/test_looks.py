@@ -198,6 +198,26 @@ def test_a_long_word_stays_in_its_row(window: TodoWindow) -> None:
     )
 
 
+CUT_OFF = """[...document.querySelectorAll("h1 button, .todo-list label, .undo span")]
+    .filter(one => {
+        const [box, range] = [one.getBoundingClientRect(), new Range()];
+        range.selectNodeContents(one);
+        const text = range.getBoundingClientRect();
+        return text.left < box.left || text.right > box.right || box.right > innerWidth;
+    }).map(one => one.textContent)"""
+
+
+@pytest.mark.parametrize("width", [320, 900])
+def test_no_title_is_cut_off(window: TodoWindow, width: int) -> None:
+    window.page.set_viewport_size({"width": width, "height": 640})
+    for name in ("Weekend shopping", "What we need for the weekend at the lake in June", "W" * 50):
+        window.add(name, name)
+        window.destroy(0)
+        window.remote({"type": "rename", "name": name})
+        expect(window.page.locator("h1")).to_have_text(name)
+        assert window.page.evaluate(CUT_OFF) == []
+
+
 def test_the_style_is_attributed(window: TodoWindow) -> None:
     credits_ = window.page.locator("footer.info")
     expect(credits_).to_contain_text("todomvc-app-css © Sindre Sorhus, CC BY 4.0, with changes")

@@ -1,4 +1,4 @@
-"""The user changes the order of the list, and restores removed items."""
+"""The user changes the order of the list."""
 
 from __future__ import annotations
 
@@ -15,11 +15,12 @@ def test_an_item_is_dragged_to_another_place(window: TodoWindow) -> None:
     window.row(2).locator("label").hover()
     page.mouse.down()
     window.row(0).hover(position={"x": 200, "y": 5})
+    window.remote({"type": "add", "id": "other", "title": "theirs"})
     window.row(0).hover(position={"x": 200, "y": 2})
     page.mouse.up()
-    window.expect_titles("write a letter", "buy milk", "feed the cat")
-    assert window.ids == [third, first, second]
-    window.expect_completed(False, False, True)
+    window.expect_titles("write a letter", "buy milk", "feed the cat", "theirs")
+    assert window.ids == [third, first, second, "other"]
+    window.expect_completed(False, False, True, False)
 
 
 @pytest.mark.parametrize(
@@ -36,23 +37,3 @@ def test_the_keyboard_moves_an_item_which_keeps_the_focus(
     window.toggle(1).press(key)
     window.expect_titles(*order)
     expect(window.toggle(order.index("feed the cat"))).to_be_focused()
-
-
-def test_a_deleted_item_can_be_restored(window: TodoWindow) -> None:
-    window.three_items()
-    window.destroy(1)
-    window.expect_titles("buy milk", "write a letter")
-    expect(window.undo).to_contain_text("Deleted “feed the cat”.")
-    window.undo.get_by_role("button").click()
-    window.expect_titles("buy milk", "feed the cat", "write a letter")
-    window.expect_completed(False, True, False)
-    expect(window.undo).to_be_hidden()
-
-
-def test_cleared_items_can_be_restored(window: TodoWindow) -> None:
-    window.three_items()
-    window.toggle(0).check()
-    window.clear.click()
-    window.expect_titles("write a letter")
-    window.undo.get_by_role("button").click()
-    window.expect_titles("buy milk", "feed the cat", "write a letter")

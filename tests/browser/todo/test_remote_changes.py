@@ -29,35 +29,6 @@ def selection(window: TodoWindow) -> list[int]:
     return places
 
 
-def mark_rows(window: TodoWindow) -> None:
-    """Mark the elements of the rows; `marked` shows which of them still exist."""
-    window.page.evaluate("document.querySelectorAll('.todo-list li').forEach(li => li.marked = 1)")
-
-
-def marked(window: TodoWindow) -> list[bool]:
-    marks: list[bool] = window.page.evaluate(
-        "[...document.querySelectorAll('.todo-list li')].map(li => Boolean(li.marked))"
-    )
-    return marks
-
-
-def test_every_change_by_another_window_appears(window: TodoWindow) -> None:
-    window.three_items()
-    first, second, third = window.ids
-    window.remote({"type": "retitle", "id": first, "title": "buy bread"}, remove(second))
-    window.expect_titles("buy bread", "write a letter")
-    window.remote({"type": "set_all_completed", "completed": True})
-    window.expect_completed(True, True)
-    expect(window.toggle_all).to_be_checked()
-    window.remote({"type": "set_completed", "id": third, "completed": False})
-    window.expect_completed(True, False)
-    window.remote({"type": "clear_completed"})
-    window.expect_titles("write a letter")
-    window.remote(remove(third))
-    expect(window.main).to_be_hidden()
-    expect(window.footer).to_be_hidden()
-
-
 def test_text_in_the_input_keeps_focus_and_selection(window: TodoWindow) -> None:
     window.three_items()
     window.new_todo.focus()
@@ -91,53 +62,11 @@ def test_an_edit_continues_while_other_items_change(window: TodoWindow) -> None:
     assert window.state["todos"][second]["title"] == "feed the dog"
 
 
-def test_an_edit_continues_while_its_item_is_completed(window: TodoWindow) -> None:
-    window.add("buy milk")
-    window.begin_edit(0)
-    window.edit.fill("buy bread")
-    window.remote(complete(window.ids[0]))
-    expect(window.edit).to_be_focused()
-    expect(window.edit).to_have_value("buy bread")
-    window.edit.press("Enter")
-    window.expect_titles("buy bread")
-    window.expect_completed(True)
-
-
-def test_of_two_edits_of_an_item_none_is_lost(window: TodoWindow) -> None:
-    window.add("buy milk")
-    window.begin_edit(0)
-    window.edit.fill("buy bread")
-    window.remote({"type": "retitle", "id": window.ids[0], "title": "buy wine"})
-    window.edit.press("Enter")
-    window.expect_titles("buy bread")
-    expect(window.failed).to_contain_text("somebody else has changed this to “buy wine”")
-    window.failed.get_by_role("button", name="Keep theirs").click()
-    window.expect_titles("buy wine")
-
-
-def test_two_people_who_edit_an_item_share_a_label(window: TodoWindow) -> None:
-    window.three_items()
-    window.control("let_two_edit", window.ids[1])
-    expect(window.page.locator(".editor")).to_have_text("Ben and Cleo are editing")
-
-
-def test_an_edit_without_a_change_does_not_revert_another_window(
-    window: TodoWindow,
-) -> None:
-    window.add("buy milk")
-    [item] = window.ids
-    window.begin_edit(0)
-    window.remote({"type": "retitle", "id": item, "title": "buy wine"})
-    window.edit.press("Enter")
-    window.expect_titles("buy wine")
-    window.expect_proposed("add")
-
-
 def test_an_edited_item_keeps_its_place_when_the_filter_excludes_it(
     window: TodoWindow,
 ) -> None:
     window.three_items()
-    first, second, third = window.ids
+    first, second, _ = window.ids
     window.filter("Active").click()
     window.expect_titles("buy milk", "write a letter")
     window.remote({"type": "set_completed", "id": second, "completed": False})
@@ -147,7 +76,7 @@ def test_an_edited_item_keeps_its_place_when_the_filter_excludes_it(
     expect(window.rows).to_have_count(2)
     expect(window.row(0)).to_contain_class("editing")
     expect(window.edit).to_be_focused()
-    assert window.row(1).get_attribute("data-id") == third
+    expect(window.labels.nth(1)).to_have_text("write a letter")
 
 
 def test_an_edit_continues_after_the_back_button(window: TodoWindow) -> None:
@@ -186,32 +115,13 @@ def test_a_new_title_for_a_deleted_item_can_add_it_again(
     assert [todo["title"] for todo in window.state["todos"].values()][-1] == "buy bread"
 
 
-def test_the_elements_of_unchanged_rows_are_kept(window: TodoWindow) -> None:
-    window.three_items()
-    mark_rows(window)
-    window.remote(complete(window.ids[0]), add("theirs"))
-    window.expect_titles("buy milk", "feed the cat", "write a letter", "theirs")
-    assert marked(window) == [True, True, True, False]
-    window.filter("All").click()
-    window.toggle(2).check()
-    window.expect_settled()
-    assert marked(window) == [True, True, True, False]
-
-
 def test_a_row_keeps_the_focus_while_other_rows_come_and_go(window: TodoWindow) -> None:
     window.three_items()
     window.filter("Active").click()
     window.expect_titles("buy milk", "write a letter")
-    first, second, third = window.ids
+    first, second, _ = window.ids
     window.toggle(1).focus()
     window.remote({"type": "set_completed", "id": second, "completed": False}, remove(first))
     window.expect_titles("feed the cat", "write a letter")
     expect(window.toggle(1)).to_be_focused()
-    assert window.row(1).get_attribute("data-id") == third
-
-
-def test_hundreds_of_items_are_shown_in_order(window: TodoWindow) -> None:
-    titles = [f"number {number}" for number in range(300)]
-    window.remote(*(add(title, f"{number:016x}") for number, title in enumerate(titles)))
-    window.expect_titles(*titles)
-    expect(window.count).to_have_text("300 items left")
+    expect(window.labels.nth(1)).to_have_text("write a letter")

@@ -44,10 +44,6 @@ class TodoWindow:
         self.page.goto(url)
         self._wait_until_ready()
 
-    def reload(self) -> None:
-        self.page.reload()
-        self._wait_until_ready()
-
     def reset(self) -> None:
         """Start again with an empty list, in a wide and light window."""
         self.errors.clear()

@@ -1,132 +1,257 @@
-"""The todo list as a page: creates its parts and updates them.
+"""The todo list as a page: a function of the list and of this window's own state."""
 
-    main.todoapp
-        header.header       header.py    the name of the list, and the input for new items
-        section.main        rows.py      the rows, with editing.py and sorting.py
-        footer.footer       footer.py    counter, filters, clear completed
-    p.undo                  undo.py      restores what was removed last
-    footer.info             footer.py    credits
+from collections.abc import Iterator
+from functools import lru_cache, partial
 
-The page shows the replica with the pending writes of this window on top (writes.py).
-"""
+from todo import actions, unsaved
+from todo.actions import Window
+from todo.state import CHANGED, MAX_NAME_LENGTH, Todo, TodoState, too_long
+from todo.unsaved import Note
+from wraft.core import Call
+from wraft.web import App, Person, Room
+from wraft.web import html as h
 
-from __future__ import annotations
+HINT = "What needs to be done?"
+FILTERS = {"/": "All", "/active": "Active", "/completed": "Completed"}
+LONG = 200  # rows; see todo.css
+SAVED = Note()
 
-from typing import TYPE_CHECKING, Any
-
-from js import requestAnimationFrame
-from pyodide.ffi import create_proxy
-
-from todo.editing import Editing, Editors
-from todo.footer import Filter, Footer, credits_
-from todo.header import Entry, Heading, Notice
-from todo.rows import Rows
-from todo.sorting import Sorting
-from todo.state import Command, Restore, Result, SetAllCompleted, TodoState
-from todo.undo import Undo
-from todo.writes import Writes, new_id, refusal
-from wraft.web.elements import listen, make
-
-if TYPE_CHECKING:
-    from wraft.web.app import Room
-    from wraft.web.dom import JsElement
+text_input = partial(h.input, dir="auto", autocomplete="off", enterkeyhint="done")
+button = partial(h.button, type="button")
 
 
-class TodoPage:
-    """A `wraft.web.app.Page`."""
+def view(state: TodoState, room: Room[TodoState]) -> h.Child:
+    """Return the page."""
+    window = room.local(Window)
+    todos, notes = unsaved.review(state, room)
+    completed = sum([todo.completed for todo in state.todos.values()])
+    active = len(state.todos) - completed
+    if not window.dragging:
+        window.shown = visible(todos, notes, room)
+        window.rows = rows(notes, room)
+    room.set_title(state.name, (todo.title for todo in todos.values()))
+    room.set_activity(window.edit.id if window.edit else "")
+    empty = not todos and not window.edit
+    items = h.section(
+        h.input(
+            class_="toggle-all",
+            id="toggle-all",
+            type="checkbox",
+            checked=completed > 0 and active == 0,
+            on_change=room.do.set_all_completed,
+        ),
+        h.label("Mark all as complete", for_="toggle-all"),
+        h.ul(
+            window.rows,
+            class_=["todo-list", len(window.rows) > LONG and "long"],
+            on_mount=partial(actions.allow_dragging, room),
+        ),
+        class_="main",
+        hidden=empty,
+    )
+    paper = h.div(header(room), items, empty or footer(active, completed, room), class_="paper")
+    return h.main(heading(state.name, room), paper, class_="todoapp"), CREDITS
 
-    _member: Room[Any]
-    _writes: Writes
-    _heading: Heading
-    _rows: Rows
-    _editing: Editing
-    _editors: Editors
-    _sorting: Sorting
-    _footer: Footer
-    _toggle_all: Any
-    _main: Any
 
-    def make_state(self) -> TodoState:
-        return TodoState()
-
-    def refusal(self, command: Command, result: Result) -> str:
-        """Refused texts stay in their rows: see `wraft.web.app.RefusalPage`."""
-        return refusal(command, result)
-
-    def missing_items(self, state: TodoState, other: TodoState) -> list[tuple[str, Command]]:
-        """See `wraft.web.app.Page`. Titles count: an id may have another one here."""
-        titles = {todo.title for todo in state.todos.values()}
-        return [
-            (todo.title, Restore(new_id(), todo.title, todo.completed, None))
-            for todo in other.todos.values()
-            if todo.title not in titles
-        ]
-
-    def mount(self, member: Room[Any], root: JsElement) -> None:
-        """Draw into `root`, and focus the input for new items."""
-        self._member = member
-        self._frame = create_proxy(self._draw_frame)
-        self._frame_is_due = False
-        self._writes = Writes(member, self._draw_soon)
-        notice = Notice()
-        self._heading = Heading(self._writes)
-        entry = Entry(self._writes, notice, self._heading)
-        undo = Undo(self._writes, focus_lost=entry.focus)
-        self._rows = Rows(self._writes, undo.remove, focus_lost=entry.focus)
-        self._sorting = Sorting(self._rows, self._writes)
-        self._editing = Editing(
-            self._rows, self._writes, notice, remove=undo.remove, changed=self._draw_soon
+def heading(name: str, room: Room[TodoState]) -> h.Element:
+    """The name of the list as a button, or an input while the user changes it for everybody."""
+    window = room.local(Window)
+    set_name, save = partial(setattr, window, "name"), partial(actions.rename, room)
+    if window.name is None:
+        text = name or "todos"
+        size = f"--length: {len(text)}"
+        return h.h1(
+            button(text, title="Name this list", style=size, on_click=lambda: set_name(name))
         )
-        self._editors = Editors(self._rows)
-        self._footer = Footer(member, clear=undo.clear_completed, focus_lost=entry.focus)
-        self._toggle_all = make("input", "toggle-all", id="toggle-all", type="checkbox")
-        listen(self._toggle_all, "change", self._on_toggle_all)
-        self._main = make(
-            "section",
-            "main",
-            self._toggle_all,
-            make("label", "", "Mark all as complete", **{"for": "toggle-all"}),
-            self._rows.element,
+    return h.h1(
+        text_input(
+            aria_label="Name of this list",
+            placeholder="Name of this list",
+            maxlength=MAX_NAME_LENGTH,
+            value=window.name,
+            autofocus=True,
+            on_mount=lambda node: node.select(),
+            on_input=set_name,
+            on_blur=save,
+            on_key={"Enter": save, "Escape": lambda: set_name(None)},
         )
-        root.append(
-            make("main", "todoapp", entry.element, self._main, self._footer.element),
-            undo.element,
-            credits_(),
-        )
-        self.refresh()
-        entry.focus()
+    )
 
-    def refresh(self) -> None:
-        """Update the page. Text that is being typed stays."""
-        view = self._writes.view()
-        chosen = Filter.of(self._member.route)
-        self._rows.show(
-            [
-                item
-                for item in view.items
-                # Pending and failed items stay visible whatever the filter.
-                if chosen.admits(completed=item.completed) or item.pending or item.problem
-            ],
-            editing=self._editing.item,
-        )
-        self._member.set_activity(self._editing.item or "")
-        self._editors.show(self._member.people)
-        self._sorting.start()
-        self._main.hidden = not view.items
-        self._toggle_all.checked = view.completed_count > 0 and view.active_count == 0
-        self._footer.show(view, chosen)
-        self._heading.show(view.name)
-        self._member.set_title(view.name, (item.title for item in view.items))
 
-    def _draw_soon(self) -> None:
-        # Most writes are complete before the next frame, so nobody sees them as pending.
-        if not self._frame_is_due:
-            self._frame_is_due = True
-            requestAnimationFrame(self._frame)
+def header(room: Room[TodoState]) -> h.Element:
+    """Why a text is too long, the input for new items, and the offer to undo a deletion."""
+    window = room.local(Window)
+    notice = too_long(window.edit.text if window.edit else window.typed)
+    field = text_input(
+        class_="new-todo",
+        name="title",
+        placeholder=f"Added “{window.added[0]}”" if window.added else HINT,
+        aria_label=HINT,
+        aria_describedby="todo-notice",
+        aria_invalid=bool(too_long(window.typed)),
+        value=window.typed,
+        autofocus=True,
+        on_input=partial(setattr, window, "typed") if window.typed else None,
+    )
+    undo = button("Undo", on_click=partial(actions.undo, room))
+    offer = (h.span(f"Deleted {window.deleted}."), " ", undo) if window.undo else None
+    return h.header(
+        h.p(notice or None, class_="notice", id="todo-notice", role="status"),
+        h.form(field, on_submit=partial(actions.add, room)),
+        h.p(offer, class_="undo", role="status", hidden=not offer),
+        class_="header",
+    )
 
-    def _draw_frame(self, _time: float) -> None:
-        self._frame_is_due = False
-        self.refresh()
 
-    def _on_toggle_all(self, event: Any) -> None:
-        self._writes.submit(SetAllCompleted(bool(event.target.checked)))
+def visible(
+    todos: dict[str, Todo], notes: dict[str, Note], room: Room[TodoState]
+) -> dict[str, Todo]:
+    """The items of the chosen filter, the unsaved ones, and the one that is being edited."""
+    edit = room.local(Window).edit
+    if room.route in {"/active", "/completed"}:
+        completed, kept = room.route == "/completed", {*notes, edit and edit.id}
+        todos = {id: one for id, one in todos.items() if one.completed == completed or id in kept}
+    if edit is None or edit.id in todos:
+        return todos
+    items = list(todos.items())
+    return dict([*items[: edit.place], (edit.id, edit.old), *items[edit.place :]])
+
+
+def rows(notes: dict[str, Note], room: Room[TodoState]) -> list[h.Element]:
+    """The rows. A person's activity is the id of the item that the person edits."""
+    window = room.local(Window)
+    editors: dict[str, tuple[Person, ...]] = {}
+    for person in room.people:
+        editors[person.activity] = (*editors.get(person.activity, ()), person)
+    fields = {window.edit.id: edit_field(window.edit, room)} if window.edit else {}
+    return [
+        row(room, id, todo, notes.get(id, SAVED), editors.get(id), fields.get(id))
+        for id, todo in window.shown.items()
+    ]
+
+
+@lru_cache(maxsize=20_000)  # An element that is the same object as before is not drawn again.
+def row(  # noqa: PLR0917  (the cache is faster without keywords)
+    room: Room[TodoState],
+    id: str,
+    todo: Todo,
+    note: Note,
+    editors: tuple[Person, ...] | None,
+    field: h.Element | None,
+) -> h.Element:
+    """One item."""
+    edit, remove = partial(actions.begin_edit, room, id), partial(actions.remove, room, id)
+    up, down = partial(actions.move, room, id, -1), partial(actions.move, room, id, 1)
+    toggle = h.input(
+        class_="toggle",
+        type="checkbox",
+        checked=todo.completed,
+        disabled=note.missing and bool(note.problem),  # It can only be sent again or discarded.
+        aria_label=f"Completed: {todo.title}",
+        aria_describedby=None if note == SAVED else f"note-{id}",
+        on_change=lambda checked: room.do.set_completed(id, checked),
+    )
+    destroy = button(class_="destroy", aria_label=f"Delete: {todo.title}", on_click=remove)
+    return h.li(
+        h.div(
+            toggle,
+            h.label(todo.title, dir="auto", on_dblclick=edit),
+            None if note.problem else destroy,
+            note == SAVED or h.div(remark(room, id, todo, note), class_="note", id=f"note-{id}"),
+            class_="view",
+            on_key={"F2": edit, "Alt+ArrowUp": up, "Alt+ArrowDown": down},
+        ),
+        field,
+        editors and editor_frame(editors),
+        key=id,
+        class_=[
+            todo.completed and "completed",
+            note.pending and "pending",
+            note.problem and "failed",
+            field and "editing",
+            editors and "marked",
+        ],
+    )
+
+
+def remark(room: Room[TodoState], id: str, todo: Todo, note: Note) -> h.Child:
+    """That an item waits; or why its text was refused, and what the user can do."""
+    if not note.problem:
+        return "waiting…"
+    conflict = note.problem.startswith(CHANGED)
+    retry, discard = ("Keep mine", "Keep theirs") if conflict else ("Try again", "Discard")
+    return (
+        h.span(note.problem),
+        button(retry, class_="retry", on_click=partial(unsaved.retry, room, id, todo.title)),
+        button(discard, class_="discard", on_click=partial(unsaved.forget, room, id)),
+    )
+
+
+def edit_field(edit: actions.Edit, room: Room[TodoState]) -> h.Element:
+    """The input in the row that is being edited."""
+    save = partial(actions.save_edit, room)
+    return text_input(
+        class_="edit",
+        aria_label=f"New text for: {edit.old.title}",
+        aria_invalid=bool(too_long(edit.text)),
+        value=edit.text,
+        autofocus=edit.focus,
+        on_input=partial(setattr, edit, "text"),
+        on_blur=save,
+        on_key={"Enter": save, "Escape": partial(setattr, room.local(Window), "edit", None)},
+    )
+
+
+def editor_frame(people: tuple[Person, ...]) -> h.Element:
+    """Who else edits an item: "Ada is editing", or "Ada, Ben and Cleo are editing"."""
+    *others, last = (person.name for person in people)
+    text = f"{', '.join(others)} and {last} are editing" if others else f"{last} is editing"
+    return h.div(h.span(text), class_="editor", style=f"--colour: {people[0].colour}")
+
+
+def footer(active: int, completed: int, room: Room[TodoState]) -> h.Element:
+    """The counter, the filters and "Clear completed"."""
+    chosen = room.route if room.route in FILTERS else "/"
+    selected = {"class_": "selected", "aria_current": "page"}
+    links = (
+        h.li(h.a(label, href=room.link(route), **(selected if route == chosen else {})))
+        for route, label in FILTERS.items()
+    )
+    clear = partial(actions.clear_completed, room)
+    return h.footer(
+        h.span(h.strong(active), f" item{'' if active == 1 else 's'} left", class_="todo-count"),
+        h.ul(links, class_="filters"),
+        completed > 0 and button("Clear completed", class_="clear-completed", on_click=clear),
+        class_="footer",
+    )
+
+
+_link = partial(h.a, rel="noreferrer")
+CREDITS = h.footer(
+    h.p("Double-click an item to edit it, and drag it to move it", class_="for-mouse"),
+    h.p("On a keyboard: F2 edits, Alt with an arrow moves", class_="for-mouse"),
+    h.p("Tap an item twice to edit it, and hold it to move it", class_="for-touch"),
+    h.p("To name the list, click its heading", class_="for-mouse"),
+    h.p("To name the list, tap its heading", class_="for-touch"),
+    h.p("Only people with the link can read it"),
+    h.p(  # The licence of the stylesheet requires this.
+        ("Design: ", _link("TodoMVC", href="https://todomvc.com"), ", "),
+        _link("todomvc-app-css", href="https://github.com/tastejs/todomvc-app-css"),
+        (" © ", _link("Sindre Sorhus", href="https://sindresorhus.com"), ", "),
+        _link("CC BY 4.0", href="https://creativecommons.org/licenses/by/4.0/"),
+        ", with changes",
+    ),
+    class_="info",
+    key="credits",
+)
+
+
+def missing_items(state: TodoState, other: TodoState) -> Iterator[tuple[str, Call[None]]]:
+    """What only another version of the list has. Titles count: an id may have another one here."""
+    titles = {todo.title for todo in state.todos.values()}
+    for todo in other.todos.values():
+        if todo.title not in titles:
+            yield todo.title, TodoState.restore(actions.new_id(), todo, None)
+
+
+app = App(TodoState, view, missing_items=missing_items, keeps_refused=True)

@@ -10,8 +10,19 @@ import pytest
 from msgspec import Struct
 
 from booking.state import Plan, Slot
-from todo.state import Todo, TodoState
 from wraft.web.storage.data_file import BadFile, decode_file, encode_file
+
+
+class Todo(Struct):
+    title: str
+    completed: bool = False
+
+
+class TodoState(Struct):
+    state_version: ClassVar[int] = 2
+    todos: dict[str, Todo] = {}
+    revision: int = 0
+    name: str = ""
 
 
 @dataclass

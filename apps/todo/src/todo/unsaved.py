@@ -1,0 +1,70 @@
+"""The changes of this window that wait or were refused. No text of the user is lost.
+
+A refused text stays in its row, also after a reload, until the user sends it again or discards it.
+"""
+
+from msgspec import Struct
+
+from todo.state import CHANGED, Todo, TodoState
+from wraft.core import CommandFailed, OutcomeUnknown, RaftError
+from wraft.web import Room
+
+
+class Note(Struct, frozen=True):
+    """What is not saved of an item."""
+
+    pending: bool = False  # a change of it waits
+    problem: str = ""  # why its text was refused
+    missing: bool = False  # the list does not have it
+
+
+def review(state: TodoState, room: Room[TodoState]) -> tuple[dict[str, Todo], dict[str, Note]]:
+    """Return the items of `state` with the texts that it lacks, and notes for the unsaved ones.
+
+    Discards the refused changes that have no text to keep.
+    """
+    saved = room.state.todos
+    waiting: set[str] = set()
+    texts: dict[str, tuple[str, RaftError | None]] = {}
+    for change in room.changes:
+        id, title = getattr(change.command, "id", ""), getattr(change.command, "title", None)
+        if change.error is None:
+            waiting.add(id)
+        elif title is None or (id in saved and saved[id].title == title):
+            room.discard(change)
+            continue
+        if title is not None and (change.error or id not in state.todos):
+            texts[id] = title, change.error
+        elif title is not None or change.command == TodoState.remove(id):
+            texts.pop(id, None)
+    if "" in waiting:  # a command for all items
+        waiting.update(id for id, todo in state.todos.items() if todo != saved.get(id))
+    todos = dict(state.todos)
+    notes = {id: Note(pending=True) for id in waiting}
+    for id, (title, error) in texts.items():
+        theirs = todos.get(id, Todo(""))
+        todos[id] = Todo(title, theirs.completed)
+        notes[id] = Note(id in waiting, _problem(error, theirs), id not in saved)
+    return todos, notes
+
+
+def forget(room: Room[TodoState], id: str) -> bool:
+    """Discard the refused texts of an item. Return whether it had any."""
+    refused = [one for one in room.changes if one.error and getattr(one.command, "id", "") == id]
+    for change in refused:
+        room.discard(change)
+    return bool(refused)
+
+
+def retry(room: Room[TodoState], id: str, title: str) -> None:
+    """Send a text in place of the refused ones. It adds the item if the list lacks it."""
+    forget(room, id)
+    (room.do.retitle if id in room.optimistic_state.todos else room.do.add)(id, title)
+
+
+def _problem(error: RaftError | None, theirs: Todo) -> str:
+    if isinstance(error, CommandFailed):
+        return f"{CHANGED} to “{theirs.title}”." if str(error) == CHANGED else str(error)
+    if isinstance(error, OutcomeUnknown):
+        return "Perhaps not saved."
+    return "Not saved: another device has an older version of this page." if error else ""

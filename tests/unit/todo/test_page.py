@@ -1,0 +1,308 @@
+"""The page without a browser. `tests/browser/todo` has what needs a DOM: focus, keys and looks."""
+
+from typing import Any
+
+import pytest
+
+from todo.page import HINT, app, missing_items
+from todo.state import Todo, TodoState
+from wraft.core import ClusterVersionTooLow, OutcomeUnknown, RaftError
+from wraft.web import html as h
+from wraft.web.testing import Visit, Window
+
+Page = Window[TodoState]
+LOST = OutcomeUnknown("nobody knows")
+
+
+@pytest.fixture
+def visit() -> Visit[TodoState]:
+    """A list with the items A, B and C, of which B is completed."""
+    visit = Visit(app)
+    for title in "ABC":
+        visit.replica.propose(TodoState.add(title.lower(), title))
+    visit.replica.propose(TodoState.set_completed("b", completed=True))
+    return visit
+
+
+@pytest.fixture
+def ann(visit: Visit[TodoState]) -> Page:
+    return visit.open("Ann")
+
+
+@pytest.fixture
+def ben(visit: Visit[TodoState]) -> Page:
+    return visit.open("Ben")
+
+
+def elements(node: Any) -> list[h.Element]:
+    if isinstance(node, h.Element):
+        return [node, *elements(node.children)]
+    return [one for child in node for one in elements(child)] if isinstance(node, list) else []
+
+
+def rows(page: Page) -> list[h.Element]:
+    shown = elements(h.div(app.view(page.room.optimistic_state, page.room)))
+    return [one for one in shown if one.tag == "li" and one.key]
+
+
+def items(page: Page) -> str:
+    """The titles with marks: + completed, ~ pending, ! failed, * being edited."""
+    marks = {"completed": "+", "pending": "~", "failed": "!", "editing": "*"}
+    return " ".join(
+        str(next(one for one in elements(row) if one.tag == "label").children[0])
+        + "".join(marks.get(name, "") for name in str(row.attributes["class"]).split())
+        for row in rows(page)
+    )
+
+
+def add(page: Page, title: str) -> None:
+    page.fill(HINT, title)
+    page.press(HINT, "Enter")
+
+
+def begin_edit(page: Page, title: str, text: str) -> None:
+    page.press(f"Completed: {title}", "F2")
+    page.fill(f"New text for: {title}", text)
+
+
+def edit(page: Page, title: str, text: str, key: str = "Enter") -> None:
+    begin_edit(page, title, text)
+    page.press(f"New text for: {title}", key)
+
+
+def lose(page: Page, error: RaftError = LOST) -> None:
+    """Go online, where the changes that wait fail."""
+    changes: Any = page.room.changes
+    for change in changes:
+        change.error = change.error or error
+    page.go_online()
+
+
+def test_an_empty_list_has_no_controls_for_items() -> None:
+    text = Visit(app).open("Ann").text
+    assert "Mark all" not in text
+    assert "left" not in text
+
+
+def test_items_are_added_trimmed_and_empty_ones_are_ignored(ann: Page, ben: Page) -> None:
+    for title in (" D \t", "", " \u00a0\u3000", "D"):
+        add(ann, title)
+    assert items(ben) == "A B+ C D D"
+    assert "4 items left" in ben.text
+    assert ann.refusals == []
+    assert ann.find(HINT).attributes["placeholder"] == "Added “D”"
+
+
+def test_the_counter_and_mark_all_follow_the_items(ann: Page) -> None:
+    ann.click("Completed: A")
+    assert "1 item left" in ann.text
+    assert not ann.find("Mark all as complete").attributes["checked"]
+    ann.click("Completed: C")
+    assert "0 items left" in ann.text
+    assert ann.find("Mark all as complete").attributes["checked"]
+    ann.click("Mark all as complete")
+    assert items(ann) == "A B C"
+    assert "Clear completed" not in ann.text
+
+
+@pytest.mark.parametrize(
+    "name, shown, after", [("All", "A B+ C", 3), ("Active", "A C", 0), ("Completed", "B+", 3)]
+)
+def test_a_filter_shows_its_items_and_mark_all_reaches_the_others(
+    ann: Page, name: str, shown: str, after: int
+) -> None:
+    ann.click(name)
+    assert items(ann) == shown
+    assert ann.find(name).attributes["aria-current"] == "page"
+    assert "2 items left" in ann.text
+    ann.click("Mark all as complete")
+    assert len(rows(ann)) == after
+
+
+def test_the_list_is_named_for_everybody(ann: Page, ben: Page) -> None:
+    for old, typed, key, name, title in (
+        ("todos", "Food", "Escape", "todos", "A, B, C"),
+        ("todos", " Food ", "Enter", "Food", "Food"),
+        ("Food", "", "Enter", "todos", "A, B, C"),
+    ):
+        ann.click(old)
+        ann.fill("Name of this list", typed)
+        ann.press("Name of this list", key)
+        assert ben.text.startswith(name)
+        assert ben.title == title
+
+
+@pytest.mark.parametrize(
+    "text, key, expected",
+    [(" X ", "Enter", "A X+ C"), (" ", "Enter", "A C"), ("X", "Escape", "A B+ C")],
+)
+def test_an_item_is_edited(ann: Page, text: str, key: str, expected: str) -> None:
+    edit(ann, "B", text, key)
+    assert items(ann) == expected
+
+
+def test_others_see_who_edits_an_item(visit: Visit[TodoState], ann: Page, ben: Page) -> None:
+    cleo = visit.open("Cleo")
+    for editor, label in ((ann, "Ann is editing"), (ben, "Ann and Ben are editing")):
+        begin_edit(editor, "B", "X")
+        assert items(editor) == "A B+* C"
+        assert f"{label} C" in cleo.text
+
+
+@pytest.mark.parametrize("choice, title", [("Keep mine", "mine"), ("Keep theirs", "theirs")])
+def test_of_two_edits_none_is_lost(ann: Page, ben: Page, choice: str, title: str) -> None:
+    begin_edit(ann, "A", "mine")
+    edit(ben, "A", "theirs")
+    ann.press("New text for: A", "Enter")
+    assert items(ann) == "mine! B+ C"
+    assert "somebody else has changed this to “theirs”." in ann.text
+    ann.click(choice)
+    assert items(ann) == items(ben) == f"{title} B+ C"
+
+
+def test_an_edit_without_a_change_does_not_revert_that_of_another(ann: Page, ben: Page) -> None:
+    begin_edit(ann, "A", "A")
+    edit(ben, "A", "theirs")
+    ann.press("New text for: A", "Enter")
+    assert items(ann) == "theirs B+ C"
+
+
+def test_an_edited_item_stays_when_the_filter_excludes_it(ann: Page, ben: Page) -> None:
+    ann.click("Active")
+    begin_edit(ann, "A", "X")
+    ben.click("Completed: A")
+    assert items(ann) == "A+* C"
+
+
+def test_a_new_title_for_a_deleted_item_can_add_it_again(ann: Page, ben: Page) -> None:
+    begin_edit(ann, "B", "X")
+    ben.click("Delete: B")
+    assert items(ann) == "A B+* C"
+    ann.go_offline()
+    ann.press("New text for: B", "Enter")
+    assert items(ann) == "A C X~"
+    ann.go_online()
+    assert "X Not saved: somebody else has deleted this." in ann.text
+    assert "2 items left" in ann.text
+    ann.click("Try again")
+    assert items(ann) == items(ben) == "A C X"
+
+
+@pytest.mark.parametrize("is_offline", [False, True])
+def test_deleted_items_return_to_their_places(ann: Page, is_offline: bool) -> None:
+    if is_offline:
+        ann.go_offline()
+    ann.click("Delete: B")
+    assert "Deleted “B”." in ann.text
+    ann.click("Undo")
+    ann.click("Completed: A")
+    ann.click("Clear completed")
+    assert items(ann) == "C"
+    assert "Deleted 2 items." in ann.text
+    ann.click("Undo")
+    ann.go_online()
+    assert items(ann) == "A+ B+ C"
+    assert "Undo" not in ann.text
+
+
+def test_the_keyboard_moves_an_item_among_those_that_are_shown(ann: Page, ben: Page) -> None:
+    for key, expected in (("Up", "A B+ C"), ("Down", "B+ A C"), *[("Down", "B+ C A")] * 2):
+        ann.press("Completed: A", f"Alt+Arrow{key}")
+        assert items(ann) == expected
+    ann.press("Completed: B", "Alt+ArrowDown")
+    ann.click("Active")
+    ann.press("Completed: A", "Alt+ArrowUp")
+    assert items(ben) == "A C B+"
+
+
+def test_changes_that_wait_are_marked_and_shown_with_any_filter(ann: Page, ben: Page) -> None:
+    ann.go_offline()
+    add(ann, "D")
+    edit(ann, "A", "X")
+    add(ben, "E")
+    assert items(ann) == "X~ B+ C E D~"
+    assert "D waiting…" in ann.text
+    ann.click("Completed")
+    assert items(ann) == "X~ B+ D~"
+    ann.go_online()
+    assert items(ann) == "B+"
+    assert items(ben) == "X B+ C E D"
+
+
+def test_a_command_for_all_items_marks_those_that_it_changes(ann: Page) -> None:
+    ann.go_offline()
+    ann.click("Mark all as complete")
+    assert items(ann) == "A+~ B+ C+~"
+
+
+def test_an_item_whose_removal_waits_is_not_shown(ann: Page) -> None:
+    ann.go_offline()
+    add(ann, "D")
+    edit(ann, "A", "X")
+    ann.click("Delete: D")
+    ann.click("Delete: X")
+    assert items(ann) == "B+ C"
+
+
+def test_a_failed_change_without_a_text_is_dropped(ann: Page) -> None:
+    ann.go_offline()
+    ann.click("Completed: A")
+    ann.click("Delete: C")
+    lose(ann)
+    assert items(ann) == "A B+ C"
+    assert not ann.room.changes
+
+
+@pytest.mark.parametrize(
+    "error, problem",
+    [(LOST, "Perhaps not saved."), (ClusterVersionTooLow(2, 1, {}), "has an older version")],
+)
+@pytest.mark.parametrize("choice, expected", [("Try again", "Y B+ C D"), ("Discard", "A B+ C")])
+def test_failed_texts_stay_until_the_user_decides(
+    ann: Page, *, error: RaftError, problem: str, choice: str, expected: str
+) -> None:
+    ann.go_offline()
+    add(ann, "D")
+    edit(ann, "A", "X")
+    edit(ann, "X", "Y")
+    lose(ann, error)
+    assert items(ann) == "Y! B+ C D!"
+    assert problem in ann.text
+    assert "2 items left" in ann.text
+    ann.click(choice, near="Y")
+    ann.click(choice)
+    assert items(ann) == expected
+
+
+@pytest.mark.parametrize("text, expected", [("E", "A B+ C E"), ("", "A B+ C")])
+def test_a_failed_item_can_be_edited(ann: Page, text: str, expected: str) -> None:
+    ann.go_offline()
+    add(ann, "D")
+    lose(ann)
+    ann.fire("D", "dblclick")
+    ann.fill("New text for: D", text)
+    ann.press("New text for: D", "Enter")
+    assert items(ann) == expected
+
+
+def test_a_text_that_was_saved_after_all_is_an_ordinary_item(ann: Page, ben: Page) -> None:
+    ann.go_offline()
+    add(ann, "D")
+    ben.room.propose(ann.room.changes[0].command)
+    lose(ann)
+    assert items(ann) == "A B+ C D"
+
+
+def test_a_change_makes_only_its_own_row_again(ann: Page, ben: Page) -> None:
+    before = rows(ann)
+    ben.click("Delete: A")
+    ann.go_offline()
+    ann.click("Completed: C")
+    assert [row in before for row in rows(ann)] == [True, False]
+
+
+def test_the_items_of_another_version_can_be_taken_over(visit: Visit[TodoState], ann: Page) -> None:
+    other = TodoState({"x": Todo("A"), "b": Todo("X", completed=True)})
+    ((text, command),) = missing_items(visit.state, other)
+    ann.room.propose(command)
+    assert (text, items(ann)) == ("X", "A B+ C X+")
