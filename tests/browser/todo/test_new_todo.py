@@ -1,6 +1,5 @@
 """Adding an item, after the section "New todo" of the TodoMVC specification."""
 
-
 import pytest
 from playwright.sync_api import expect
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from functools import lru_cache, partial
+from itertools import repeat
 
 from todo import actions, unsaved
 from todo.actions import Window
@@ -124,20 +125,23 @@ def rows(notes: dict[str, Note], room: Room[TodoState]) -> list[h.Element]:
     for person in room.people:
         editors[person.activity] = (*editors.get(person.activity, ()), person)
     fields = {window.edit.id: edit_field(window.edit, room)} if window.edit else {}
-    return [
-        row(room, id, todo, notes.get(id, SAVED), editors.get(id), fields.get(id))
-        for id, todo in window.shown.items()
-    ]
+    shown = window.shown
+    made = dict(zip(shown, map(row, repeat(room), shown, shown.values()), strict=True))
+    for id in shown.keys() & {*notes, *editors, *fields}:
+        note, field = notes.get(id, SAVED), fields.get(id)
+        made[id] = row(room, id, shown[id], note=note, editors=editors.get(id), field=field)
+    return list(made.values())
 
 
 @lru_cache(maxsize=20_000)  # An element that is the same object as before is not drawn again.
-def row(  # noqa: PLR0917  (the cache is faster without keywords)
+def row(
     room: Room[TodoState],
     id: str,
     todo: Todo,
-    note: Note,
-    editors: tuple[Person, ...] | None,
-    field: h.Element | None,
+    *,
+    note: Note = SAVED,
+    editors: tuple[Person, ...] | None = None,
+    field: h.Element | None = None,
 ) -> h.Element:
     """One item."""
     edit, remove = partial(actions.begin_edit, room, id), partial(actions.remove, room, id)
