@@ -141,7 +141,12 @@ export async function startPython(
   const linked = packages.then((parts) => parts.linked);
   const load = async (options) => {
     let fitting;
-    const seen = (module) => (fitting = trampoline.get(module));
+    const seen = (module) => {
+      fitting = trampoline.get(module);
+      // Pyodide copies a snapshot into its first memory, even if that is smaller.
+      const size = options._loadSnapshot?.byteLength ?? 0;
+      if (size > module.HEAP8.length) module.growMemory(size);
+    };
     const python = await loadPyodide({
       indexURL: pyodide,
       lockFileContents: { info: { abi_version: abi }, packages: {} }, // no packages of Pyodide
