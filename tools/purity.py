@@ -27,6 +27,10 @@ IMPURE = (
     "journal.forcing",
     "clients",
     "memory",
+    "mistakes.__init__",
+    "mistakes.set_order",
+    "mistakes.values",
+    "mistakes.watch",
     "__init__",
 )
 """The modules that are not pure. No pure module imports them."""

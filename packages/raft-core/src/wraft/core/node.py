@@ -10,7 +10,7 @@ from random import Random
 from secrets import randbits, token_hex
 from threading import get_ident
 from types import TracebackType
-from typing import Any, Final, Generic, Self, TypeVar, overload
+from typing import TYPE_CHECKING, Any, Final, Generic, Self, TypeVar, overload
 
 import anyio
 
@@ -57,6 +57,9 @@ from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId, RequestId, Role, is_keeper
 from wraft.core.wire.messages import MAX_DATAGRAM_BYTES
 
+if TYPE_CHECKING:
+    from wraft.core.mistakes import StateChecks
+
 T = TypeVar("T")
 
 _log = logging.getLogger("wraft.core")
@@ -93,6 +96,7 @@ class Node(Generic[Command, Result]):
     :param keep_corrupt: stores this member's state before it takes the cluster's, because the two
         differ (``docs/explanation/corruption.md``). While it raises, the member keeps its state and
         serves no reads. Without it that state is dropped
+    :param checks: finds mistakes in ``state``. It is slow: for tests only
     :raises InvalidConfig: an argument has the wrong type, or ``transport`` cannot carry messages as
         large as ``config`` allows
     :raises InvalidState: ``state`` cannot be used: ``apply`` lacks annotations, for example
@@ -115,6 +119,7 @@ class Node(Generic[Command, Result]):
         metrics: Metrics | None = None,
         applying: memoryview | None = None,
         keep_corrupt: Callable[[CorruptState], None] = lambda _state: None,
+        checks: "StateChecks | None" = None,
     ) -> None:
         check_node_id(node_id)
         if is_keeper(node_id):
@@ -137,7 +142,7 @@ class Node(Generic[Command, Result]):
         self.admin = Admin(self.config, self._started, self._running_loop)
         """The calls for operators: change the members, transfer the leadership."""
         _check_max_payload(self.config, transport.max_payload)
-        self._machine = StateMachine(state)
+        self._machine = StateMachine(state) if checks is None else checks.machine(state)
         if applying is not None:
             self._machine.applying = applying
         self._storage = storage

@@ -1,6 +1,7 @@
 """Tools to test storages, transports and states, and the algorithm itself.
 
 - ``Replica``: applies commands to your ``State`` without a cluster.
+- ``check_state``: finds the mistakes that would make the copies of your ``State`` differ.
 - ``conformance``: test suites for your own ``Storage``, ``Transport`` and ``State``.
 - ``simulate``: runs one random history of a simulated cluster with faults, and checks the
   invariants of Raft after every step. ``python -m wraft.testing`` does so from a command line.
@@ -10,6 +11,7 @@
 ``docs/how_to/testing.md`` describes them. This package may import all of ``wraft.core``.
 """
 
+from wraft.testing.conformance.state import check_state
 from wraft.testing.invariants import Invariant, Invariants, InvariantViolated
 from wraft.testing.replica import Replica
 from wraft.testing.simulation.profiles import PROFILES, Profile, profile_of
@@ -23,6 +25,7 @@ __all__ = [
     "Profile",
     "Replica",
     "SimulationFailed",
+    "check_state",
     "profile_of",
     "simulate",
 ]

@@ -2,7 +2,8 @@
 
 from typing import Any, Generic, TypeVar, overload
 
-from wraft.core.errors import CommandFailed
+from wraft.core.errors import CommandFailed, StateMistake
+from wraft.core.mistakes import StateChecks
 from wraft.core.state_machine.commands import Call
 from wraft.core.state_machine.sessions import NO_COMMANDS, SessionCommands, encode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
@@ -25,16 +26,30 @@ class Replica(Generic[S]):
     :param now: the time at the start, in seconds since 1970. Only ``advance`` changes it
     :param seed: another one gives other random numbers
     :param version: of the state; the default is the latest that it supports
+    :param check_seconds: how long it may look for mistakes in the State before it checks only some
+        commands (``wraft.core.mistakes.StateChecks``). None: it checks nothing
     :raises InvalidState: a member could not use this state
     """
 
     def __init__(
-        self, state: S, *, now: float = 1_800_000_000.0, seed: int = 0, version: int | None = None
+        self,
+        state: S,
+        *,
+        now: float = 1_800_000_000.0,
+        seed: int = 0,
+        version: int | None = None,
+        check_seconds: float | None = 0.5,
     ) -> None:
         self.state = state
-        """Look at it, but change it only with commands: a refusal takes other changes back."""
+        """Look at it, but change it only with commands."""
         untyped: Any = state
-        self.machine: StateMachine[Any, Any] = StateMachine(untyped)
+        self._mistakes: list[StateMistake] = []
+        self._checks = None
+        if check_seconds is not None:
+            self._checks = StateChecks(self._mistakes.append, seconds=check_seconds)
+        self.machine: StateMachine[Any, Any] = (
+            StateMachine(untyped) if self._checks is None else self._checks.machine(untyped)
+        )
         """What a member has around its state."""
         self.machine.use_version(self.machine.supported_version if version is None else version)
         self.machine.timeline.cluster = str(seed)
@@ -57,6 +72,7 @@ class Replica(Generic[S]):
 
         :raises Refused: the command has raised it
         :raises CommandFailed: it or a timer has raised something else, which is the cause
+        :raises StateMistake: members would differ after this command, or differ already
         :raises TypeError: the state does not take this command
         :raises ValueError: ``sender`` is empty
         """
@@ -69,6 +85,7 @@ class Replica(Generic[S]):
         number, self._next = self._next, self._next + 1
         batch = SessionCommands("replica", number, number, (data,), sender=sender)
         _, _, (outcome,) = machine.apply(encode_session_commands(batch))
+        self._raise_mistake()
         try:
             result = machine.decode_result(outcome, command)
         except CommandFailed as error:
@@ -82,6 +99,7 @@ class Replica(Generic[S]):
         """Let time pass. Each timer runs at its own time, as in a cluster that is always there.
 
         :raises CommandFailed: a timer has raised an exception, which is the cause
+        :raises StateMistake: see ``propose``
         :raises ValueError: ``seconds`` is negative or not finite
         """
         if not 0 <= seconds < float("inf"):
@@ -90,12 +108,26 @@ class Replica(Generic[S]):
         time = max(self.now, min(self.machine.timeline.deadline, end))
         while True:
             self.machine.apply(NO_COMMANDS, time)
+            self._raise_mistake()
             self._raise_failure()
             if time >= end:
                 return
             deadline = self.machine.timeline.deadline
             # A timer that sets itself in the past runs as often as a leader would let it.
             time = min(end, deadline if deadline > time else time + TIMER_INTERVAL)
+
+    def check_unchanged(self) -> None:
+        """:raises StateMistake: the state was changed since the last command"""
+        if self._checks is not None:
+            self._checks.check_unchanged()
+            self._raise_mistake()
+
+    def _raise_mistake(self) -> None:
+        if self._mistakes:
+            mistake = self._mistakes[0]
+            self._mistakes.clear()
+            self._errors.clear()
+            raise mistake
 
     def _raise_failure(self) -> None:
         if self._errors:

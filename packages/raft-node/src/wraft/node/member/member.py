@@ -39,6 +39,7 @@ from wraft.transport.common import NAME_DESCRIPTION, is_member_name, new_member_
 from wraft.transport.common.cluster_key import cluster_name, parse_invitation
 
 if TYPE_CHECKING:
+    from wraft.core.mistakes import StateChecks
     from wraft.node.member.network import Event
     from wraft.transport.common import PeerStats
     from wraft.transport.keeper import KeeperTransport
@@ -79,6 +80,7 @@ class Member(Generic[Command, Result]):
         before each connection
     :param on_event: called for each event of the transport. Must not raise
     :param metrics: counts what the node does. Give each member its own
+    :param checks: finds mistakes in `state`. It is slow: for tests only
     :raises InvalidInvitationError: `cluster_key` contains no key
     :raises InvalidConfig: an argument is invalid, or two exclude each other
     :raises ValueError: the address of an introducer or a keeper is malformed
@@ -110,6 +112,7 @@ class Member(Generic[Command, Result]):
         introducer_token_file: str | os.PathLike[str] | None = None,
         on_event: Callable[[Event], None] | None = None,
         metrics: Metrics | None = None,
+        checks: StateChecks | None = None,
     ) -> None:
         check_type("cluster_key", cluster_key, str, "a cluster key or a member's link")
         check_type("config", config, Config | None, "a Config")
@@ -130,7 +133,7 @@ class Member(Generic[Command, Result]):
         self._state, self._storage = state, storage
         self._data_directory = None if data_directory is None else Path(data_directory)
         self._new_id = _new_id(node_id, name, self._data_directory)
-        self._config, self._metrics = config, metrics
+        self._config, self._metrics, self._checks = config, metrics, checks
         self._exit = AsyncExitStack()
 
     async def __aenter__(self) -> Self:
@@ -172,6 +175,7 @@ class Member(Generic[Command, Result]):
                 metrics=self._metrics,
                 applying=applying,
                 keep_corrupt=keep_corrupt,
+                checks=self._checks,
             )
             await stack.enter_async_context(self.node)
             if self._data_directory is not None:  # The class may have a new name, or module.

@@ -20,9 +20,20 @@ from typing import Final, Generic, Literal, Self
 
 import msgspec
 
-from wraft.core import Config, InvalidConfig, Node, NodeId, NoLeader, Role, State, Status
+from wraft.core import (
+    Config,
+    InvalidConfig,
+    Node,
+    NodeId,
+    NoLeader,
+    Role,
+    State,
+    StateMistake,
+    Status,
+)
 from wraft.core.checks import check_number, check_type
 from wraft.core.interfaces import Command, Result
+from wraft.core.mistakes import StateChecks
 from wraft.introducer import serve as serve_introducer
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network, keeper_part, parts_of
@@ -53,6 +64,8 @@ class Cluster(Generic[Command, Result]):
     :param transport: "tcp", or "webrtc" with an introducer, which needs `wraft-node[webrtc]`
     :param keepers: so many keepers vote in place of the members, and any member can write alone.
         A `partition` cuts nobody off from them. Needs `wraft[keeper]`
+    :param checked: look for mistakes in the State (`wraft.core.mistakes.StateChecks`). The first
+        one stops all members, so pending calls raise `StateMistake`. So does the end of the block
     :raises TypeError: `state` is a State and not a class or function
     :raises InvalidConfig: `size` is even or below 1, or `timeout` is not above 0, or
         `transport` is something else
@@ -68,6 +81,7 @@ class Cluster(Generic[Command, Result]):
         timeout: float = 60.0,
         transport: Literal["tcp", "webrtc"] = "tcp",
         keepers: int = 0,
+        checked: bool = True,
     ) -> None:
         if not callable(state):
             raise TypeError(
@@ -101,6 +115,8 @@ class Cluster(Generic[Command, Result]):
         """Where each member that uses TCP has listened last."""
         self._keeper_parts: dict[int, KeeperTransport] = {}
         self._partitions = Partitions()
+        self._checks = StateChecks(self._on_mistake) if checked else None
+        self._mistake: StateMistake | None = None
         self._ids: list[NodeId] = []
         self._members: dict[int, RunningMember[Command, Result]] = {}
 
@@ -130,6 +146,18 @@ class Cluster(Generic[Command, Result]):
         trace: TracebackType | None,
     ) -> None:
         await self._stop()
+        if error is None and self._checks is not None:
+            self._checks.check_unchanged()
+            self._raise_mistake()
+
+    def _on_mistake(self, mistake: StateMistake) -> None:
+        self._mistake = self._mistake or mistake
+        for number in self.running:
+            self[number].halt(mistake)
+
+    def _raise_mistake(self) -> None:
+        if self._mistake is not None:
+            raise self._mistake
 
     async def _keep(self) -> None:
         await self.wait_for_leader()
@@ -248,6 +276,7 @@ class Cluster(Generic[Command, Result]):
             transport=PartitionedTransport(transport, self._partitions),
             data_directory=self._directory / f"member-{number}",
             config=self._config,
+            checks=self._checks,
         )
         running = RunningMember(member)
         await running.start()
@@ -287,6 +316,7 @@ class Cluster(Generic[Command, Result]):
         clock = asyncio.get_running_loop().time
         end = clock() + self.timeout
         while not _holds(condition):
+            self._raise_mistake()
             if clock() >= end:
                 raise WaitTimedOut(
                     f"{what} did not come within {self.timeout:g} s: {self._describe()}"

@@ -1,19 +1,25 @@
 """Tests of the guarantees of ``interfaces.State``."""
 
-from collections.abc import Sequence
-from typing import Any, TypeAlias
+from collections.abc import Callable, Sequence
+from contextlib import suppress
+from math import inf
+from typing import Any, Final, TypeAlias
 
 import msgspec
 
-from wraft.core.errors import InvalidState
+from wraft.core.errors import CommandFailed, InvalidState, OutcomeUnknown
 from wraft.core.interfaces import State
 from wraft.core.state_machine.commands import Call
 from wraft.core.state_machine.context import Context
 from wraft.core.state_machine.introspection import apply_function, supported_version, types_of_apply
 from wraft.core.state_machine.state_machine import StateMachine
+from wraft.testing.replica import Replica
 
 Outcome: TypeAlias = tuple[str, Any]
 """Whether ``apply`` returned or raised, and what."""
+
+_TIMERS_AT_THE_END: Final = 20
+"""A timer can set itself again for ever."""
 
 
 class StateConformance:
@@ -28,8 +34,8 @@ class StateConformance:
             def commands(self) -> Sequence[Increment]:
                 return [Increment(1), Increment(-5), Increment(2**40)]
 
-    The suite runs in one process. It cannot find results that depend on the order of a set, or on
-    ``hash`` or ``id``, which differ between processes.
+    ``check_state`` runs it in one call. The suite runs in one process, so it cannot find results
+    that depend on ``hash``, which differs between processes.
     """
 
     def make(self) -> State[Any, Any]:
@@ -46,7 +52,8 @@ class StateConformance:
     def sender(self, number: int) -> str:  # noqa: ARG002 - for subclasses
         """Return ``Context.sender`` for the command at this place in ``commands``, from 0 on.
 
-        The commands are a second apart. Timers do not run: list their commands, with the sender "".
+        The commands are a second apart. Timers run only in the test for mistakes: for the others,
+        list their commands, with the sender "".
         """
         return "me"
 
@@ -90,6 +97,19 @@ class StateConformance:
             assert type(decoded) is type(result), f"{result!r} was decoded as {decoded!r}"
 
     # --- apply ------------------------------------------------------------------------------------
+
+    def test_the_commands_make_no_mistake(self) -> None:
+        """No clock, no random numbers, no order of a set, no data outside the fields."""
+        replica = Replica(self.make(), check_seconds=inf)
+        for number, command in enumerate(self._decoded()):
+            with suppress(CommandFailed, OutcomeUnknown):  # Results, as in the other tests.
+                replica.propose(command, sender=self.sender(number))
+            with suppress(CommandFailed):
+                replica.advance(1)
+        with suppress(CommandFailed):
+            for _ in range(_TIMERS_AT_THE_END):
+                if (deadline := replica.machine.timeline.deadline) < inf:
+                    replica.advance(max(deadline - replica.now, 0))
 
     def test_new_states_are_equal(self) -> None:
         assert self.encode(self.make()) == self.encode(self.make()), "make returns different states"
@@ -189,3 +209,23 @@ class StateConformance:
             return "returned", apply_function(state)(command, context)
         except Exception as error:  # noqa: BLE001 - the state may raise anything
             return "raised", f"{type(error).__name__}: {error}"
+
+
+def check_state(make: Callable[[], Any], *commands: Any) -> None:
+    """Run all tests of ``StateConformance``: ``check_state(Items, Items.add("milk"))``.
+
+    :param make: the class of the State, or a function that returns a new one
+    :param commands: see ``StateConformance.commands``. Their sender is "me"
+    :raises AssertionError: a test has failed
+    """
+
+    class Suite(StateConformance):
+        def make(self) -> Any:
+            return make()
+
+        def commands(self) -> Sequence[Any]:
+            return commands
+
+    for name in vars(StateConformance):
+        if name.startswith("test_"):
+            getattr(Suite(), name)()

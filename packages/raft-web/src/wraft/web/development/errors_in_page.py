@@ -6,17 +6,22 @@ The page's setting `entry` is "raft_web_errors:my_app.page:MyPage", so the shell
 
 from __future__ import annotations
 
+import asyncio
 import functools
 import importlib
 import logging
 import traceback
 from collections.abc import Callable
-from typing import Any
+from typing import Any, Final
 
 from js import CustomEvent, Object, window
 from pyodide.ffi import to_js
 
-from wraft.core import UnsupportedVersion
+from wraft.core import UnsupportedVersion, WrongApp
+from wraft.core.mistakes import StateChecks
+
+_CHECK_INTERVAL: Final = 0.5
+"""Seconds after which it shows that a view or a handler has changed the state."""
 
 
 def __getattr__(entry: str) -> Callable[[], Any]:
@@ -34,7 +39,10 @@ class _Reporter(logging.Handler):
     def emit(self, record: logging.LogRecord) -> None:
         error = record.exc_info[1] if record.exc_info else None
         text = record.getMessage()
-        if isinstance(error, UnsupportedVersion) or "cannot be read by this version" in text:
+        if (
+            isinstance(error, UnsupportedVersion | WrongApp)
+            or "cannot be read by this version" in text
+        ):
             _report("data", str(error or text.partition("votes: ")[2] or text))
         elif error is not None:
             _report("error", "".join(traceback.format_exception(error)))
@@ -47,33 +55,26 @@ def _report(kind: str, text: str) -> None:
 
 
 def _make_page(page_class: Callable[[], Any]) -> Any:
-    """Make the app's page. Errors in `State.apply` are results, so nobody else reports them."""
+    """Make the app's page, with checks of its State."""
     page = page_class()
-    make_state, mount = page.make_state, page.mount
+    mount = page.mount
     mounted = False
 
-    def make_watched_state() -> Any:
-        state = make_state()
-        original = getattr(type(state), "apply", None)
-        if original is not None and not hasattr(original, "watched"):
-
-            @functools.wraps(original)
-            def apply(*arguments: Any) -> Any:
-                try:
-                    return original(*arguments)
-                except Exception as error:
-                    if mounted:  # else it happened earlier, and the log repeats it
-                        _report("error", "".join(traceback.format_exception(error)))
-                    raise
-
-            apply.watched = True  # type: ignore[attr-defined]
-            type(state).apply = apply
-        return state
+    def on_failed(error: Exception) -> None:
+        """An exception of a command is a result, so nobody else reports it."""
+        if mounted:  # else it happened earlier, and the log repeats it
+            _report("error", "".join(traceback.format_exception(error)))
 
     def mount_watched(*arguments: Any) -> None:
         nonlocal mounted
         mounted = True
         mount(*arguments)
 
-    page.make_state, page.mount = make_watched_state, mount_watched
+    def check_unchanged() -> None:
+        asyncio.get_running_loop().call_later(_CHECK_INTERVAL, check_unchanged)
+        checks.check_unchanged()
+
+    checks = StateChecks(lambda mistake: _report("mistake", str(mistake)), on_failed=on_failed)
+    page.checks, page.mount = checks, mount_watched
+    check_unchanged()
     return page

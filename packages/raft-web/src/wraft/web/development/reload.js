@@ -78,19 +78,18 @@
     show(
       "The stored data does not fit the new code",
       element("pre", text, "code"),
-      element("p", "Undo the change, or start with empty data in all windows."),
-      element(
-        "p",
-        "If people use this page already: give new fields a default, keep old fields and commands, " +
-          "and increase the state_version of the State.",
-      ),
+      element("p", "If nobody uses this page yet, you can start with empty data in all windows."),
       button,
     );
   }
 
-  addEventListener("raft-web-error", ({ detail }) =>
-    detail.kind === "data" ? showData(detail.text) : showTrace(detail.text),
-  );
+  function showMistake(text) {
+    const local = text.replace(/^\S*\/site-packages\/(\S+):(\d+)/, "src/$1, line $2");
+    show("The windows would not have the same state", element("p", local));
+  }
+
+  const SHOW = { data: showData, error: showTrace, mistake: showMistake };
+  addEventListener("raft-web-error", ({ detail }) => SHOW[detail.kind](detail.text));
   // Errors of Python functions that JavaScript has called, such as those given to `listen`.
   const onError = (error) => error?.name === "PythonError" && showTrace(error.message);
   addEventListener("error", ({ error }) => onError(error));

@@ -199,6 +199,7 @@ class MemberRunner:
             refusal=page.refusal if isinstance(page, RefusalPage) else lambda _command, _result: "",
             clock=freezable.clock,
             keep_corrupt=lambda _: self._corrupt_data.keep(self._node.state),
+            checks=getattr(page, "checks", None),  # Only `wraft web dev` gives it some.
         )
         internals = WindowInternals(
             node,

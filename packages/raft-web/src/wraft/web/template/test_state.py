@@ -1,7 +1,12 @@
 """Run these tests with `pytest`. They need no browser."""
 
-from wraft.testing import Replica
+from wraft.testing import Replica, check_state
 from wraft.web.template.state import Items
+
+
+def test_all_windows_get_the_same_state() -> None:
+    """List each command here. This finds clocks, random numbers and data outside the fields."""
+    check_state(Items, Items.add("milk"), Items.add(""), Items.add("bread"))
 
 
 def test_new_items_come_last() -> None:

@@ -1,0 +1,165 @@
+"""Runs a State's code with each set in the opposite order.
+
+The order of a set of strings differs between processes, but not between windows or within a test.
+And Python has no hook for a loop over a set. So this compiles the code again from its source, with
+a call around each expression that may be iterated, and lends that code to the functions for one
+run. Code whose result does not depend on the order passes, whatever it does with sets.
+
+Other threads may call those functions meanwhile. For them the added calls change nothing.
+"""
+
+import ast
+import linecache
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import lru_cache
+from threading import RLock, local
+from types import CodeType, FunctionType
+from typing import Any, Final
+
+from wraft.core.mistakes.watch import Watch
+
+_ITERATING: Final = frozenset(
+    {"list", "tuple", "iter", "enumerate", "zip", "map", "filter", "min", "max", "sorted"}
+    | {"join", "extend", "fromkeys", "deque", "Counter", "chain", "islice", "reduce"}
+    | {"combinations", "permutations", "product", "cycle", "nlargest", "nsmallest"}
+)
+"""Functions and methods that iterate an argument, and never change it."""
+
+_PLACEHOLDER: Final = "\0 the order of sets"
+_lock: Final = RLock()
+
+
+class _Reversed(set[Any]):
+    """A copy of a set. It stays a set, for a method that only has one of the names above."""
+
+    order: list[Any]
+
+    def __iter__(self) -> Iterator[Any]:
+        return reversed(self.order) if len(self.order) == len(self) else super().__iter__()
+
+
+class _Run(local):
+    """What the added calls do in this thread."""
+
+    places: dict[str, None] | None = None
+    only: str | None = None
+
+    def reorder(self, value: Any, place: str) -> Any:
+        if self.places is None or type(value) not in (set, frozenset) or len(value) < 2:
+            return value
+        if self.only not in (None, place):
+            return value
+        self.places[place] = None
+        copy = _Reversed(value)
+        copy.order = list(value)
+        return copy
+
+
+_run: Final = _Run()
+
+
+@contextmanager
+def other_order(watch: Watch, only: str | None = None) -> Iterator[dict[str, None]]:
+    """Reverse the sets that the watched code iterates in this block.
+
+    Yields a dict that gets "file:line" of each such place as a key.
+
+    :param only: leave the sets at all other places alone
+    """
+    with _lock:
+        lent = [
+            (function, function.__code__, changed)
+            for function in _functions(watch)
+            if (changed := _with_reordering(function.__code__)) is not None
+        ]
+        places: dict[str, None] = {}
+        _run.places, _run.only = places, only
+        try:
+            for function, _, changed in lent:
+                function.__code__ = changed
+            yield places
+        finally:
+            _run.places = None
+            for function, own, _ in lent:
+                function.__code__ = own
+
+
+def _functions(watch: Watch) -> Iterator[FunctionType]:
+    """Yield the functions that have run, as far as modules and classes lead to them."""
+    namespaces = {id(one): one for one in watch.ran.values()}.values()
+    modules = {namespace.get("__name__") for namespace in namespaces}
+    todo: list[Any] = [*watch.kind.__mro__]
+    for namespace in namespaces:
+        todo += namespace.values()
+    seen: set[int] = set()
+    while todo:
+        found = todo.pop()
+        if id(found) in seen:
+            continue
+        seen.add(id(found))
+        if isinstance(found, type):
+            todo += vars(found).values() if found.__module__ in modules else ()
+        elif isinstance(found, property):
+            todo.append(found.fget)
+        elif isinstance(found, staticmethod | classmethod):
+            todo.append(found.__func__)
+        elif callable(found):
+            if isinstance(found, FunctionType) and found.__code__ in watch.ran:
+                yield found
+            todo.append(getattr(found, "__dict__", {}).get("__wrapped__"))
+
+
+def _with_reordering(code: CodeType) -> CodeType | None:
+    """Return the same code with the added calls; None if its source is unknown."""
+    source = "".join(linecache.getlines(code.co_filename))
+    changed = _compile(code.co_filename, source).get((code.co_qualname, code.co_firstlineno))
+    return changed if changed is not None and changed.co_freevars == code.co_freevars else None
+
+
+@lru_cache(maxsize=64)
+def _compile(file: str, source: str) -> dict[tuple[str, int], CodeType]:
+    """Return the changed code of all functions in a file, by name and line."""
+    found: dict[tuple[str, int], CodeType] = {}
+
+    def link(code: CodeType) -> CodeType:
+        # As a constant, the object needs no name in the user's module.
+        constants = [link(one) if isinstance(one, CodeType) else one for one in code.co_consts]
+        constants = [_run if type(one) is str and one == _PLACEHOLDER else one for one in constants]
+        linked = code.replace(co_consts=tuple(constants))
+        if code.co_name != "<lambda>":  # One line can have several.
+            found[code.co_qualname, code.co_firstlineno] = linked
+        return linked
+
+    try:
+        tree = ast.parse(source, file)
+        for node in list(ast.walk(tree)):
+            _add_calls(node, file)
+        link(compile(ast.fix_missing_locations(tree), file, "exec", dont_inherit=True))
+    except SyntaxError:
+        return {}  # The file has changed since it was imported.
+    return found
+
+
+def _add_calls(node: ast.AST, file: str) -> None:
+    """Put a call around each child of this node that it iterates."""
+
+    def around(value: ast.expr) -> ast.expr:
+        if isinstance(value, ast.Starred):
+            return value
+        reorder = ast.Attribute(ast.Constant(_PLACEHOLDER), "reorder", ast.Load())
+        call = ast.Call(reorder, [value, ast.Constant(f"{file}:{value.lineno}")], [])
+        return ast.copy_location(call, value)
+
+    match node:
+        case ast.For() | ast.comprehension():
+            node.iter = around(node.iter)
+        case (
+            ast.Starred(ctx=ast.Load())
+            | ast.YieldFrom()
+            | ast.AugAssign(op=ast.Add())
+            | ast.Assign(targets=[ast.Tuple() | ast.List()])
+        ):
+            node.value = around(node.value)
+        case ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name)) if name in _ITERATING:
+            node.args = [around(argument) for argument in node.args]

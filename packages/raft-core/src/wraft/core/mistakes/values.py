@@ -1,0 +1,75 @@
+"""Says where two states differ. ``==`` is not enough: it ignores the order of a dict."""
+
+from dataclasses import fields, is_dataclass
+from enum import Enum
+from functools import cached_property
+from reprlib import repr as short
+from typing import Any
+
+import msgspec
+
+
+def difference(one: Any, other: Any, name: str) -> str | None:
+    """Return the first difference, such as "Shop.items['tea'] is 1, but 2"; None if there is none.
+
+    :param name: what both values are called
+    """
+    todo = [(one, other, name)]
+    seen: set[int] = set()
+    while todo:
+        one, other, name = todo.pop()
+        names = _field_names(one)
+        if names is None and not isinstance(one, dict | list | tuple):
+            if _are_equal(one, other):
+                continue
+            return f"{name} is {short(one)}, but {short(other)}"
+        if type(one) is not type(other):
+            return f"{name} is a {type(one).__name__}, but a {type(other).__name__}"
+        if names is not None:
+            if (lost := _lost_attribute(one, other)) is not None:
+                return f"{name}.{lost} is no field, so it is missing"
+            if id(one) not in seen:  # Plain objects can form a circle.
+                seen.add(id(one))
+                todo += [(getattr(one, n), getattr(other, n, None), f"{name}.{n}") for n in names]
+        elif isinstance(one, dict):
+            if list(one) != list(other):
+                return f"{name} has the keys {short(list(one))}, but {short(list(other))}"
+            todo += [(value, other[key], f"{name}[{key!r}]") for key, value in one.items()]
+        elif len(one) != len(other):
+            return f"{name} is {short(one)}, but {short(other)}"
+        else:
+            todo += [(item, other[place], f"{name}[{place}]") for place, item in enumerate(one)]
+    return None
+
+
+def _are_equal(one: Any, other: Any) -> bool:
+    is_nan = one != one and other != other  # noqa: PLR0124 - only NaN differs from itself
+    return is_nan or callable(one) or bool(one == other)
+
+
+def _field_names(value: Any) -> tuple[str, ...] | None:
+    if isinstance(value, msgspec.Struct):
+        return value.__struct_fields__
+    if is_dataclass(value):
+        return tuple(field.name for field in fields(value))
+    if type(value).__eq__ is object.__eq__ and hasattr(value, "__dict__"):
+        return None if callable(value) or isinstance(value, Enum) else tuple(vars(value))
+    return None
+
+
+def _lost_attribute(one: Any, other: Any) -> str | None:
+    for name in getattr(one, "__dict__", ()):
+        is_cache = isinstance(getattr(type(one), name, None), cached_property)
+        if name not in vars(other) and not is_cache:
+            return str(name)
+    return None
+
+
+def unencodable_field(state: Any, name: str) -> str:
+    """Return ``name`` with the field that msgspec cannot encode, if there is one."""
+    for field in _field_names(state) or ():
+        try:
+            msgspec.msgpack.encode(getattr(state, field))
+        except (TypeError, ValueError, OverflowError, AttributeError, RecursionError):
+            return f"{name}.{field}"
+    return name

@@ -1,0 +1,175 @@
+"""Watches a State's code while it runs: what it calls, and which variables it changes.
+
+It is a profile function (``sys.setprofile``), so it sees only its own thread, and replaces nothing
+in ``time`` or ``random``. Beside another profiler it sees nothing.
+"""
+
+import dis
+import gc
+import random
+import sys
+from collections import deque
+from collections.abc import Mapping
+from dataclasses import is_dataclass
+from functools import lru_cache
+from itertools import count
+from types import CodeType, FrameType
+from typing import Any, Final, Self
+
+from msgspec import Struct
+
+_CLOCK: Final = "reads the clock, which differs between members. Use context.now"
+_RANDOM: Final = (
+    "uses random numbers that differ between members. Use context.random; for ids, count in a field"
+)
+_POP: Final = (
+    "takes any item with set.pop(), and members take different ones. Use min(...) and remove"
+)
+_CLOCKS: Final = ("time", "monotonic", "perf_counter", "process_time")
+_FORBIDDEN: Final = {
+    **{f"time.{name}{unit}": _CLOCK for name in _CLOCKS for unit in ("", "_ns")},
+    **dict.fromkeys(("datetime.now", "datetime.utcnow", "datetime.today", "date.today"), _CLOCK),
+    **dict.fromkeys(("posix.urandom", "nt.urandom", "posix.getrandom"), _RANDOM),
+}
+"""Functions in C. ``uuid`` and ``secrets`` end in ``urandom``."""
+
+_SHARED_RANDOM: Final = getattr(random.random, "__self__", None)
+_SEED: Final = random.Random.seed.__code__
+_HARMLESS: Final = frozenset({"logging", "importlib", "_frozen_importlib", "warnings"})
+"""What these call does not reach the state."""
+_VARIABLE: Final = dict | list | set | deque | bytearray | count | int | float | str | tuple
+
+
+class Watch:
+    """Watches the block of a ``with``. Afterwards ``mistake`` has the first one, or None.
+
+    :param kind: the class of the State
+    """
+
+    def __init__(self, kind: type) -> None:
+        self.mistake: str | None = None
+        self.kind = kind
+        self.ran: dict[CodeType, dict[str, Any]] = {}
+        """The user's code that has run, with its global variables."""
+        self._packages = {base.__module__.partition(".")[0] for base in kind.__mro__}
+        self._seen: set[CodeType] = set()
+        self._variables: dict[str, tuple[Mapping[str, Any], str, object]] = {}
+        """By its description: where each variable is, its name, and what it was at first."""
+
+    def __enter__(self) -> Self:
+        self._note_class(self.kind)
+        self._outside = sys._getframe(1)  # noqa: SLF001 - documented
+        self._is_active = sys.getprofile() is None
+        self._collects = gc.isenabled()
+        gc.disable()  # It would run the finalizers of other code in this thread.
+        if self._is_active:
+            sys.setprofile(self._on_event)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        if self._is_active:
+            sys.setprofile(None)
+        if self._collects:
+            gc.enable()
+        del self._outside
+        for what, (namespace, name, before) in self._variables.items():
+            if self.mistake is None and _picture(namespace.get(name)) != before:
+                self.mistake = (
+                    f"{what} has changed. No snapshot has it, so members differ after a restart. "
+                    "Make it a field of the State"
+                )
+
+    def _on_event(self, frame: FrameType, event: str, called: Any) -> None:
+        if event == "c_call":
+            owner = getattr(called, "__self__", None)
+            if owner is _SHARED_RANDOM:
+                self._found(frame, _RANDOM)
+            elif isinstance(owner, set):
+                if called.__name__ == "pop" and len(owner) > 1:
+                    self._found(frame, _POP)
+            elif problem := _FORBIDDEN.get(_name_of(called)):
+                self._found(frame, problem)
+        elif event == "call":
+            code = frame.f_code
+            if code is _SEED and frame.f_locals["a"] is None:
+                self._found(frame, _RANDOM)
+            elif code not in self._seen:
+                self._seen.add(code)
+                if self._is_own(frame) and self._caller(frame) is not None:
+                    self._note_code(frame)
+
+    def _found(self, frame: FrameType, problem: str) -> None:
+        if self.mistake is None and (caller := self._caller(frame)) is not None:
+            self.mistake = f"{caller.f_code.co_filename}:{caller.f_lineno} {problem}"
+
+    def _caller(self, innermost: FrameType) -> FrameType | None:
+        """Return the user's frame that has led here; None if none is to blame.
+
+        A library may read the clock for its own ends. If that changes the state, the second run
+        of the command shows it.
+        """
+        found = None
+        frame: FrameType | None = innermost
+        while frame is not None and frame is not self._outside:
+            module = _module_of(frame)
+            package = module.partition(".")[0]
+            if self._is_own(frame):
+                if found is None or found.f_code.co_filename == "<string>":  # Of a dataclass.
+                    found = frame
+            elif package in _HARMLESS or (found is None and package not in sys.stdlib_module_names):
+                return None
+            frame = frame.f_back
+        return found
+
+    def _is_own(self, frame: FrameType) -> bool:
+        module = _module_of(frame)
+        package = module.partition(".")[0]
+        if package in sys.stdlib_module_names or module.startswith("wraft.core."):
+            return False
+        return package in self._packages or "-packages" not in frame.f_code.co_filename
+
+    def _note_code(self, frame: FrameType) -> None:
+        code, namespace = frame.f_code, frame.f_globals
+        self.ran[code] = namespace
+        for name, line in _globals_of(code):
+            value = namespace.get(name)
+            if not isinstance(value, type):
+                what = f"{code.co_filename}:{line}: the global variable `{name}`"
+                self._variables.setdefault(what, (namespace, name, _picture(value)))
+            elif value.__module__ == _module_of(frame):
+                self._note_class(value)
+
+    def _note_class(self, kind: type) -> None:
+        for base in kind.__mro__:
+            for name, value in vars(base).items():
+                if not name.startswith("__") and not name.endswith("_"):
+                    what = f"the class variable {base.__name__}.{name}"
+                    self._variables.setdefault(what, (vars(base), name, _picture(value)))
+
+
+def _module_of(frame: FrameType) -> str:
+    return str(frame.f_globals.get("__name__", ""))
+
+
+def _name_of(function: Any) -> str:
+    module, name = getattr(function, "__module__", None), getattr(function, "__qualname__", "")
+    return f"{module}.{name}" if module else name
+
+
+@lru_cache(maxsize=1024)
+def _globals_of(code: CodeType) -> tuple[tuple[str, int | None], ...]:
+    """Return the global variables that this code uses, each with its first line."""
+    lines: dict[str, int | None] = {}
+    for one in dis.get_instructions(code):
+        if one.opname.endswith("_GLOBAL") and one.positions is not None:
+            lines.setdefault(one.argval, one.positions.lineno)
+    return tuple(lines.items())
+
+
+def _picture(value: Any) -> object:
+    """Return something that differs after the value has changed; None for functions and such."""
+    if isinstance(value, random.Random):
+        return None if isinstance(value, random.SystemRandom) else value.getstate()
+    if isinstance(value, _VARIABLE | Struct) or is_dataclass(type(value)):
+        return repr(value)
+    return None

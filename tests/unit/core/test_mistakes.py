@@ -1,0 +1,300 @@
+"""The checks name each mistake of a State at its first command, and let correct code pass."""
+
+import cProfile
+import inspect
+import logging
+import os
+import random
+import secrets
+import sys
+import threading
+import time
+import uuid
+from collections import defaultdict
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from functools import cache, cached_property
+from queue import SimpleQueue
+from time import time as imported_time
+from typing import ClassVar
+
+import msgspec
+import pytest
+from msgspec import Struct
+
+from wraft.core import Context, Refused, StateMistake, command
+from wraft.testing import Replica, check_state
+
+NAMES = ["ann", "ben", "cem", "dan"]
+LOG: list[str] = []
+GENERATOR = random.Random(1)
+
+
+class Note(Struct):
+    at: float = msgspec.field(default_factory=time.time_ns)
+
+
+@dataclass
+class Game:
+    """Each command makes one mistake, in its last line."""
+
+    played: ClassVar[list[str]] = []
+    players: set[str] = field(default_factory=lambda: set(NAMES))
+    order: list[str] = field(default_factory=list)
+    others: list[str] = field(default_factory=list)
+    points: dict[str, int] = field(default_factory=dict)
+    notes: list[Note] = field(default_factory=list)
+    number: float = 0
+
+    @command
+    def dice(self, context: Context) -> None:
+        self.number = random.randint(1, 1)
+
+    @command
+    def own_dice(self, context: Context) -> None:
+        self.number = random.Random().random()
+
+    @command
+    def clock(self, context: Context) -> None:
+        self.number = imported_time()
+
+    @command
+    def year(self, context: Context) -> None:
+        self.number = datetime.now(UTC).year
+
+    @command
+    def new_id(self, context: Context) -> str:
+        return uuid.uuid4().hex
+
+    @command
+    def token(self, context: Context) -> str:
+        return secrets.token_hex()
+
+    @command
+    def noise(self, context: Context) -> bytes:
+        return os.urandom(4)
+
+    @command
+    def pop(self, context: Context) -> None:
+        self.players.pop()
+
+    @command
+    def loop(self, context: Context) -> None:
+        for name in self.players: self.order.append(name)  # fmt: skip  # noqa: E701
+
+    @command
+    def unique(self, context: Context) -> None:
+        self.order = sorted(self.players)
+        self.others = list(set(NAMES))
+
+    @command
+    def winner(self, context: Context) -> str:
+        return max(set(NAMES), key=NAMES.count)
+
+    @command
+    def keys(self, context: Context) -> None:
+        self.points = {name: len(name) for name in self.players - {"ann"}}
+
+    @command
+    def refuse(self, context: Context) -> None:
+        raise Refused(", ".join(self.players))
+
+    @command
+    def log(self, context: Context) -> None:
+        LOG.append("played")
+
+    @command
+    def shared_dice(self, context: Context) -> None:
+        self.number = GENERATOR.random()
+
+    @command
+    def remember(self, context: Context) -> None:
+        self.played.append("once")
+
+    @command
+    def attribute(self, context: Context) -> None:
+        self.turn = 1
+
+    @command
+    def wrong_type(self, context: Context) -> None:
+        self.points["ann"] = 1.5  # type: ignore[assignment]  # the mistake
+
+    @command
+    def no_data(self, context: Context) -> None:
+        self.order.append(object())  # type: ignore[arg-type]  # the mistake
+
+    @command
+    def counter(self, context: Context) -> None:
+        self.points = defaultdict(int)
+
+    @command
+    def note(self, context: Context) -> None:
+        self.notes.append(Note())
+
+    @command
+    def share(self, context: Context) -> None:
+        self.others = self.order
+
+    @command
+    def sit(self, context: Context) -> None:
+        self.order.append(context.sender)
+
+    @command
+    def later(self, context: Context) -> None:
+        context.call_at(context.now + 60, Game.clock)
+        self.number += 1
+
+
+def last_line(name: str) -> str:
+    lines, first = inspect.getsourcelines(getattr(Game, name).function)
+    return f"{__file__}:{first + len(lines) - 1}"
+
+
+def mistake_of(name: str) -> str:
+    with pytest.raises(StateMistake, match=f"at the command {name}") as raised:
+        Replica(Game()).propose(getattr(Game, name)())
+    return str(raised.value)
+
+
+@pytest.mark.parametrize(
+    "names, problem",
+    [
+        ("dice own_dice new_id token noise", " uses random numbers"),
+        ("clock year", " reads the clock"),
+        ("pop", " takes any item with set.pop()"),
+        ("loop unique winner keys refuse", " depends on the order of a set"),
+        ("log", ": the global variable `LOG` has changed"),
+        ("shared_dice", ": the global variable `GENERATOR` has changed"),
+    ],
+)
+def test_a_mistake_is_named_by_its_line(names: str, problem: str) -> None:
+    for name in names.split():
+        assert mistake_of(name).startswith(last_line(name) + problem)
+
+
+@pytest.mark.parametrize(
+    "name, problem",
+    [
+        ("remember", "the class variable Game.played has changed"),
+        ("attribute", "Game.turn is no field"),
+        ("wrong_type", "breaks its annotation, so it cannot be stored: Expected `int`"),
+        ("wrong_type", "$.points"),
+        ("no_data", "a value in Game.order breaks its annotation"),
+        ("counter", "Game.points is a defaultdict, but a dict after a snapshot was restored"),
+        ("note", "Game.notes[0].at is "),
+    ],
+)
+def test_a_mistake_is_named_by_its_field(name: str, problem: str) -> None:
+    assert problem in mistake_of(name)
+
+
+def test_two_fields_with_one_list_are_found_when_it_changes() -> None:
+    game = Replica(Game())
+    game.propose(Game.share())
+    with pytest.raises(StateMistake, match=r"Game.others is \['me'\], but \[\] on a member that"):
+        game.propose(Game.sit())
+
+
+def test_a_change_outside_a_command_is_found() -> None:
+    game = Replica(Game())
+    game.propose(Game.sit())
+    game.state.order[0] = "you"
+    with pytest.raises(StateMistake, match=r"Game.order\[0\] is 'you', but 'me': it was changed"):
+        game.propose(Game.sit())
+
+
+def test_the_suite_runs_the_timers() -> None:
+    with pytest.raises(StateMistake, match=r"reads the clock.*at a timer"):
+        check_state(Game, Game.later())
+
+
+@cache
+def length(name: str) -> int:
+    return len(name)
+
+
+class Careful(Struct, dict=True):
+    players: set[str] = set()
+    order: list[str] = []
+    total: float = 0
+
+    @cached_property
+    def rules(self) -> str:
+        return "none"
+
+    def join(self, names: set[str]) -> None:
+        """It has the name of a method that iterates."""
+        self.players = self.players | names
+
+    @command
+    def play(self, context: Context, names: set[str]) -> set[str]:
+        logging.getLogger("game").warning("the rules are: %s", self.rules)
+        self.join(names)
+        self.order = sorted(self.players, key=lambda name: (len(name), name))
+        for name in self.players:
+            self.total += length(name)
+        if "ann" in self.players and any(name < "b" for name in self.players):
+            self.total += len(self.players) + random.Random(7).random() + context.random.random()
+        self.order += [min(self.players), {"only"}.pop(), uuid.UUID(int=1).hex]
+        context.call_at(context.now + 5, Careful.rest, {*self.players})
+        return {name.upper() for name in self.players}
+
+    @command
+    def rest(self, context: Context, names: set[str]) -> None:
+        self.total = float("nan")
+
+
+def test_correct_code_passes() -> None:
+    game = Replica(Careful())
+    game.machine.on_applied = lambda *_: LOG.append(time.ctime(time.time()))
+    for count in (4, 40):
+        game.propose(Careful.play({*NAMES, *map(str, range(count))}))
+    game.advance(5)
+    game.check_unchanged()
+
+
+@pytest.mark.skipif(sys.platform == "emscripten", reason="a page has no threads")
+def test_other_threads_and_profilers_are_left_alone() -> None:
+    asked, answers = threading.Semaphore(0), SimpleQueue[list[str]]()
+    names = set(NAMES)
+    expected = list(names)
+
+    def other_thread() -> None:
+        while asked.acquire() and not done.is_set():
+            time.time()
+            answers.put(Waits.listed(names))
+
+    class Waits(Struct):
+        @staticmethod
+        def listed(items: set[str]) -> list[str]:
+            return list(items)
+
+        @command
+        def wait(self, context: Context) -> list[str]:
+            asked.release()
+            assert answers.get() == expected
+            return sorted(self.listed(names))
+
+    done, thread = threading.Event(), threading.Thread(target=other_thread)
+    thread.start()
+    code = Waits.listed.__code__
+    try:
+        Replica(Waits()).propose(Waits.wait())
+        assert (Waits.listed.__code__, sys.getprofile()) == (code, None)
+        with cProfile.Profile():
+            profiler = sys.getprofile()
+            Replica(Waits()).propose(Waits.wait())
+            assert sys.getprofile() is profiler
+    finally:
+        done.set()
+        asked.release()
+        thread.join()
+
+
+def test_without_time_left_only_the_first_command_of_a_type_is_checked() -> None:
+    game = Replica(Game(), check_seconds=0)
+    game.propose(Game.sit())
+    game.propose(Game.share())
+    game.propose(Game.sit())
+    with pytest.raises(StateMistake):
+        game.propose(Game.clock())
