@@ -3,15 +3,18 @@
 from __future__ import annotations
 
 import asyncio
+import random
 import threading
+from contextlib import suppress
 from pathlib import Path
 from typing import Literal
 
 import anyio
 import msgspec
 import pytest
+from msgspec import Struct
 
-from wraft.core import InvalidConfig, NoLeader, RaftError
+from wraft.core import InvalidConfig, NoLeader, RaftError, StateMistake
 from wraft.node.testing import Cluster, WaitTimedOut
 
 each_transport = pytest.mark.parametrize("transport", ["webrtc", "tcp"])
@@ -182,3 +185,27 @@ def test_invalid_arguments_are_refused(tmp_path: Path) -> None:
         Cluster(Counter, directory=tmp_path, transport="udp")  # type: ignore[arg-type]
     with pytest.raises(TypeError, match="give Counter, not an object of it"):
         Cluster(Counter(), directory=tmp_path)  # type: ignore[arg-type]
+
+
+class Dice(Struct):
+    throws: list[float] = []
+
+    def apply(self, command: bool) -> None:
+        self.throws.append(random.random() if command else 1)
+
+
+async def test_a_mistake_of_the_state_fails_the_command_that_makes_it(tmp_path: Path) -> None:
+    with suppress(StateMistake):  # The end of the block raises it, too.
+        async with Cluster(Dice, directory=tmp_path, size=1) as cluster:
+            with pytest.raises(StateMistake, match=r"test_cluster.py:\d+ uses random numbers"):
+                await cluster.leader.propose(command=True)
+
+
+async def test_a_change_of_what_was_read_fails_the_test(tmp_path: Path) -> None:
+    async def change() -> None:
+        async with Cluster(Dice, directory=tmp_path, size=1) as cluster:
+            await cluster.leader.propose(command=False)
+            (await cluster.leader.read(lambda dice: dice.throws)).clear()
+
+    with pytest.raises(StateMistake, match=r"Dice.throws is \[\], but \[1.0\]: it was changed"):
+        await change()

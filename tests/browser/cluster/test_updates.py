@@ -93,7 +93,9 @@ def build_shop(directory: Path, state: str) -> Path:
 @pytest.fixture
 def sites(tmp_path: Path) -> list[Path]:
     """The sites of the tutorial's two versions."""
-    states = re.findall(r"^```python\n(.*?)^```", TUTORIAL.read_text(), re.MULTILINE | re.DOTALL)
+    states = re.findall(r"^```python\n(.*?)^```", TUTORIAL.read_text(), re.MULTILINE | re.DOTALL)[
+        :2
+    ]
     return [build_shop(tmp_path / str(number), state) for number, state in enumerate(states, 1)]
 
 

@@ -15,6 +15,8 @@ from playwright.sync_api import BrowserContext, FrameLocator, Locator, Page, exp
 
 from tests.docs.follow import SAVE, blocks_of
 from tools.harness.repository import ROOT
+from wraft.web.stored_examples import FILE, with_examples
+from wraft.web.template.state import Items
 
 pytestmark = pytest.mark.slow
 
@@ -139,3 +141,25 @@ def test_the_page_of_the_tutorial_shows_who_was_first(context: BrowserContext, a
     add(first, "milk")
     last.get_by_role("button", name="Got it").click()
     expect(first.get_by_role("listitem").filter(has_text="milk")).to_contain_text("has it")
+
+
+def test_mistakes_of_the_state_are_shown_at_once(context: BrowserContext, app: App) -> None:
+    (app.folder / FILE).write_text(with_examples("[]", Items()))
+    app.edit("state.py", "Item(text.strip())", 'Item(" ".join(set(text.split())))')
+    page = context.new_page()
+    page.goto(app.url)
+    first = window(page, 0)
+    add(first, "rye bread")
+    alert = problem(first, "depends on the order of a set")
+    expect(alert).to_contain_text("src/groceries/state.py, line 30")
+
+    app.edit("state.py", '" ".join(set(text.split()))', 'text + str(__import__("time").time())')
+    expect(problem(first, "src/groceries/state.py, line 30 reads the clock")).to_be_visible()
+
+    app.edit("state.py", ' + str(__import__("time").time())', "")
+    app.edit("page.py", 'h1("Groceries"', 'h1(setattr(state, "last", 7) or "Groceries"')
+    expect(problem(first, "Items.last is 7, but 1: it was changed outside")).to_be_visible()
+
+    app.edit("page.py", 'setattr(state, "last", 7) or ', "")
+    app.edit("state.py", "    last: int = 0", '    last: int = 0\n    title: str = ""')
+    expect(problem(first, "the field `title` of Items is not stored")).to_be_visible()

@@ -68,6 +68,7 @@ def _build(options: argparse.Namespace) -> None:
         token_url=options.token_url,
         keepers=tuple(options.keepers),
         always_keep=options.always_keep,
+        is_release=True,
     )
     sizes = build(what, _say)
     print("\nThe first visit downloads:\n", *sizes, sep="\n")

@@ -41,6 +41,8 @@ class App(msgspec.Struct, frozen=True):
     """Other origins from which the page may load scripts, styles, fonts and pictures."""
     state: str = ""
     """Its name in the entry point group `wraft.states`, if the package has one."""
+    state_reference: str = ""
+    """The value of that entry point, "module:Class"."""
 
 
 class _Table(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -91,6 +93,7 @@ def read_app(folder: Path) -> App:
             f'{folder}/pyproject.toml: durability must be "disk" or "browser", '
             f"not {table.durability!r}"
         )
+    states = project.get("entry-points", {}).get("wraft.states", {})
     return App(
         folder=folder,
         distribution=str(canonicalize_name(distribution)),
@@ -105,7 +108,8 @@ def read_app(folder: Path) -> App:
         may_keep=table.may_keep,
         noun=table.noun,
         trusted_origins=table.trusted_origins,
-        state=next(iter(project.get("entry-points", {}).get("wraft.states", {})), ""),
+        state=next(iter(states), ""),
+        state_reference=next(iter(states.values()), ""),
     )
 
 

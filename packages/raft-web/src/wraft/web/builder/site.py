@@ -26,6 +26,7 @@ from wraft.web.builder.pages import (
 from wraft.web.builder.project import App, default_cache, find_app, find_root, read_app, sources
 from wraft.web.builder.pyodide import Pyodide, npm_package, open_pyodide
 from wraft.web.builder.site_folder import SiteFolder
+from wraft.web.builder.stored import check_stored, record_stored
 from wraft.web.builder.wheels import LOCK, Wheelhouse
 from wraft.web.page.settings import site_json
 
@@ -58,6 +59,8 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     token_url: str = ""
     keepers: tuple[str, ...] = ()
     always_keep: bool = False
+    is_release: bool = False
+    """People may store data with it, so it must read what earlier releases have stored."""
 
 
 class PythonFiles(NamedTuple):
@@ -83,6 +86,7 @@ def build(options: Options, say: Say) -> list[str]:
     names = [app.name for app in apps]
     if len(set(names)) != len(names):
         raise BuildError(f"Two apps have the same name: {', '.join(sorted(names))}")
+    stored = [(app, check_stored(app, say)) for app in apps if options.is_release]
     cache = (options.cache or default_cache(root)).resolve()
     with open_pyodide(root, cache, say) as pyodide:
         out = SiteFolder(options.out.resolve())
@@ -107,6 +111,9 @@ def build(options: Options, say: Say) -> list[str]:
         out.write("licences.txt", _licences(npm_files, wheels, apps))
         out.write("site.json", site)
         out.finish()
+    for app, examples in stored:
+        if examples is not None:
+            record_stored(app, examples, say)
     seconds = time.monotonic() - start
     changed = f"{out.changed} files changed" if out.changed else "nothing changed"
     say(f"the site is in {options.out}: {', '.join(names)} ({changed}, {seconds:.1f} s)")

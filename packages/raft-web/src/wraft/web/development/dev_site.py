@@ -20,6 +20,7 @@ import msgspec
 from wraft.web.builder.archives import join_files, split_files
 from wraft.web.builder.project import App, default_cache, files_of, find_root, read_app
 from wraft.web.builder.site import Options, build
+from wraft.web.stored_examples import FILE as STORED
 
 _PACKAGES: Final = re.compile(r"\.\./(packages/[0-9a-f]+/packages\.bin)")
 _IN_PAGE: Final = "raft_web_errors"
@@ -91,11 +92,11 @@ class DevSite:
 
     def _scan(self) -> dict[Path, tuple[int, int]]:
         found = {}
-        for path in files_of(self._path):
+        for path in (*files_of(self._path), self._path / STORED):
             try:
                 status = path.stat()
             except FileNotFoundError:
-                continue  # an editor has just replaced it
+                continue  # an editor has just replaced it, or there was no build yet
             found[path] = (status.st_mtime_ns, status.st_size)
         return found
 
@@ -146,6 +147,7 @@ class DevSite:
         tops = {name.partition("/")[0] for name in own}
         others = {name: files[name] for name in files if name.partition("/")[0] not in tops}
         others[f"{_IN_PAGE}.py"] = _part("errors_in_page.py")
+        others[STORED] = sources.get(self._path / STORED, b"[]")
         return join_files(others | own, linked, level=1)
 
     def _write_pages(self, page: str) -> None:
