@@ -158,7 +158,11 @@ class Window(Generic[T]):
         self._visit.windows.remove(self)
 
     def _draw(self) -> list[Node]:
-        return nodes([self._visit.app.view(self._room.optimistic_state, self.room)])
+        replica = self._visit.replica
+        replica.check_unchanged()  # by a handler
+        page = nodes([self._visit.app.view(self._room.optimistic_state, self.room)])
+        replica.check_unchanged()
+        return page
 
     def _find(self, label: str, near: str, *, fields: bool = False) -> _Path:
         page = self._draw()
