@@ -214,8 +214,8 @@ class _CheckedMachine(StateMachine[Any, Any]):
         if found := self._state_differs(twin):
             return found
         for command, one, other in zip(commands, outcomes, others, strict=True):
-            results = (_result(self, outcome, command) for outcome in (one, other))
-            if one != other and (found := difference(*results, "the result")):
+            result, another = (_result(self, outcome, command) for outcome in (one, other))
+            if found := difference(result, another, "the result"):
                 return found
         return difference(_timers(self), _timers(twin), "the timers")
 

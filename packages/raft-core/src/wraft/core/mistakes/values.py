@@ -52,9 +52,10 @@ def _field_names(value: Any) -> tuple[str, ...] | None:
         return value.__struct_fields__
     if is_dataclass(value):
         return tuple(field.name for field in fields(value))
-    if type(value).__eq__ is object.__eq__ and hasattr(value, "__dict__"):
-        return None if callable(value) or isinstance(value, Enum) else tuple(vars(value))
-    return None
+    if not hasattr(value, "__dict__") or callable(value) or isinstance(value, Enum):
+        return None
+    has_eq = any("__eq__" in vars(base) for base in type(value).__mro__[:-1])
+    return None if has_eq else tuple(vars(value))
 
 
 def _lost_attribute(one: Any, other: Any) -> str | None:

@@ -131,7 +131,8 @@ class StateMachine(Generic[Command, Result]):
         """
         try:
             data = self._encode(command)
-            self._commands.decode(data)
+            if self._commands.decode(data) != command:  # A subclass may have more fields.
+                self._commands.decode_all((data,))
         except (TypeError, ValueError, OverflowError, RecursionError) as error:
             name = type(command).__name__
             raise TypeError(f"this {name} is not a command of this state: {error}") from error

@@ -37,21 +37,14 @@ class Misfit(ValidationError):
 
 
 class CommandDecoder(MsgpackDecoder[T], Generic[T]):
-    """Refuses a command with an unknown field. A missing one gets its default, as in a call."""
+    """``decode_all`` refuses an unknown field. A missing one gets its default, as in a call."""
 
     def __init__(self, kind: Any) -> None:
         super().__init__(kind)
         self._type = inspect.type_info(kind)
 
-    def decode(self, data: bytes | memoryview) -> T:
-        """:raises msgspec.DecodeError: it is no such command, or has an unknown field"""
-        command = super().decode(data)
-        if _encode(command) != data:
-            self.check(_decode_builtins(data))
-        return command
-
     def decode_all(self, items: Iterable[bytes]) -> list[T]:
-        """Like ``decode``, with one comparison for all."""
+        """:raises msgspec.DecodeError: one is no such command, or has an unknown field"""
         items = tuple(items)
         commands = super().decode_all(items)
         if not _encode(commands).endswith(b"".join(items)):
