@@ -107,7 +107,7 @@ commands = st.builds(
 
 @given(st.lists(commands))
 def test_no_command_fails_or_leaves_a_bad_title(history: list[Call[None]]) -> None:
-    replica = Replica(TodoState())
+    replica = Replica(TodoState(), check_seconds=None)
     for command in [*THREE, *history]:
         with suppress(Refused):
             replica.propose(command)

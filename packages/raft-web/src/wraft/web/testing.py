@@ -370,7 +370,7 @@ class _Room:
         waiting = [change.command for change in self.changes if change.error is None]
         if not waiting:
             return self.state
-        guess = Replica(deepcopy(self.state), now=self._visit.replica.now)
+        guess = Replica(deepcopy(self.state), now=self._visit.replica.now, check_seconds=None)
         for command in waiting:
             with suppress(Refused):
                 guess.propose(command, sender=self.me.id)
