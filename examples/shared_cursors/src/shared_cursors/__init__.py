@@ -4,18 +4,20 @@ A dot is a command: it is stored, and all windows have it. A movement is a messa
 a moment later, so it is not stored, and may get lost.
 """
 
-from __future__ import annotations
+from contextlib import suppress
+from functools import lru_cache
+from typing import Annotated, Any
 
-from typing import TYPE_CHECKING, Any
+from msgspec import DecodeError, Meta, Struct, msgpack
 
-from msgspec import DecodeError, Struct, msgpack
+from wraft.core import Context, MsgpackDecoder, command
+from wraft.web import App, Room
+from wraft.web import html as h
 
-from wraft.core import MsgpackDecoder
-from wraft.web.elements import listen, make
+KEPT = 1000
 
-if TYPE_CHECKING:
-    from wraft.web.app import FullRoom
-    from wraft.web.dom import JsElement
+Colour = Annotated[str, Meta(pattern="^#[0-9a-f]{6}$")]
+"""It gets into a style, so no other text is a valid argument."""
 
 Position = tuple[float, float]
 """In parts of the board's width and height, because windows have different sizes."""
@@ -24,82 +26,57 @@ decode_position = MsgpackDecoder(Position | None).decode
 """Unlike a plain decoder of msgspec, it is safe for whatever a peer sends."""
 
 
-class Dot(Struct, frozen=True, tag="dot"):
-    """Leave a dot."""
-
-    at: Position
-    colour: str
-
-
 class Board(Struct):
     """The replicated state."""
 
-    dots: list[Dot] = []
+    dots: list[tuple[Position, str]] = []
 
-    def apply(self, dot: Dot) -> None:
+    @command
+    def mark(self, context: Context, at: Position, colour: Colour) -> None:
         """Add a dot. The oldest one disappears when there are too many."""
-        self.dots = [*self.dots, dot][-1000:]
+        self.dots = [*self.dots, (at, colour)][-KEPT:]
 
 
-class BoardPage:
-    """A `wraft.web.app.Page`."""
+class Cursors(dict[str, Position | None]):
+    """Where the others point, by id. Each window has its own."""
 
-    def make_state(self) -> Board:
-        """Return an empty board."""
-        return Board()
 
-    def mount(self, member: FullRoom[Any], root: JsElement) -> None:
-        """Draw the page. Called once."""
-        self.member = member
-        self.cursors: dict[str, JsElement] = {}
-        self.dots = make("div", "")
-        self.board = make("main", "board", make("h1", "", "Click to leave a dot"), self.dots)
-        root.append(self.board)
-        listen(self.board, "pointermove", self.on_move)
-        listen(self.board, "pointerleave", lambda _: member.send_message(msgpack.encode(None)))
-        listen(self.board, "click", self.on_click)
-        member.observe_messages(self.on_message)
-        self.refresh()
+def start(room: Room[Board]) -> None:
+    """Listen to the movements of the others."""
 
-    def refresh(self) -> None:
-        """Draw the dots, and remove the cursors of those who have left."""
-        self.dots.replaceChildren(
-            *(self.draw("dot", dot.at, dot.colour) for dot in self.member.state.dots)
-        )
-        here = {person.id for person in self.member.people}
-        for member in self.cursors.keys() - here:
-            self.cursors.pop(member).remove()
+    def on_message(sender: str, data: bytes) -> None:
+        with suppress(DecodeError):
+            room.local(Cursors)[sender] = decode_position(data)
+            room.refresh()
 
-    def on_click(self, event: Any) -> None:
-        """Leave a dot."""
-        self.member.propose(Dot(self.position(event), self.member.me.colour))
+    room.observe_messages(on_message)
 
-    def on_move(self, event: Any) -> None:
-        """Tell the others. Who misses a message sees the next one."""
-        self.member.send_message(msgpack.encode(self.position(event)))
 
-    def on_message(self, sender: str, data: bytes) -> None:
-        """Move the cursor of another person."""
-        try:
-            at = decode_position(data)
-        except DecodeError:
-            return
-        if sender in self.cursors:
-            self.cursors.pop(sender).remove()
-        for person in self.member.people:
-            if person.id == sender and at is not None:
-                self.cursors[sender] = self.draw("cursor", at, person.colour, person.name)
-                self.board.append(self.cursors[sender])
+def view(board: Board, room: Room[Board]) -> h.Element:
+    """Show the dots, and the cursors of those who are here."""
+    cursors = ((room.local(Cursors).get(person.id), person) for person in room.people)
+    return h.main(
+        h.h1("Click to leave a dot"),
+        [spot("dot", at, colour) for at, colour in dict.fromkeys(board.dots)],
+        [spot("cursor", at, person.colour, person.name) for at, person in cursors if at],
+        on_click=h.with_event(lambda event: room.do.mark(position(event), room.me.colour)),
+        on_pointermove=h.with_event(lambda e: room.send_message(msgpack.encode(position(e)))),
+        on_pointerleave=lambda: room.send_message(msgpack.encode(None)),
+        class_="board",
+    )
 
-    def position(self, event: Any) -> Position:
-        """Return where the pointer is."""
-        box = self.board.getBoundingClientRect()
-        return (event.clientX - box.left) / box.width, (event.clientY - box.top) / box.height
 
-    def draw(self, kind: str, at: Position, colour: str, text: str = "") -> JsElement:
-        """Return an element at a position."""
-        element: JsElement = make("span", kind, text)
-        element.style.left, element.style.top = (f"{100 * part:.2f}%" for part in at)
-        # Another device chose this text. `background` would also take a `url(...)` to load.
-        element.style.backgroundColor = colour
-        return element
+def position(event: Any) -> Position:
+    """Return where the pointer is."""
+    box = event.currentTarget.getBoundingClientRect()
+    return (event.clientX - box.left) / box.width, (event.clientY - box.top) / box.height
+
+
+@lru_cache(2 * KEPT)  # The same element with a key is not drawn again.
+def spot(kind: str, at: Position, colour: str, text: str = "") -> h.Element:
+    """Show something at a position."""
+    style = f"left: {at[0]:.2%}; top: {at[1]:.2%}; background: {colour}"
+    return h.span(text, class_=kind, style=style, key=(at, colour))
+
+
+app = App(Board, view, start=start)
