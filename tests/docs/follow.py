@@ -2,7 +2,7 @@
 
 | the page has | the reader, and this module |
 |---|---|
-| "Save this as `NAME`" before a block | writes the block to that file |
+| "Save this as `NAME`" before a block | writes the block to that file, in the shell's folder |
 | a block `sh` | runs it in the same shell as the earlier ones; it must succeed |
 | a block `text` after it | sees this output; `...` stands for any text |
 | a block without a language | is not followed: it installs what a test already has |
@@ -120,7 +120,7 @@ def follow(text: str, directory: Path, replace: Mapping[str, str] | None = None)
         for block in blocks_of(text):
             saved = SAVE.search(block.before)
             if saved:
-                (directory / "work" / saved[1]).write_text(block.code)
+                Path(terminal.run("pwd").splitlines()[-1], saved[1]).write_text(block.code)
             elif block.language == "sh":
                 output = terminal.run(block.code)
             elif block.language == "text":

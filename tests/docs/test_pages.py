@@ -36,9 +36,13 @@ def test_a_cluster_in_a_pytest(tmp_path: Path) -> None:
 @pytest.mark.slow
 def test_a_page_of_your_own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("XDG_CACHE_HOME", str(DOCS.parent / "build/caches"))
-    # After `cd shopping` the reader saves files there.
-    text = (DOCS / "tutorials/web_page.md").read_text()
-    follow(text, tmp_path, {"ave this as `": "ave this as `shopping/"})
+    follow((DOCS / "tutorials/web_page.md").read_text(), tmp_path)
+
+
+def test_the_card_game_of_the_tutorial_has_at_most_80_lines() -> None:
+    *_, state, page, _ = blocks(DOCS / "tutorials/web_page.md", "python")
+    assert "class Table" in state
+    assert len((state + page).splitlines()) <= 80
 
 
 @pytest.mark.slow

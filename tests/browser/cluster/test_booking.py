@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -47,41 +48,49 @@ def add(window: Window, label: str) -> None:
     window.page.get_by_label("New slot").press("Enter")
 
 
+def take(window: Window, label: str, name: str) -> None:
+    """Take a first slot, which asks for a name."""
+    window.page.get_by_role("button", name=f"Take: {label}").click()
+    window.by_id("own-name").fill(name)
+    window.by_id("save-person").click()
+
+
 @pytest.mark.slow
 def test_of_two_who_take_a_slot_at_once_one_gets_it_and_the_other_reads_who(
     two: tuple[Window, Window],
 ) -> None:
+    people = dict(zip(("Ada", "Ben"), two, strict=True))
     for window in two:
         window.page.evaluate("hold()")  # so neither learns of the other's click before its own
+    for name, window in people.items():
+        take(window, "Ladder", name)
     for window in two:
-        window.page.get_by_role("button", name="Take: Ladder").click()
+        expect(window.page.locator(".holder")).to_have_text("waiting…")
     for window in two:
         window.page.evaluate("release()")
-    news = [window.page.locator(".news") for window in two]
-    for each in news:
-        expect(each).to_contain_text("Ladder is")
+    expect(two[0].page.locator(".holder")).to_contain_text(re.compile("Ada|Ben"))
 
-    texts = [each.inner_text() for each in news]
-    assert texts.count("Ladder is yours.") == 1
-    assert [text.endswith(" was faster: Ladder is taken.") for text in texts].count(True) == 1
+    winner = two[0].page.locator(".holder").inner_text()[-3:]
+    expect(people.pop(winner).page.locator(".holder")).to_have_text(f"Yours, as {winner}")
+    (loser,) = people.values()
+    expect(loser.page.get_by_text(f"{winner} was faster: Ladder is taken.")).to_be_visible()
     assert [violations(two[0].page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
 
 
 @pytest.mark.slow
-def test_a_person_sees_who_has_a_slot_and_that_it_was_freed(two: tuple[Window, Window]) -> None:
+def test_a_phone_shows_eight_slots_and_all_of_a_long_title(two: tuple[Window, Window]) -> None:
     one, other = two
-    one.page.get_by_role("button", name="Take: Ladder").dblclick(delay=100)
-    give_back = one.page.get_by_role("button", name="Give back: Ladder")
-    expect(give_back).to_be_focused()
-    one.by_id("own-person").click()
-    one.by_id("own-name").fill("Ada")
-    one.by_id("save-person").click()
-    expect(other.page.locator(".holder")).to_have_text("Ada")
-
-    other.page.once("dialog", lambda dialog: dialog.accept())
-    other.page.get_by_role("button", name="Free it: Ladder").click()
-    expect(one.page.locator(".news")).to_have_text("Ladder is no longer yours.")
-    expect(one.page).to_have_title("Ladder")
+    other.page.set_viewport_size({"width": 390, "height": 664})  # an iPhone 14 in its browser
+    for number in range(7):
+        add(one, f"Tool {number}")
+    one.page.get_by_label("Title").fill("The tools of all who live in Linden Street")
+    one.page.get_by_label("Title").press("Enter")
+    title = other.page.locator(".booking h1 span")
+    expect(title).to_contain_text("Linden Street")
+    assert title.evaluate("(title) => title.scrollWidth <= title.parentElement.clientWidth")
+    last, bar = other.page.locator(".slots li").nth(7).bounding_box(), other.by_id("saving")
+    assert last is not None
+    assert last["y"] + last["height"] <= bar.evaluate("(bar) => bar.getBoundingClientRect().top")
 
 
 @pytest.mark.slow
@@ -96,7 +105,7 @@ def test_changes_wait_over_a_reload_and_a_refused_one_names_who_was_faster(
     for window in (other, third):
         window.close()
     add(one, "Drill")
-    one.page.get_by_role("button", name="Take: Ladder").click()
+    take(one, "Ladder", "Ada")
     cards = one.page.locator(".slots li")
     for reloaded in (False, True):
         if reloaded:
@@ -108,16 +117,13 @@ def test_changes_wait_over_a_reload_and_a_refused_one_names_who_was_faster(
 
     for window in (other, third):
         window.open(fragment)
-    other.page.get_by_role("button", name="Take: Ladder").click()
+    take(other, "Ladder", "Ben")
     expect(third.page.get_by_role("button", name="Free it: Ladder")).to_be_visible()
     one.open(fragment)
-    news = one.page.locator(".news")
-    expect(news).to_contain_text(" was faster: Ladder is taken.")
-    expect(one.page.get_by_role("button", name="Take: Drill")).to_be_visible()
-    one.reload()
-    expect(news).to_contain_text(" was faster: Ladder is taken.")
+    expect(one.page.get_by_text("Ben was faster: Ladder is taken.")).to_be_visible()
     one.page.get_by_role("button", name="Take: Drill").click()
-    expect(news).to_have_text("Drill is yours.")
+    expect(one.page.locator(".holder")).to_have_text(["Ben", "Yours, as Ada"])
+    expect(one.page.get_by_role("button", name="Give back: Drill")).to_be_focused()
     assert third.errors == []
 
 
@@ -125,16 +131,14 @@ def test_changes_wait_over_a_reload_and_a_refused_one_names_who_was_faster(
 def test_the_focus_moves_on_when_somebody_else_removes_or_takes_a_slot(
     two: tuple[Window, Window],
 ) -> None:
-    one, other = two
-    add(one, "Drill")
-    other.page.on("dialog", lambda dialog: dialog.accept())
+    organiser, guest = two
+    add(organiser, "Drill")
 
-    one.page.get_by_role("button", name="Remove: Ladder").focus()
-    other.page.get_by_role("button", name="Remove: Ladder").click()
-    expect(one.page.get_by_role("button", name="Take: Drill")).to_be_focused()
-    one.page.get_by_role("button", name="Remove: Drill").focus()
-    other.page.get_by_role("button", name="Take: Drill").click()
-    expect(one.page.get_by_role("button", name="Free it: Drill")).to_be_focused()
-    other.page.get_by_role("button", name="Give back: Drill").click()
-    other.page.get_by_role("button", name="Remove: Drill").click()
-    expect(one.page.get_by_label("New slot")).to_be_focused()
+    guest.page.keyboard.press("Tab")
+    guest.page.get_by_role("button", name="Take: Ladder").focus()
+    expect(guest.page.get_by_role("button", name="Take: Drill")).to_be_visible()
+    organiser.page.get_by_role("button", name="Remove: Ladder").click()
+    organiser.by_id("confirm").click()
+    expect(guest.page.get_by_role("button", name="Take: Drill")).to_be_focused()
+    take(organiser, "Drill", "Ada")
+    expect(guest.page.get_by_role("button", name="Free it: Drill")).to_be_focused()

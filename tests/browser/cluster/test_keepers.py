@@ -12,6 +12,7 @@ import pytest
 from playwright.sync_api import BrowserContext, expect
 
 from tests.browser.accessible import SHAPES, violations
+from tests.browser.cluster.test_booking import take
 from tests.browser.cluster.window import Window
 from tests.browser.processes import frozen
 from tests.browser.site import Site
@@ -154,21 +155,20 @@ def test_of_two_guests_who_take_a_slot_while_the_organiser_is_away_the_first_get
     organiser.page.get_by_label("New slot").press("Enter")
     world.share(organiser)
     organiser.close()
-    take = "Take: Ladder"
-    expect(world.open(second).page.get_by_role("button", name=take)).to_be_visible()
+    expect(world.open(second).page.get_by_role("button", name="Take: Ladder")).to_be_visible()
     second.picture("slots")
     world.keepers[0].process.kill()  # So the second guest's click waits on the phone.
-    second.page.get_by_role("button", name=take).click()
+    take(second, "Ladder", "Ben")
     expect(second.by_id("saving")).to_have_text("Changes wait here. The server is not connected.")
     second.picture("waiting")
     second.close()
     world.keepers[0].start()
-    world.open(first).page.get_by_role("button", name=take).click()
-    expect(first.page.locator(".news")).to_have_text("Ladder is yours.")
+    take(world.open(first), "Ladder", "Ada")
+    expect(first.page.locator(".holder")).to_have_text("Yours, as Ada")
     first.picture("taken")
     first.close()
     world.open(second)
-    expect(second.page.locator("#app-root")).to_contain_text("was faster: Ladder is taken.")
+    expect(second.page.get_by_text("Ada was faster: Ladder is taken.")).to_be_visible()
     second.picture("too-late")
 
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -130,17 +131,32 @@ def test_errors_of_python_are_shown_with_file_and_line(context: BrowserContext, 
     expect(alert).to_contain_text("self.last += context.amount")
 
 
-def test_the_page_of_the_tutorial_shows_who_was_first(context: BrowserContext, app: App) -> None:
-    text = (ROOT / "docs/tutorials/web_page.md").read_text().replace("shopping", "groceries")
-    for block in blocks_of(text):
-        if saved := SAVE.search(block.before):
-            (app.folder / saved[1]).write_text(block.code)
+def test_the_apps_of_the_tutorial_work(context: BrowserContext, app: App) -> None:
+    def save(part: str, name: str) -> None:
+        for block in blocks_of(part):
+            if saved := SAVE.search(block.before):
+                file = saved[1].replace(name, "groceries")
+                (app.folder / file).write_text(block.code.replace(f"{name}.", "groceries."))
+
+    shopping, cards = (ROOT / "docs/tutorials/web_page.md").read_text().split("## 7.")
     page = context.new_page()
     page.goto(app.url)
     first, last = window(page, 0), window(page, 2)
     add(first, "milk")
+    expect(last.get_by_role("listitem").filter(has_text="milk")).to_be_visible()
+    save(shopping, "shopping")
     last.get_by_role("button", name="Got it").click()
     expect(first.get_by_role("listitem").filter(has_text="milk")).to_contain_text("has it")
+
+    save(cards, "cards")
+    first.get_by_role("button", name="Start with empty data").click()
+    for one in (first, last):
+        one.get_by_role("button", name="Sit down").click()
+    expect(first.get_by_text("Points: 0")).to_have_count(2)
+    first.get_by_role("button", name="Deal").click()
+    for one in (first, last):
+        one.get_by_role("button", name=re.compile(r"^\d+$")).first.click()
+    expect(window(page, 1).get_by_text("Points: 1")).to_have_count(1)
 
 
 def test_mistakes_of_the_state_are_shown_at_once(context: BrowserContext, app: App) -> None:

@@ -28,11 +28,11 @@ def card(room: Room[Plan], number: int, slot: Slot) -> h.Element:
     async def take_or_free() -> None:
         if not slot.holder and await room.ask_name():
             room.do.take(number, room.me.name)
-        elif slot.holder and await room.confirm(f"{action}: {slot.label} ({slot.name})?"):
+        elif slot.holder and await room.confirm(f"{slot.name} has {slot.label}.", action):
             room.do.free(number, slot.holder)
 
     async def remove() -> None:
-        if await room.confirm(f"Remove {slot.label} for everybody?"):
+        if await room.confirm(f"Remove {slot.label} for everybody?", "Remove"):
             room.do.remove(number)
 
     mine, saved = slot.holder == room.me.id, room.state.slots.get(number)

@@ -49,7 +49,7 @@ class OwnSnapshots:
     "state, part",
     [
         (TodoState({"b": Todo("Käse", completed=True), "a": Todo("🥛")}, 7, "Shop"), "state"),
-        (Plan("Tools", {3: Slot("Saw", "a", "Ada")}, 3), "state"),
+        (Plan("Tools", {3: Slot("Saw", "a", "Ada")}, 3, "a"), "state"),
         (Numbers([0.1]), "state"),
         (Numbers([inf]), "snapshot"),
         (Grid({(1, 2): "x"}), "snapshot"),

@@ -1,0 +1,94 @@
+"""People use a plan."""
+
+import pytest
+
+from booking.page import app, missing_items
+from booking.state import MAX_LENGTH, Plan, Slot
+from wraft.core import Refused
+from wraft.web.testing import Visit
+
+
+@pytest.fixture
+def visit() -> Visit[Plan]:
+    """A plan to which Ola has added two slots."""
+    visit = Visit(app)
+    ola = visit.open("Ola")
+    for label in ("Ladder", "Drill"):
+        ola.fill("New slot", label)
+        ola.click("Add")
+    return visit
+
+
+def test_the_first_take_asks_for_a_name_and_takes_nothing_without_one(visit: Visit[Plan]) -> None:
+    ola, ada = visit.windows[0], visit.open("Ada", has_name=False)
+    ada.agrees = False
+    ada.click("Take: Ladder")
+    assert "Ladder Free" in ola.text
+    ada.agrees = True
+    ada.click("Take: Ladder")
+    assert "Ladder Ada" in ola.text
+    assert "Ladder Yours, as Ada" in ada.text
+
+
+def test_the_slower_of_two_people_reads_who_was_faster(visit: Visit[Plan]) -> None:
+    visit.open("Ada").click("Take: Ladder")
+    with pytest.raises(Refused, match="Ada was faster: Ladder is taken"):
+        visit.replica.propose(Plan.take(1, "Ben"), sender="Ben")
+
+
+@pytest.mark.parametrize(("who", "action"), [("Ada", "Give back"), ("Ben", "Free it")])
+def test_a_slot_is_freed_after_a_question(visit: Visit[Plan], who: str, action: str) -> None:
+    people = {name: visit.open(name) for name in ("Ada", "Ben")}
+    people["Ada"].click("Take: Ladder")
+    people[who].click(f"{action}: Ladder")
+    assert people[who].questions == ["Ada has Ladder."]
+    assert visit.state.slots[1] == Slot("Ladder")
+
+
+def test_a_slot_that_has_another_holder_meanwhile_is_not_freed(visit: Visit[Plan]) -> None:
+    visit.open("Ben").click("Take: Ladder")
+    visit.replica.propose(Plan.free(1, "Ada"), sender="Ada")
+    assert visit.state.slots[1].name == "Ben"
+
+
+def test_only_the_organiser_removes_slots(visit: Visit[Plan]) -> None:
+    ada = visit.open("Ada")
+    ada.fill("New slot", "Saw")
+    ada.click("Add")
+    assert "✕" not in ada.text
+    with pytest.raises(Refused, match="Only the organiser"):
+        visit.replica.propose(Plan.remove(1), sender="Ada")
+    visit.windows[0].click("Remove: Ladder")
+    assert list(visit.state.slots) == [2, 3]
+
+
+def test_a_slot_that_was_taken_meanwhile_is_not_removed(visit: Visit[Plan]) -> None:
+    visit.open("Ada").click("Take: Ladder")
+    with pytest.raises(Refused, match="Ada has taken Ladder meanwhile"):
+        visit.replica.propose(Plan.remove(1), sender="Ola")
+    assert [slot.label for slot in visit.state.slots.values()] == ["Ladder", "Drill"]
+
+
+def test_a_removed_slot_cannot_be_taken_also_after_another_was_added(visit: Visit[Plan]) -> None:
+    visit.windows[0].click("Remove: Drill")
+    visit.replica.propose(Plan.add("Saw"), sender="Ola")
+    with pytest.raises(Refused, match="removed"):
+        visit.replica.propose(Plan.take(2, "Ada"), sender="Ada")
+
+
+def test_texts_are_trimmed_and_limited(visit: Visit[Plan]) -> None:
+    ola = visit.windows[0]
+    ola.fill("Title", "  Tools ")
+    for label in ("  ", "x" * 1000):
+        ola.fill("New slot", label)
+        ola.click("Add")
+    assert visit.state.title == "Tools"
+    assert list(visit.state.slots.values())[2:] == [Slot("x" * MAX_LENGTH)]
+
+
+def test_slots_of_another_version_can_be_taken_over_and_its_bookings_are_named(
+    visit: Visit[Plan],
+) -> None:
+    other = Plan(slots={1: Slot("Ladder", "b", "Bo"), 2: Slot("Drill"), 3: Slot("Saw")})
+    assert missing_items(visit.state, other) == [("Saw", Plan.add("Saw")), ("Ladder: Bo", None)]
+    assert missing_items(other, other) == []
