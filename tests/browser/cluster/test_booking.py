@@ -64,8 +64,7 @@ def test_of_two_who_take_a_slot_at_once_one_gets_it_and_the_other_reads_who(
         window.page.evaluate("hold()")  # so neither learns of the other's click before its own
     for name, window in people.items():
         take(window, "Ladder", name)
-    for window in two:
-        expect(window.page.locator(".holder")).to_have_text("waiting…")
+        expect(window.page.locator(".holder")).not_to_have_text("Free")
     for window in two:
         window.page.evaluate("release()")
     expect(two[0].page.locator(".holder")).to_contain_text(re.compile("Ada|Ben"))

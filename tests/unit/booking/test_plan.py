@@ -36,7 +36,7 @@ def test_the_slower_of_two_people_reads_who_was_faster(visit: Visit[Plan]) -> No
         visit.replica.propose(Plan.take(1, "Ben"), sender="Ben")
 
 
-@pytest.mark.parametrize(("who", "action"), [("Ada", "Give back"), ("Ben", "Free it")])
+@pytest.mark.parametrize("who, action", [("Ada", "Give back"), ("Ben", "Free it")])
 def test_a_slot_is_freed_after_a_question(visit: Visit[Plan], who: str, action: str) -> None:
     people = {name: visit.open(name) for name in ("Ada", "Ben")}
     people["Ada"].click("Take: Ladder")

@@ -44,7 +44,7 @@ def card(room: Room[Plan], number: int, slot: Slot) -> h.Element:
     buttons = [h.button(action, on_click=take_or_free, aria_label=f"{action}: {slot.label}")]
     if look == "free" and room.me.id == room.state.organiser:
         buttons.append(h.button("✕", on_click=remove, aria_label=f"Remove: {slot.label}"))
-    texts = h.strong(slot.label), h.span(holder, class_="holder", aria_live="polite")
+    texts = h.strong(slot.label), h.div(holder, class_="holder", aria_live="polite")
     # Until a new slot is saved, its number may change.
     return h.li(texts, buttons if saved else None, key=number, class_=look)
 
