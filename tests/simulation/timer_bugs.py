@@ -4,6 +4,30 @@ from tests.simulation.known_bugs import Bug
 
 TIMER_BUGS = (
     Bug(
+        "the time of a leader whose clock is behind takes the state's time back",
+        "apply",
+        "time > timeline.now",
+        "time",
+        ("context",),
+        "context",
+    ),
+    Bug(
+        "the time stands still after a leader whose clock was ahead",
+        "on_applied",
+        "timeline.now > self._extrapolate(now)",
+        "False",
+        ("progress",),
+        "context",
+    ),
+    Bug(
+        "a command overtakes a timer that is due",
+        "_apply_all",
+        "if timers:",
+        "if False:",
+        ("context",),
+        "context",
+    ),
+    Bug(
         "a timer ends when half of its time is over",
         "_update",
         "self._time + seconds",

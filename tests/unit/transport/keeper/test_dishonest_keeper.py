@@ -23,7 +23,7 @@ from wraft.transport.keeper.native import NativePlatform
 from wraft.transport.keeper.sealing import Forged, open_reply, seal_request
 
 CIPHER = NativePlatform().cipher(bytes(16), b"test")
-LOG = (Entry(5, 2, NOOP, b"nonce"), Entry(6, 2, COMMAND, b"milk"), Entry(7, 2, COMMAND, b"eggs"))
+LOG = (Entry(5, 2, NOOP, b"nonce"), Entry(6, 2, COMMAND, b"milk"), Entry(7, 2, COMMAND, b"eggs", 9))
 CHUNK = InstallSnapshot(2, 4, 1, 100, b"name", 10, b"state")
 
 Change = Callable[[FetchReply], FetchReply]
@@ -55,6 +55,12 @@ async def test_a_keeper_learns_neither_nonces_nor_who_lags() -> None:
     heartbeat = AppendEntries(2, 4, 1, 0, ())
     told = replace(heartbeat, lagging=("bob",), prev_nonce=b"nonce")
     assert await seal_request(CIPHER, "ours", told) == heartbeat
+
+
+async def test_a_keeper_neither_sees_nor_changes_the_time_of_an_entry() -> None:
+    reply = await honest_reply()
+    assert reply.entries[-1].time == 0
+    assert (await open_reply(CIPHER, "ours", with_entry(reply, time=5))).entries == LOG
 
 
 CHANGES: dict[str, Change] = {

@@ -41,6 +41,7 @@ from wraft.testing.simulation.keeper import SimulatedKeeper
 from wraft.testing.simulation.ledgers import (
     PROGRAMS,
     Append,
+    ContextLedger,
     StainedLedger,
     TimedLedger,
     TimerInvariant,
@@ -215,6 +216,8 @@ class SimulatedCluster:
             member.program = TimedLedger
         elif profile.corrupt_every:
             member.program = StainedLedger
+        elif profile.state_context:
+            member.program = ContextLedger
         if self._few_sessions:
             member.max_clients = 1
         else:
@@ -463,8 +466,9 @@ class SimulatedCluster:
 
     def applied(self, name: NodeId, command: Append, position: int) -> None:
         self.check(self.history_of(name).applied, name, command.name, position)
+        if command.name < 0:
+            self.counts["state timers"] += 1
         if self.profile.state_timers:
-            self.counts["state timers"] += command.name < 0
             self.check(self.timer_invariant.applied, command.name, self.now)
 
     def pumped(self, name: NodeId) -> None:

@@ -1,6 +1,7 @@
 """The states of simulated members: lists of all commands, in which every error shows.
 
-``Ledger`` is the plain one, ``TimedLedger`` has timers, and ``PROGRAMS`` are for rolling updates.
+``Ledger`` is the plain one, ``TimedLedger`` has the timers of leases, ``ContextLedger`` takes a
+context, and ``PROGRAMS`` are for rolling updates.
 """
 
 from collections.abc import Hashable, Mapping
@@ -8,6 +9,7 @@ from typing import ClassVar, Final
 
 from msgspec import Struct
 
+from wraft.core.errors import Refused
 from wraft.core.state_machine.context import Context
 from wraft.testing.invariants.base import InvariantViolated
 
@@ -84,6 +86,55 @@ class TimerInvariant:
         first = self._first_applied.setdefault(name, now)
         if name < 0 and first - self._first_applied[-name] < duration_of(-name):
             raise InvariantViolated("timers", f"the timer of {-name} has ended too early")
+
+
+_REFUSED: Final = 0
+"""The name of a command that changes everything, and then refuses."""
+
+
+class ContextLedger(Ledger):
+    """Every third command sets a timer, which appends the negative name. Some cancel one.
+
+    It notes each promise of ``Context`` that is broken, since an exception would be taken back.
+    """
+
+    contexts: list[tuple[str, float, float]] = []
+    """The sender, the time and a random number of each command."""
+    running: dict[int, tuple[int, float]] = {}
+    """The number and the time of each timer, by the name that has set it."""
+    broken: list[str] = []
+
+    def apply(self, command: Append, context: Context) -> int:  # type: ignore[override]  # the point
+        name = command.name
+        if name == _REFUSED:
+            self.names.append(name)
+            while self.running:
+                context.cancel(self.running.popitem()[1][0])
+            context.call_at(context.now, Append, -1)
+            raise Refused("on purpose")
+        self._check(name, context)
+        self.contexts.append((context.sender, context.now, context.random.random()))
+        if name < 0:
+            self.running.pop(-name, None)
+        elif duration_of(name):
+            when = context.now + duration_of(name)
+            self.running[name] = context.call_at(when, Append, -name), when
+        elif name % 4 == 1:
+            context.call_at(context.now + 0.1, Append, _REFUSED)
+        elif name % 7 == 1 and self.running:
+            context.cancel(self.running.popitem()[1][0])
+        return super().apply(command)
+
+    def _check(self, name: int, context: Context) -> None:
+        now = context.now
+        due = sorted((when, number, -key) for key, (number, when) in self.running.items())
+        expected = due[0][2] if due and due[0][0] <= now else None
+        if self.contexts and now < self.contexts[-1][1]:
+            self.broken.append(f"the time goes back at {name}")
+        if expected != (name if name < 0 else None):
+            self.broken.append(f"{name} is applied, but the timer that is due is {expected}")
+        if (name < 0) != (context.sender == "") or context.sender.startswith("client:"):
+            self.broken.append(f"{name} has the sender {context.sender!r}")
 
 
 class First(Append, frozen=True, tag="first"):

@@ -2,9 +2,9 @@
 
 from collections.abc import Callable, Sequence
 from functools import partial
-from math import inf
+from math import inf, nan
 from random import Random
-from typing import Any, Protocol
+from typing import Any, Final, Protocol
 
 from msgspec.structs import replace
 
@@ -27,6 +27,9 @@ from wraft.testing.simulation.profiles import Profile
 from wraft.testing.simulation.random_events import RandomEvents, random_delay
 from wraft.testing.simulation.schedule import Schedule
 from wraft.testing.simulation.storage import Done, SimulatedQueueStorage, SimulatedStorage
+
+_WALL_CLOCK_ERRORS: Final = (0.0, 0.0, 0.0, 0.3, -0.3, 5.0, -5.0, 1e8, -1e8, -inf, inf, nan)
+"""In seconds."""
 
 
 class Environment(Protocol):
@@ -229,6 +232,7 @@ class SimulatedMember:
         )
         raft.environment = self._environment
         self.queue = self._new_queue()
+        wrong_by = Random(f"{self.node_id} {self.clock.now()}").choice(_WALL_CLOCK_ERRORS)
         self.driver = PausableDriver(
             self.config,
             raft,
@@ -239,6 +243,7 @@ class SimulatedMember:
             storage=_StorageOfIncarnation(self),
             send=partial(self._environment.send, self.node_id),
             clock=self.clock.now,
+            wall_clock=lambda: 1.8e9 + wrong_by + self.clock.now(),
             pumped=partial(self._environment.pumped, self.node_id),
         )
         return raft

@@ -54,7 +54,7 @@ _TIMES: Final = ("_every", "_length", "_time", "_late", "delay")
 
 
 _CHECKED_ELSEWHERE: Final = frozenset(
-    {"name", "config", "members", "spare_members", "lossy_queues", "state_timers"}
+    {"name", "config", "members", "spare_members", "lossy_queues", "state_timers", "state_context"}
 )
 
 
@@ -127,6 +127,9 @@ class Profile(Struct, frozen=True, kw_only=True):
     state_timers: bool = False
     """The state has timers (``interfaces.TimedState``). Without clocks that jump, none ends early.
     """
+    state_context: bool = False
+    """The state takes a ``Context``: it sets timers, and refuses commands. With each start a member
+    gets another wall clock, which may be wrong by years."""
     timer_late: float = 0.002
     """Mean delay of timers in seconds."""
     timer_throttled: float = 0.0
@@ -597,6 +600,23 @@ _PROFILES: Final = (
         loss=0.05,
         duplicate=0.05,
         slow=0.03,
+        reorder=0.05,
+        write_every=0.1,
+    ),
+    # Leaders with wrong wall clocks follow each other, while timers of the state's context run.
+    Profile(
+        name="context",
+        state_context=True,
+        crash_every=0.8,
+        down_time=0.3,
+        isolate_leader_every=1.0,
+        pause_every=1.0,
+        transfer_every=2.0,
+        snapshot_every=0.4,
+        clock_jump_every=3.0,
+        recover_every=8.0,
+        loss=0.05,
+        duplicate=0.05,
         reorder=0.05,
         write_every=0.1,
     ),

@@ -20,7 +20,7 @@ from wraft.testing.simulation.actors.faults import MemberFaults, Partitions, Sto
 from wraft.testing.simulation.actors.keepers import Keepers
 from wraft.testing.simulation.actors.operators import Operators, Updates
 from wraft.testing.simulation.cluster import SimulatedCluster
-from wraft.testing.simulation.ledgers import VersionedLedger
+from wraft.testing.simulation.ledgers import ContextLedger, VersionedLedger
 from wraft.testing.simulation.profiles import Profile
 
 _MAX_STEPS = 5000
@@ -150,7 +150,7 @@ class SimulatedWorld:
             self._require_repairs()
         self.readers.call_everywhere()
         self._run_until(lambda: not self.readers.open, "a read at every member succeeds")
-        if self.cluster.profile.state_timers:
+        if self.cluster.profile.state_timers or self.cluster.profile.state_context:
             self._run_until(self._have_timers_ended, "all timers of the state have ended")
         self._run_until(self._has_converged, "all members have applied the last writes")
         check_states(self.cluster)
@@ -167,7 +167,10 @@ class SimulatedWorld:
         return has_converged(self.cluster)
 
     def _have_timers_ended(self) -> bool:
-        ledgers = [member.ledger for member in self.cluster.members.values()]
+        members, retired = self.cluster.members, self.cluster.retired
+        ledgers = [member.ledger for name, member in members.items() if name not in retired]
+        if any(ledger.running for ledger in ledgers if isinstance(ledger, ContextLedger)):
+            return False
         return not any(ledger.timers() for ledger in ledgers if isinstance(ledger, TimedState))
 
     def _run_until(self, reached: Callable[[], bool], goal: str, *, patience: int = 1) -> None:
@@ -260,6 +263,20 @@ def _check_versions(cluster: SimulatedCluster) -> None:
         raise InvariantViolated("state machine safety", f"other versions of the state: {versions}")
 
 
+def _check_contexts(cluster: SimulatedCluster) -> None:
+    """Check that each command had the same context everywhere, and a right one."""
+    ledgers = [each.ledger for name, each in cluster.members.items() if name not in cluster.retired]
+    with_context = [ledger for ledger in ledgers if isinstance(ledger, ContextLedger)]
+    longest = max((ledger.contexts for ledger in with_context), key=len, default=[])
+    for ledger in with_context:
+        if ledger.broken:
+            raise InvariantViolated("context", ledger.broken[0])
+        if ledger.contexts != longest[: len(ledger.contexts)]:
+            raise InvariantViolated("context", "members have seen different contexts")
+    if len({number for _, _, number in longest}) < len(longest):
+        raise InvariantViolated("context", "two commands have the same random numbers")
+
+
 def check_states(cluster: SimulatedCluster) -> None:
     """Check that all members have applied the same commands, and that clients lost nothing.
 
@@ -276,6 +293,7 @@ def check_states(cluster: SimulatedCluster) -> None:
                 "exactly once", f"{name} ends with other commands than the rest"
             )
     _check_versions(cluster)
+    _check_contexts(cluster)
     for history in cluster.histories:
         history.end()
         cluster.counts["histories not judged"] += history.linearizability.gave_up

@@ -14,7 +14,7 @@ from wraft.testing.offline_storage import OfflineStorage, recover
 from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.actors.faults import Partitions, links_between
 from wraft.testing.simulation.cluster import SimulatedCluster
-from wraft.testing.simulation.ledgers import Append, Ledger, StainedLedger
+from wraft.testing.simulation.ledgers import Append, StainedLedger
 from wraft.testing.simulation.member import SimulatedMember
 from wraft.testing.simulation.network import Link
 from wraft.testing.simulation.random_events import random_delay
@@ -289,24 +289,24 @@ class LostMajorities(Actor):
         commands may be lost.
         """
         history = self._cluster.histories[-1]
-        names = _replay(before, before.base_index + len(before.entries), survivor.max_clients)
-        common = len(_replay(before, agreed, survivor.max_clients))
+        names = _replay(before, before.base_index + len(before.entries), survivor)
+        common = len(_replay(before, agreed, survivor))
         lost = sum(place > common for place in history.exactly_once.acknowledged.values())
         self._cluster.counts["acknowledged, and lost with a majority"] += lost
         self._cluster.histories.append(history.next_generation(names, common))
 
 
-def _replay(journal: Restored, last: Index, max_clients: int) -> list[int]:
+def _replay(journal: Restored, last: Index, survivor: SimulatedMember) -> list[int]:
     """Apply the commands of a journal up to the entry ``last``, and return their names."""
-    ledger = Ledger()
-    machine: StateMachine[Append, int] = StateMachine(ledger, max_clients=max_clients)
+    ledger = survivor.program()
+    machine: StateMachine[Append, int] = StateMachine(ledger, max_clients=survivor.max_clients)
     first = 0
     if journal.snapshot is not None:
         machine.restore(journal.snapshot.data)
         first = journal.snapshot.index
     for entry in journal.entries:
         if first < entry.index <= last and entry.kind == COMMAND:
-            machine.apply(entry.data)
+            machine.apply(entry.data, entry.time / 1e6)
     return ledger.names
 
 

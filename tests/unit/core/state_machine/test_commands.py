@@ -1,0 +1,153 @@
+"""Methods with ``@command`` are the commands of a State."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Any, ClassVar, assert_type
+
+import msgspec
+import pytest
+from msgspec import Struct
+
+from tests.unit.core.state_machine.table import Player, Table
+from wraft.core import Call, Context, InvalidState, UnsupportedVersion, command
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.testing import Replica
+
+
+class Notes(Struct):
+    texts: list[str] = []
+
+    @command
+    def add(self, context: Context, text: str, *, times: int = 1) -> int:
+        self.texts += [text] * times
+        return len(self.texts)
+
+    @command
+    def add_twice(self, context: Context, text: str) -> int:
+        return self.add(context, text, times=2)
+
+
+class LoudNotes(Notes):
+    @command
+    def add(self, context: Context, text: str, *, times: int = 1) -> int:
+        return super().add(context, text.upper(), times=times)
+
+
+class NewerNotes(Struct):
+    state_version: ClassVar[int] = 3
+    texts: list[str] = []
+
+    @command(since={"type": 2})
+    def add(self, context: Context, text: str, *, times: int = 1, type: str = "plain") -> int:  # noqa: A002 - also the name of the tag
+        self.texts += [f"{type} {text}"] * times
+        return len(self.texts)
+
+    @command(since=3)
+    def clear(self, context: Context) -> None:
+        self.texts.clear()
+
+
+@dataclass
+class Shelf:
+    rows: list[list[int]] = field(default_factory=list)
+
+    @command
+    def add(self, context: Context, row: list[int] = [0]) -> None:  # noqa: B006 - the point
+        self.rows.append(row)
+        row.append(1)
+
+
+def test_a_command_is_a_frozen_value_that_is_sent_by_names() -> None:
+    call = Notes.add("a", times=2)
+    assert call == Notes.add(text="a", times=2) != Notes.add("a")
+    assert msgspec.to_builtins(call) == {"type": "add", "text": "a", "times": 2}
+    with pytest.raises(AttributeError):
+        call.text = "b"  # type: ignore[attr-defined]  # the point
+
+
+def test_a_result_has_the_type_of_its_method() -> None:
+    assert_type(Table.sit(), Call[Player])
+    assert assert_type(Replica(Table()).propose(Table.sit()), Player) == Player()
+
+
+def test_wrong_arguments_fail_in_mypy_and_before_the_log() -> None:
+    """``mypy --strict`` reports each of these comments that it does not need."""
+    with pytest.raises(TypeError, match=r"Notes.add\(text, times\): missing .* 'text'"):
+        Notes.add()  # type: ignore[call-arg]  # the point
+    with pytest.raises(TypeError, match="unexpected keyword argument 'colour'"):
+        Notes.add("a", colour="red")  # type: ignore[call-arg]  # the point
+    with pytest.raises(TypeError, match=r"Expected `str`, got `int` - at `\$.text`"):
+        Replica(Notes()).propose(Notes.add(7))  # type: ignore[arg-type]  # the point
+
+
+def test_a_method_needs_a_context() -> None:
+    with pytest.raises(TypeError, match=r"take it from the class: Notes\.add"):
+        _ = Notes().add("a")
+
+
+def test_commands_call_each_other_and_are_inherited() -> None:
+    notes = Replica(LoudNotes())
+    notes.propose(Notes.add("a"))
+    assert notes.propose(LoudNotes.add_twice("b")) == 3
+    assert notes.state.texts == ["A", "B", "B"]
+
+
+def test_a_dataclass_has_commands_and_they_share_no_default() -> None:
+    shelf = Replica(Shelf())
+    shelf.propose(Shelf.add())
+    shelf.propose(Shelf.add())
+    assert shelf.state.rows == [[0, 1], [0, 1]]
+
+
+def test_a_new_parameter_matters_only_where_it_is_used() -> None:
+    old, new = StateMachine(Notes()), StateMachine(NewerNotes())
+    assert new.decode_command(old.encode_command(Notes.add("a"))) == NewerNotes.add("a")
+    assert old.decode_command(new.encode_command(NewerNotes.add("a"))) == Notes.add("a")
+    calls = NewerNotes.add("a"), NewerNotes.add("a", type="bold"), NewerNotes.clear()
+    assert [new.version_needed_by(call) for call in calls] == [0, 2, 3]
+
+
+@pytest.mark.parametrize(
+    "call,error",
+    [(NewerNotes.add("a", type="bold"), "unknown field `type_`"), (NewerNotes.clear(), "'clear'")],
+)
+def test_an_unknown_command_or_argument_is_an_error(call: Call[Any], error: str) -> None:
+    data = StateMachine(NewerNotes()).encode_command(call)
+    with pytest.raises(UnsupportedVersion, match=error):
+        StateMachine(Notes()).decode_command(data)
+
+
+class Plain:
+    pass
+
+
+HEAD = "@command\n def go(self, context: Context"
+
+
+@pytest.mark.parametrize(
+    "body,error",
+    [
+        ("@command\n def go(self) -> None: ...", r"Wrong.go must begin so: def go\(self, context"),
+        ("@command\n def go(self, card: int) -> None: ...", "must begin so"),
+        ("@command\n async def go(self, context: Context) -> None: ...", "without async"),
+        ("@command\n @staticmethod\n def go(context: Context) -> None: ...", "a plain method"),
+        (f"{HEAD}, card) -> None: ...", "must annotate its parameter card"),
+        (f"{HEAD}): ...", "must annotate its result"),
+        (f"{HEAD}, *cards: int) -> None: ...", r"cannot take \*cards"),
+        (f"{HEAD}, state_version: int) -> None: ...", "cannot take state_version"),
+        (f"{HEAD}, card: Nowhere) -> None: ...", "'Nowhere' is not defined"),
+        (f"{HEAD}, card: Plain) -> None: ...", "a type for card that cannot be sent: make Plain"),
+        (f"{HEAD}) -> Player | Notes: ...", "a type for its result that cannot be sent"),
+        (f"go: int = 0\n {HEAD}) -> None: ...", "Wrong.go is a field and a command"),
+        (f"{HEAD}) -> None: ...\n run = go", "Wrong.run is a second name of go"),
+        ("def add(self, context: Context) -> None: ...", "Wrong.add hides a command: add @command"),
+        ("def apply(self, command: int) -> None: ...", "both apply and @command"),
+        ("@command(since=2)\n def go(self, c: Context) -> None: ...", r"ClassVar\[int\] = 2"),
+        ("@command(since='2')\n def go(self, c: Context) -> None: ...", "is a whole number"),
+        ("@command(since={'x': 2})\n def go(self, c: Context) -> None: ...", "no parameter x"),
+    ],
+)
+def test_a_wrong_command_says_what_to_change(body: str, error: str) -> None:
+    with pytest.raises(InvalidState, match=error):
+        exec(f"class Wrong(Notes):\n {body}\nStateMachine(Wrong())", {**globals()})

@@ -1,0 +1,98 @@
+"""A cluster gives each command the same sender, time and random numbers on all members."""
+
+from contextlib import AsyncExitStack
+from typing import Any, assert_type
+from unittest.mock import Mock
+
+import pytest
+
+from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from tests.unit.core.state_machine.table import Player, Table
+from wraft.core import MalformedMessage, Node, Refused
+from wraft.core.clients import Proposals
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.state_machine.state_machine import StateMachine
+
+pytestmark = pytest.mark.anyio
+
+NOON = 1.8e9
+
+
+def member(name: str = A, now: float = NOON, **options: Any) -> Node:
+    options = {"storage": MemoryStorage(), "transport": MemoryNetwork().transport(), **options}
+    return Node(
+        Table(), node_id=name, config=QUICK, bootstrap=name == A, wall_clock=lambda: now, **options
+    )
+
+
+@pytest.mark.slow
+async def test_three_members_play_a_round(caplog: pytest.LogCaptureFixture) -> None:
+    network = MemoryNetwork()
+    async with AsyncExitStack() as stack:
+        a, b, c = nodes = [
+            await stack.enter_async_context(member(name, now, transport=network.transport()))
+            for name, now in ((A, NOON), (B, NOON - 1e8), (C, NOON - 1e8))
+        ]
+        await eventually(lambda: len(a.status().voters) == 3 and not a.status().outgoing)
+        for node in nodes:
+            assert assert_type(await node.propose(Table.sit()), Player) == Player()
+        with pytest.raises(Refused, match=r"^You cannot play this card now\.$"):
+            await b.propose(Table.play(99))
+        assert NOON < await c.propose(Table.deal(0.3)) < NOON + 600, "by the clock of the leader"
+        await a.admin.transfer_leadership(B)
+        await eventually(lambda: all(node.state.players[A].points for node in nodes))
+        assert list(a.state.players) == [A, B, C]
+        assert a.state == b.state == c.state
+    assert not [record for record in caplog.records if record.levelname == "ERROR"]
+
+
+async def test_after_a_restart_the_log_has_the_same_contexts_and_the_timer_is_due() -> None:
+    storage = MemoryStorage()
+    async with member(storage=storage) as first:
+        await first.propose(Table.sit())
+        await first.propose(Table.deal(3600))
+    async with member(storage=storage, now=NOON + 86_400) as node:
+        with pytest.raises(Refused):
+            await node.propose(Table.play(first.state.players[A].hand[0]))
+        assert node.state.players == {A: Player(first.state.players[A].hand, points=1)}
+
+
+async def test_each_cluster_has_other_random_numbers() -> None:
+    hands = []
+    for _ in range(3):
+        async with member(clock=lambda: 0.0) as node:  # So all have the same time.
+            await node.propose(Table.sit())
+            await node.propose(Table.deal())
+            hands.append(node.state.players[A].hand)
+    assert not hands[0] == hands[1] == hands[2]
+
+
+async def test_queued_commands_have_their_sender_and_refusal_after_a_restart() -> None:
+    queue: dict[int, bytes] = {}
+    network = MemoryNetwork()
+    async with member(B, queue=queue) as alone:
+        alone.enqueue(Table.sit())
+        alone.enqueue(Table.play(99))
+    async with (
+        member(A, transport=network.transport()),
+        member(B, transport=network.transport(), queue=queue) as node,
+    ):
+        await eventually(lambda: [item.error is not None for item in node.queued] == [True])
+        assert node.state.players == {B: Player()}
+        assert repr(node.queued[0].error) == "Refused('You cannot play this card now.')"
+
+
+async def test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer() -> None:
+    def batch(sender: str) -> tuple[int, bytes]:
+        proposals = Proposals.for_member(QUICK, "script", first=1, sender=sender)
+        proposals.add(StateMachine(Table()).encode_command(Table.sit()), 0, 1, lambda _: None)
+        proposed = proposals.take(0, 0)
+        return proposed.request, proposed.data
+
+    async with member() as node:
+        await node.read(lambda _: None)
+        port = node.serve_client("script", Mock())
+        with pytest.raises(MalformedMessage, match="cannot name a sender"):
+            port.propose(*batch(A))
+        port.propose(*batch(""))
+        await eventually(lambda: list(node.state.players) == ["client:script"])
