@@ -6,7 +6,7 @@ from pathlib import Path
 
 import msgspec
 
-from wraft.core import RaftError
+from wraft.core import Context, RaftError, command
 from wraft.node import Member
 
 
@@ -15,9 +15,10 @@ class Counter(msgspec.Struct):
 
     value: int = 0
 
-    def apply(self, add: int) -> int:
+    @command
+    def add(self, context: Context, amount: int) -> int:
         """Each member calls this for each command, in the same order."""
-        self.value += add
+        self.value += amount
         return self.value
 
 
@@ -34,7 +35,7 @@ async def main(cluster_key: str, port: str, *others: str) -> None:
         member.node.observe_applied(lambda _, value: print(value, flush=True))
         while await asyncio.to_thread(sys.stdin.readline):
             try:
-                await member.node.propose(1)
+                await member.node.propose(Counter.add(1))
             except RaftError as error:  # For example, the other two do not run.
                 print(error, flush=True)
 

@@ -1,4 +1,4 @@
-"""The pages about a State, a Storage and a Transport of one's own show the examples as they are."""
+"""The pages about a State, a Storage and a Transport of one's own work, and show the examples."""
 
 from __future__ import annotations
 
@@ -11,12 +11,9 @@ from tests.docs.follow import SAVE, blocks_of, follow
 
 ROOT = Path(__file__).resolve().parents[2]
 SOURCES = {
-    "write_a_state": ("key_value/key_value.py", "test_key_value.py"),
     "write_a_storage": ("own_storage/file_storage.py", "test_own_storage.py"),
     "write_a_transport": ("own_transport/socket_transport.py", "test_own_transport.py"),
 }
-
-each_page = pytest.mark.parametrize("page", SOURCES)
 
 
 def text_of(page: str) -> str:
@@ -30,12 +27,12 @@ def definitions(code: str) -> set[str]:
     return {ast.get_source_segment(code, node) or "" for node in found}
 
 
-@each_page
+@pytest.mark.parametrize("page", SOURCES)
 def test_the_code_is_that_of_the_example(page: str) -> None:
     example, test = SOURCES[page]
     blocks = blocks_of(text_of(page))
     saved = {name[1]: block for block in blocks if (name := SAVE.search(block.before))}
-    module = Path(example).name.replace("key_value", "store")
+    module = Path(example).name
     for file, source in (
         (module, ROOT / "examples" / example),
         (f"test_{module}", ROOT / "tests/examples" / test),
@@ -45,7 +42,7 @@ def test_the_code_is_that_of_the_example(page: str) -> None:
         assert shown <= definitions(source.read_text())
 
 
-@each_page
+@pytest.mark.parametrize("page", ["write_a_state", *SOURCES])
 @pytest.mark.slow
 def test_who_follows_the_page_sees_what_it_says(page: str, tmp_path: Path) -> None:
     follow(text_of(page), tmp_path)

@@ -6,7 +6,7 @@ TIMER_BUGS = (
     Bug(
         "the time of a leader whose clock is behind takes the state's time back",
         "apply",
-        "time > timeline.now",
+        "max(timeline.now, time)",
         "time",
         ("context",),
         "context",

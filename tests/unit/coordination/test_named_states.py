@@ -11,10 +11,12 @@ import pytest
 from msgspec import Struct
 
 from tests.unit.coordination.client.members import member
+from tests.unit.core.state_machine.table import Player, Table
 from wraft.coordination import Cluster, Coordination, NamedNode, NamedStates
-from wraft.core import CommandFailed, Context, OutcomeUnknown
+from wraft.core import CommandFailed, Context, OutcomeUnknown, Refused
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.core.state_machine.state_machine import StateMachine
+from wraft.testing import Replica
 from wraft.testing.conformance import StateConformance
 
 
@@ -92,6 +94,26 @@ def test_commands_keep_the_version_that_they_need() -> None:
     machine = StateMachine[Any, Any](versioned)
     assert machine.version_needed_by(versioned.wrap("versions", New())) == 2
     assert machine.version_needed_by(versioned.wrap("versions", 0)) == 0
+
+
+def test_a_part_with_commands_has_timers_and_refusals() -> None:
+    named = NamedStates({"shop": KeyValue(), "table": Table()})
+    replica = Replica(named)
+    sit = Table.sit()
+    assert named.decode_result("table", replica.propose(named.wrap("table", sit)), sit) == Player()
+    replica.propose(named.wrap("table", Table.deal()))
+    replica.propose(named.wrap("shop", Put("a", "1")))
+    with pytest.raises(Refused):
+        replica.propose(named.wrap("table", Table.play(99)))
+    replica.advance(30)
+    player = named["table"].players["me"]
+    assert (player.card, player.points, named["shop"].items) == (None, 1, {"a": "1"})
+
+
+def test_parts_without_a_context_pay_for_none() -> None:
+    assert not StateMachine(
+        NamedStates({"shop": KeyValue(), "locks": Coordination()})
+    ).takes_context
 
 
 def test_a_copy_is_independent_and_can_be_shown() -> None:

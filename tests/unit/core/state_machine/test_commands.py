@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from dataclasses import dataclass, field
 from typing import Any, ClassVar, assert_type
 
@@ -106,6 +107,24 @@ def test_a_new_parameter_matters_only_where_it_is_used() -> None:
     assert old.decode_command(new.encode_command(NewerNotes.add("a"))) == Notes.add("a")
     calls = NewerNotes.add("a"), NewerNotes.add("a", type="bold"), NewerNotes.clear()
     assert [new.version_needed_by(call) for call in calls] == [0, 2, 3]
+
+
+class Defaults(Struct):
+    @command
+    def go(self, _: Context, a: str = "a b", b: float = 2.0, c: list[str] = []) -> None: ...  # noqa: B006 - the point
+
+
+def test_an_argument_that_equals_its_default_is_not_sent() -> None:
+    call = Defaults.go("a-b".replace("-", " "), 2, [])
+    assert msgspec.to_builtins(call) == {"type": "go"}
+
+
+@pytest.mark.skipif(sys.version_info < (3, 14), reason="older ones evaluate annotations at once")
+def test_an_annotation_may_name_a_later_class_without_quotes() -> None:
+    source = f"class Early(Struct):\n {HEAD}, late: Late) -> None: ...\nclass Late(Struct): ..."
+    names = {**globals()}
+    exec(compile(source, "early.py", "exec", dont_inherit=True), names)
+    Replica(names["Early"]()).propose(names["Early"].go(names["Late"]()))
 
 
 @pytest.mark.parametrize(

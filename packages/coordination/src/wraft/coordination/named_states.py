@@ -94,6 +94,8 @@ class NamedStates:
     `Cluster(node, name="locks")`. For `wraft run --state module:function`, write a function
     that returns it. A name can be added to a cluster like a new type of command.
 
+    If one part takes a `Context`, a refusal restores all parts, and so costs what all of them do.
+
     :param state_version: the version of all parts together, see `wraft.core.VersionedState`
     """
 

@@ -353,9 +353,9 @@ class VersionedState(Protocol):
 class TimedState(Protocol[Command_co]):
     """A State with timers, for leases that expire, for example.
 
-    ``apply`` cannot know the time. So the leader measures it and proposes a command when a timer
-    has ended. The command is applied like any other, a little later: by then the timer may be gone,
-    and ``apply`` must check that.
+    Unlike those of ``Context.call_at``, they never end early, whatever the wall clocks show. The
+    leader measures them and proposes a command when a timer has ended. The command is applied like
+    any other, a little later: by then the timer may be gone, and ``apply`` must check that.
     """
 
     def timers(self) -> Mapping[Any, float]:

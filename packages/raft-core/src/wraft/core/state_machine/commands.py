@@ -7,6 +7,7 @@ has ``{"type": "play", "card": 7}``, as for a State that defines such types and 
 from __future__ import annotations
 
 import inspect
+import sys
 from collections.abc import Awaitable, Callable, Mapping
 from copy import deepcopy
 from functools import cached_property, partial, update_wrapper
@@ -32,6 +33,11 @@ from wraft.core.wire.decoding import MsgpackDecoder
 P = ParamSpec("P")
 R = TypeVar("R")
 R_co = TypeVar("R_co", covariant=True)
+
+_FORWARD_REFERENCES: dict[str, Any] = (
+    {"annotation_format": 3} if sys.version_info >= (3, 14) else {}
+)
+"""``annotationlib.Format.FORWARDREF``: an annotation may name a class that is not defined yet."""
 
 
 class Call(msgspec.Struct, Generic[R_co], frozen=True):
@@ -63,7 +69,7 @@ class CommandMethod(Generic[P, R]):
         self._owner: type | None = None
         if inspect.iscoroutinefunction(function) or inspect.isgeneratorfunction(function):
             raise self._invalid("must be a plain function, without async or yield")
-        parameters = list(inspect.signature(function).parameters.values())
+        parameters = list(inspect.signature(function, **_FORWARD_REFERENCES).parameters.values())
         if len(parameters) < 2 or parameters[1].kind > inspect.Parameter.POSITIONAL_OR_KEYWORD:
             raise self._lacks_context()
         self._context = parameters[1].name
@@ -97,7 +103,11 @@ class CommandMethod(Generic[P, R]):
             arguments = self._signature.bind(*args, **kwargs).arguments
         except TypeError as error:
             raise TypeError(f"{self._title}({', '.join(self._names)}): {error}") from None
-        return self.call_type(**arguments)
+        # msgspec omits only the very object of a default, which only some members may have.
+        parameters = self._signature.parameters
+        return self.call_type(
+            **{k: v for k, v in arguments.items() if not _is_same(v, parameters[k].default)}
+        )
 
     def _call_method(self, state: object, /, *args: Any, **kwargs: Any) -> R:
         if not isinstance(args[0] if args else kwargs.get(self._context), Context):
@@ -119,7 +129,7 @@ class CommandMethod(Generic[P, R]):
             default = parameter.default
             if default is parameter.empty:
                 fields.append((name, self._hints[name]))
-            elif default.__hash__ is None:
+            elif default.__hash__ is None and default not in ([], {}, set()):
                 copy = msgspec.field(default_factory=partial(deepcopy, default))
                 fields.append((name, self._hints[name], copy))
             else:
@@ -245,6 +255,11 @@ def command(method: Any = None, /, *, since: int | Mapping[str, int] = 0) -> Any
     if method is None:
         return partial(CommandMethod, since=since)
     return CommandMethod(method, since)
+
+
+def _is_same(value: object, default: object) -> bool:
+    kinds = type(value), type(default)
+    return (kinds[0] is kinds[1] or kinds == (int, float)) and value == default
 
 
 def commands_of(kind: type) -> dict[str, CommandMethod[..., Any]]:

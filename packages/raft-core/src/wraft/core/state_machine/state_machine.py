@@ -422,7 +422,8 @@ class StateMachine(Generic[Command, Result]):
     def _encode_timer(self, when: float, command: Command) -> Timer:
         if self.version_needed_by(command) > self.version:
             raise ValueError(f"{command!r} does not exist in version {self.version} of the state")
-        return Timer(when, self.encode_command(command))
+        # Encoded anew: one member may have 1 where another, after a snapshot, has 1.0.
+        return Timer(when, self._encode(self._commands.decode(self.encode_command(command))))
 
     def _run_timers(self, *, skipped: bool = False) -> list[tuple[Command, Result]]:
         """Apply the commands of the timers that are due, or drop them. Returns what was applied."""

@@ -603,23 +603,6 @@ _PROFILES: Final = (
         reorder=0.05,
         write_every=0.1,
     ),
-    # Leaders with wrong wall clocks follow each other, while timers of the state's context run.
-    Profile(
-        name="context",
-        state_context=True,
-        crash_every=0.8,
-        down_time=0.3,
-        isolate_leader_every=1.0,
-        pause_every=1.0,
-        transfer_every=2.0,
-        snapshot_every=0.4,
-        clock_jump_every=3.0,
-        recover_every=8.0,
-        loss=0.05,
-        duplicate=0.05,
-        reorder=0.05,
-        write_every=0.1,
-    ),
     # Members are updated one after the other, and some by mistake to older programs.
     Profile(
         name="rolling-updates",
@@ -638,7 +621,24 @@ _PROFILES: Final = (
     ),
 )
 
-_WITH_KEEPERS: Final = (
+_BY_NAME: Final = (
+    # Leaders with wrong wall clocks follow each other, while timers of the state's context run.
+    Profile(
+        name="context",
+        state_context=True,
+        crash_every=0.8,
+        down_time=0.3,
+        isolate_leader_every=1.0,
+        pause_every=1.0,
+        transfer_every=2.0,
+        snapshot_every=0.4,
+        clock_jump_every=3.0,
+        recover_every=8.0,
+        loss=0.05,
+        duplicate=0.05,
+        reorder=0.05,
+        write_every=0.1,
+    ),
     # Members are seldom up together, or do not see each other and fight for the lead.
     Profile(
         name="keepers",
@@ -734,13 +734,13 @@ _CORRUPTION: Final = Profile(
 """It runs only by name, too."""
 
 PROFILES: Final[dict[str, Profile]] = {
-    profile.name: profile for profile in (*_PROFILES, *_WITH_KEEPERS, _CORRUPTION)
+    profile.name: profile for profile in (*_PROFILES, *_BY_NAME, _CORRUPTION)
 }
 """All predefined profiles by name."""
 
 
 def profile_of(seed: int) -> Profile:
-    """Return the default profile of a seed: those without keepers take turns.
+    """Return the default profile of a seed: all but those with keepers or a context take turns.
 
     :raises InvalidConfig: ``seed`` is not a whole number
     """
