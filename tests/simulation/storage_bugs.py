@@ -38,8 +38,8 @@ STORAGE_BUGS = (
     Bug(
         "a snapshot lacks the client sessions",
         "snapshot",
-        "_Snapshot(self.sessions, state)",
-        "_Snapshot(Sessions(), state)",
+        "_Snapshot(self.sessions,",
+        "_Snapshot(Sessions(),",
         ("exactly once", "state machine safety", "linearizable reads"),
         "snapshots",
     ),

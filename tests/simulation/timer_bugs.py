@@ -46,8 +46,8 @@ TIMER_BUGS = (
     Bug(
         "a new leader does not look at the timers that it finds",
         "on_applied",
-        "self._raft.role is LEADER",
-        "self._raft.role is LEADER and self._term",
+        "is not None and self._raft.role is LEADER",
+        "is not None and self._raft.role is LEADER and self._term",
         ("progress",),
         "timers",
     ),
@@ -70,8 +70,8 @@ TIMER_BUGS = (
     Bug(
         "a follower measures timers",
         "due",
-        "self._raft.role is not LEADER or ",
-        "",
+        "is None or self._raft.role is not LEADER",
+        "is None",
         (),
         shown_by="test_only_the_leader_measures",
     ),

@@ -65,9 +65,9 @@ VERSION_BUGS = (
     ),
     Bug(
         "running out of stack is a result",
-        "_apply_all",
-        "except (MemoryError, RecursionError, SystemExit) as error:",
-        "except ZeroDivisionError as error:",
+        "_failure",
+        "MemoryError | RecursionError | SystemExit",
+        "ZeroDivisionError",
         (*_SAFETY, "progress"),
         _UPDATES,
     ),

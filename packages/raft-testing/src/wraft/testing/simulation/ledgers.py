@@ -7,10 +7,11 @@ context, and ``PROGRAMS`` are for rolling updates.
 from collections.abc import Hashable, Mapping
 from typing import ClassVar, Final
 
-from msgspec import Struct
+from msgspec import Struct, msgpack
 
 from wraft.core.errors import Refused
 from wraft.core.state_machine.context import Context
+from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.testing.invariants.base import InvariantViolated
 
 
@@ -157,6 +158,8 @@ class Third(Append, frozen=True, tag="third"):
 
 _COMMANDS: Final = (First, Second, Third)
 
+_decode_lists: Final = MsgpackDecoder(tuple[list[int], list[int]]).decode
+
 _CORRECTED: Final = 3
 """From this version on, programs can apply all commands."""
 
@@ -179,6 +182,14 @@ class VersionedLedger(Ledger):
     def command(self, name: int) -> Append:
         """Return one of the commands that this program knows."""
         return First(name) if is_deep(name) else _COMMANDS[name % self.state_version](name)
+
+    def snapshot(self) -> bytes:
+        """Return the same bytes in every program. Those of fields would have its version."""
+        return msgpack.encode((self.names, self.versions))
+
+    def restore(self, data: bytes) -> None:
+        """See ``SnapshotState``."""
+        self.names, self.versions = _decode_lists(data)
 
     def append(self, command: First | Second | Third, version: int) -> int:
         """Apply a command."""
