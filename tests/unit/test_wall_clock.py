@@ -5,18 +5,20 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 WALL_CLOCK = re.compile(
-    r"time\.time\(|time_ns\(|datetime\.(?:now|today|utcnow|fromtime)"
+    r"time\.time\b|time_ns\(|datetime\.(?:now|today|utcnow|fromtime)"
     r"|Date\.now|new Date\b|\bDate\.new\b"
 )
 ALLOWED = {
     "bench/load/runner.py": "the date of a result",
     "core/journal/forcing.py": "when a new cluster was forced, so that tokens rise after a restore",
+    "core/node.py": "Context.now, which never goes back (driver.log_clock)",
     "introducer/websocket_server.py": "the expiry of TURN credentials",
     "keeper/group_commit.py": "the day on which a copy was used, for its expiry",
     "node/doctor/addresses.py": "when a certificate expires",
     "node/process/log.py": "the time in log lines",
     "web/shell/member_runner.py": "the time of a bookmark",
     "web/shell/shell.py": "the age of a bookmark",
+    "web/shell/window_member.py": "guesses Context.now for the optimistic state",
     "web/static/check.mjs": "the date of a report",
     "web/static/last_view.js": "the time of the last view, as text",
     "transport/tcp/client.py": "compares clocks for a person",
