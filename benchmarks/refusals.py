@@ -48,7 +48,8 @@ def refusal_ms(replica: Replica[Items], commands_before: int) -> float:
 def main() -> None:
     """Print a line for each size. A command includes its encoding, and its share of the copies."""
     for size in (10, 5000, 50_000):
-        replica = Replica(Items({n: Item(f"something to buy, number {n}") for n in range(size)}))
+        items = {n: Item(f"something to buy, number {n}") for n in range(size)}
+        replica = Replica(Items(items), check_seconds=None)
         call, started = Items.tick(0), process_time()
         for _ in range(COMMANDS):
             replica.propose(call)

@@ -11,7 +11,7 @@ from msgspec import Struct
 
 from tests.unit.core.state_machine.table import Table
 from wraft.core import CommandFailed, Context, Refused, StateFailed, command
-from wraft.core.state_machine.context import StableRandom
+from wraft.core.context import StableRandom
 from wraft.core.state_machine.sessions import NO_COMMANDS
 from wraft.core.state_machine.timeline import MAX_CHAINED, MAX_TIMERS
 from wraft.testing import Replica
@@ -46,7 +46,7 @@ class Diary(Struct):
 
 
 def diary() -> Replica[Diary]:
-    return Replica(Diary(), now=100.0)
+    return Replica(Diary(), now=100.0, check_seconds=None)  # The checks repeat each command.
 
 
 def texts(replica: Replica[Diary]) -> list[str]:
@@ -292,7 +292,7 @@ def refuse(large: Replica[Large]) -> None:
 
 
 def test_the_state_is_saved_rarely_and_a_command_is_repeated_at_most_once() -> None:
-    large = Replica(Large())
+    large = Replica(Large(), check_seconds=None)
     for _ in range(1000):
         large.propose(1)
     assert large.state.calls == {"apply": 1000, "snapshot": 3}
@@ -303,7 +303,7 @@ def test_the_state_is_saved_rarely_and_a_command_is_repeated_at_most_once() -> N
 
 
 def test_a_refusal_works_while_the_state_cannot_be_saved_and_after_a_forcing() -> None:
-    large = Replica(Large())
+    large = Replica(Large(), check_seconds=None)
     large.state.broken = "snapshot"
     for _ in range(500):
         large.propose(1)
@@ -313,7 +313,7 @@ def test_a_refusal_works_while_the_state_cannot_be_saved_and_after_a_forcing() -
 
 
 def test_a_member_stops_if_it_cannot_roll_back() -> None:
-    large = Replica(Large())
+    large = Replica(Large(), check_seconds=None)
     large.state.broken = "restore"
     with pytest.raises(StateFailed, match="could not be taken back"):
         large.propose(-1)

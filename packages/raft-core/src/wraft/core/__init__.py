@@ -8,6 +8,7 @@ from importlib import import_module
 from typing import TYPE_CHECKING
 
 from wraft.core.config import PROCESS, Config
+from wraft.core.context import Context
 from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
@@ -64,7 +65,6 @@ from wraft.core.interfaces import (
     VersionedState,
 )
 from wraft.core.state_machine.commands import Call, command
-from wraft.core.state_machine.context import Context
 from wraft.core.types import NodeId, Role, generation_of, is_keeper, name_of
 
 if TYPE_CHECKING:

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeAlias, TypeVar, r
 from msgspec import Struct
 
 from wraft.core.checks import check_flag, check_type
+from wraft.core.context import Context
 from wraft.core.errors import InvalidConfig
-from wraft.core.state_machine.context import Context
 from wraft.core.types import NodeId
 
 Command_contra = TypeVar("Command_contra", contravariant=True)

@@ -26,8 +26,8 @@ from typing import (
 
 import msgspec
 
+from wraft.core.context import Context
 from wraft.core.errors import InvalidState
-from wraft.core.state_machine.context import Context
 from wraft.core.wire.decoding import MsgpackDecoder
 
 P = ParamSpec("P")

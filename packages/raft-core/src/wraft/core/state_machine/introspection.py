@@ -10,10 +10,10 @@ from typing import Any, Final, Protocol, Union, cast, get_type_hints
 
 import msgspec
 
+from wraft.core.context import Context
 from wraft.core.errors import InvalidState
 from wraft.core.interfaces import SnapshotState, State
 from wraft.core.state_machine.commands import Call, commands_of
-from wraft.core.state_machine.context import Context
 from wraft.core.state_machine.stored import StateDecoder
 from wraft.core.wire.decoding import may_be_deep, require_shallow
 

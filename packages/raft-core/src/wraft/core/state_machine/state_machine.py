@@ -8,6 +8,7 @@ from typing import Final, Generic, cast
 import msgspec
 
 from wraft.core.config import DEFAULT_QUOTA
+from wraft.core.context import Context
 from wraft.core.errors import (
     InvalidState,
     OutcomeUnknown,
@@ -18,7 +19,6 @@ from wraft.core.errors import (
     command_failure,
 )
 from wraft.core.interfaces import ApplyState, Command, ForcedState, Result, SizedState, State
-from wraft.core.state_machine.context import Context
 from wraft.core.state_machine.digest import Digest, digest_of
 from wraft.core.state_machine.introspection import (
     app_name_of,

@@ -7,10 +7,10 @@ from typing import Any, Final, TypeAlias
 
 import msgspec
 
+from wraft.core.context import Context
 from wraft.core.errors import CommandFailed, InvalidState, OutcomeUnknown
 from wraft.core.interfaces import State
 from wraft.core.state_machine.commands import Call
-from wraft.core.state_machine.context import Context
 from wraft.core.state_machine.introspection import apply_function, supported_version, types_of_apply
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.testing.replica import Replica

@@ -9,8 +9,8 @@ from typing import ClassVar, Final
 
 from msgspec import Struct, msgpack
 
+from wraft.core.context import Context
 from wraft.core.errors import Refused
-from wraft.core.state_machine.context import Context
 from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.testing.invariants.base import InvariantViolated
 
@@ -186,6 +186,10 @@ class VersionedLedger(Ledger):
     def snapshot(self) -> bytes:
         """Return the same bytes in every program. Those of fields would have its version."""
         return msgpack.encode((self.names, self.versions))
+
+    def compared(self) -> object:
+        """See ``ComparedState``."""
+        return self.names, self.versions
 
     def restore(self, data: bytes) -> None:
         """See ``SnapshotState``."""
