@@ -1,0 +1,58 @@
+"""Makes the apps' pictures for the site's front page: `python -m tools.app_pictures`."""
+
+import io
+
+from PIL import Image
+from playwright.sync_api import Page, expect
+
+from tools.harness.repository import ROOT
+from tools.harness.site import build_site
+from tools.moving_picture import TIMEOUT, stage
+
+
+def fill_todo(page: Page) -> None:
+    """Write a list, and complete one of its items."""
+    for title in ("Borrow a tent", "Book the ferry", "Buy firewood"):
+        page.locator(".new-todo").fill(title)
+        page.locator(".new-todo").press("Enter")
+    page.locator(".toggle").first.click()
+    expect(page.locator(".todo-list li:not(.pending)")).to_have_count(3)
+    expect(page.get_by_placeholder("Added")).to_have_count(0)
+
+
+def fill_booking(page: Page) -> None:
+    """Write a plan, and take one of its slots."""
+    page.get_by_label("Title").fill("Our street's tools")
+    for label in ("Ladder", "Drill", "Cargo bike", "Lawn mower"):
+        page.get_by_label("New slot").fill(label)
+        page.get_by_label("New slot").press("Enter")
+    page.get_by_role("button", name="Take: Drill").click()
+    page.get_by_test_id("own-name").fill("Ada")
+    page.get_by_test_id("save-person").click()
+    expect(page.get_by_text("Yours, as Ada")).to_be_visible()
+
+
+APPS = {"todo": (fill_todo, 480), "booking": (fill_booking, 440), "bench": (None, 880)}
+"""What is done in each app, and the width of its window."""
+
+
+def main() -> None:
+    """Build the site, use each app, and write its picture beside its `pyproject.toml`."""
+    expect.set_options(timeout=TIMEOUT)
+    with stage(build_site(ROOT / "build/site", *(f"apps/{name}" for name in APPS))) as scene:
+        address = scene.addresses["Ann"]
+        for name, (fill, width) in APPS.items():
+            scene.addresses["Ann"] = address.replace("todo", name)
+            page = scene.open("Ann")
+            page.set_viewport_size({"width": width, "height": 2 * width})
+            if fill is not None:
+                fill(page)
+            page.evaluate("document.activeElement.blur()")
+            page.mouse.move(0, 0)
+            shot = Image.open(io.BytesIO(page.screenshot(animations="disabled")))
+            picture = shot.crop((0, 0, width, width * 3 // 4)).resize((440, 330))
+            picture.save(ROOT / "apps" / name / "picture.webp", quality=80, method=6)
+
+
+if __name__ == "__main__":
+    main()
