@@ -190,6 +190,7 @@ lock: python ## renew the locks: of requirements/dev.in, of npm, and of each pag
 	@$(MAKE) python npm
 	@rm -f $(PAGES:%=%/wraft.lock) apps/visualization/wraft.lock
 	@$(BIN)/wraft web build $(PAGES) --out build/all-pages
+	@cp examples/chat/wraft.lock examples/pyscript/wraft.zip.lock
 	@$(BIN)/python -m tools.visualization build/visualization
 
 .PHONY: dist

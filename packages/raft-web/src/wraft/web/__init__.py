@@ -5,8 +5,9 @@ What this module imports needs no browser. Pages that use the DOM themselves als
 """
 
 from wraft.web import html
-from wraft.web.app import Person, Room
+from wraft.web.app import CannotJoin, Person, Room
+from wraft.web.joining import JoinedRoom, join
 from wraft.web.view import App
 
-__all__ = ["App", "Person", "Room", "html"]
+__all__ = ["App", "CannotJoin", "JoinedRoom", "Person", "Room", "html", "join"]
 __version__ = "0.1.0"

@@ -29,6 +29,10 @@ T_co = TypeVar("T_co", covariant=True)
 L = TypeVar("L")
 
 
+class CannotJoin(Exception):
+    """`wraft.web.join` cannot run a member here, or has not got the room's data in time."""
+
+
 class Link(NamedTuple):
     """The link to another member."""
 

@@ -16,9 +16,9 @@ from wraft.web.development.new import create_app
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run the command; return its exit status."""
     options = _parser().parse_args(arguments)
-    run = {"new": _new, "dev": _dev, "build": _build, "serve": _serve}[options.command]
+    commands = {"new": _new, "dev": _dev, "build": _build, "serve": _serve, "bundle": _bundle}
     try:
-        run(options)
+        commands[options.command](options)
     except BuildError as error:
         problem = str(error)
     except ModuleNotFoundError as error:
@@ -80,6 +80,12 @@ def _build(options: argparse.Namespace) -> None:
         print("Devices find each other at an introducer or MQTT broker: name one in its site.json.")
 
 
+def _bundle(options: argparse.Namespace) -> None:
+    from wraft.web.builder.bundle import bundle  # noqa: PLC0415  (it needs an extra)
+
+    bundle(options.out, _say)
+
+
 def _serve(options: argparse.Namespace) -> None:
     try:
         server = SiteServer(options.folder, options.host, options.port)
@@ -114,6 +120,10 @@ def _parser() -> argparse.ArgumentParser:
     serve.add_argument("folder", type=Path, metavar="DIR", help="a site built by `wraft web build`")
     serve.add_argument("--host", default="127.0.0.1", help="(default: %(default)s)")
     serve.add_argument("--port", type=int, default=8000, help="(default: %(default)s)")
+    bundle = commands.add_parser("bundle", help="pack WRaft for a page with Pyodide or PyScript")
+    bundle.add_argument(
+        "--out", type=Path, default=Path("wraft.zip"), help="the zip (default: %(default)s)"
+    )
     return parser
 
 

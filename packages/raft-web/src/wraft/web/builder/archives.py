@@ -99,6 +99,18 @@ def pack(pyodide: Pyodide, shell: Sequence[Path], apps: Sequence[Path]) -> Archi
     )
 
 
+def unpackable(pyodide: Pyodide, wheels: Sequence[Path], more: Mapping[str, bytes]) -> bytes:
+    """Return a zip of the wheels' files, their bytecode and `more`, for a folder on Python's path.
+
+    :raises BuildError: there is no Node.js, or Pyodide does not run in it
+    """
+    # With another name in the cache: `_compile` deletes earlier results for the same wheel.
+    jobs = [_wheel_job(pyodide, wheel, "", "pycache") for wheel in wheels]
+    jobs = [job._replace(target=job.target.with_stem(f"zip-{job.target.stem}")) for job in jobs]
+    _compile(pyodide, jobs)
+    return _zip({**_contents([job.target for job in jobs]), **more})
+
+
 def make_snapshot(pyodide: Pyodide, stdlib: Path, packed: Archives, preloaded: str) -> Path:
     """Return the snapshot. Made once for each standard library and shell; it has nothing of an app.
 
@@ -169,7 +181,7 @@ def _compile(pyodide: Pyodide, jobs: Sequence[_Job]) -> None:
         ]
         pyodide.run("compile.mjs", given)
         for job, result in partial.items():
-            for earlier in cache.glob(f"{job.source.stem}-{'?' * 16}.zip"):
+            for earlier in cache.glob(f"{job.target.stem[:-16]}{'?' * 16}.zip"):
                 earlier.unlink()
             result.rename(job.target)
 

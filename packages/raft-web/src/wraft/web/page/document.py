@@ -32,6 +32,7 @@ class ShellDocument:
     :param document: JavaScript's `document`
     :param make: `wraft.web.elements.make`
     :param listen: `wraft.web.elements.listen`
+    :param tree: the shadow tree that has the shell's elements, if the document does not
     """
 
     def __init__(
@@ -39,11 +40,12 @@ class ShellDocument:
         document: Any,
         make: Make,
         listen: Callable[[JsElement, str, Callable[[Any], None]], None],
+        tree: Any = None,
     ) -> None:
         self.make = make
         self.listen = listen
         self._document = document
-        self._root: JsElement = document.getElementById("raft-shell")
+        self._root: JsElement = (tree or document).getElementById("raft-shell")
         self._found: dict[str, JsElement] = {}
         self._texts: dict[str, str] = {}
         self._lists: dict[str, object] = {}
@@ -121,7 +123,7 @@ class ShellDocument:
             self._lists[name] = model
             self.find("field", name).replaceChildren(*make())
 
-    def on_action(self, act: Callable[[str, JsElement], None]) -> None:
+    def on_action(self, act: Callable[[str, JsElement], object]) -> None:
         """Call `act` with the action and its element at each click, submit and change."""
 
         def clicked(event: JsEvent) -> None:

@@ -35,6 +35,8 @@ class MessageBar:
     def __init__(self, document: ShellDocument) -> None:
         self._document = document
         self.messages: list[Message] = []
+        self.on_show: Callable[[str], object] | None = None
+        """Called with the text of each message, in a turn of the event loop of its own."""
 
     def show(self, text: str, kind: Kind = "error") -> None:
         """Add a message, or count one that is there."""
@@ -45,6 +47,8 @@ class MessageBar:
         else:
             self.messages = [*self.messages, Message(text, kind)][-MAX_MESSAGES:]
         self._draw()
+        if self.on_show is not None:
+            asyncio.get_running_loop().call_soon(self.on_show, text)
 
     def dismiss(self, text: str) -> None:
         """Remove a message if it is still there."""

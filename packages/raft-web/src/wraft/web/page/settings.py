@@ -37,6 +37,7 @@ class Settings(msgspec.Struct, frozen=True):
     token_url: str = ""  # where the page gets tokens for the introducers; "" if they need none
     keepers: tuple[str, ...] = ()  # written like an introducer
     always_keep: bool = False  # an invitation turns keeping on, and nobody is asked
+    link: str = ""  # the invitation, with {key} in it; "" for the page's own address
 
     def __post_init__(self) -> None:
         check_site(self.introducer, self.hosts, self.target_size, self.token_url)

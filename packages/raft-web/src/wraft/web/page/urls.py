@@ -14,6 +14,7 @@ import re
 import unicodedata
 from collections.abc import Sequence
 from typing import Final, NamedTuple
+from urllib.parse import urljoin
 
 from wraft.transport.common.cluster_key import (
     LINK_QUERY,
@@ -133,9 +134,15 @@ class MemberLink(NamedTuple):
     url: str
 
 
-def own_link(address: PageAddress, key: str) -> MemberLink:
-    """The link of this page. In another browser, or on another machine, it adds a member."""
-    return MemberLink(address.host, _url(address, address.host, key))
+def own_link(address: PageAddress, key: str, template: str = "") -> MemberLink:
+    """The link of this page. In another browser, or on another machine, it adds a member.
+
+    :param template: the link of a page that has its own form of them, with `{key}` in it
+    """
+    if not template:
+        return MemberLink(address.host, _url(address, address.host, key))
+    page = f"{address.protocol}//{address.host}{address.path}"
+    return MemberLink(address.host, urljoin(page, template.replace("{key}", key)))
 
 
 def other_links(address: PageAddress, hosts: Sequence[str], key: str) -> list[MemberLink]:

@@ -22,6 +22,18 @@ def install() -> FastWebLoop:
     return FastWebLoop.take_over(asyncio.get_event_loop())
 
 
+def allow_late_timers(loop: Any) -> None:
+    """Let Pyodide's own loop take a time in the past, as asyncio's does. Idempotent.
+
+    It raises ValueError for one, and anyio's deadlines are in the past now and then.
+    """
+
+    def call_later(delay: float, *arguments: Any, **named: Any) -> Any:
+        return type(loop).call_later(loop, max(delay, 0), *arguments, **named)
+
+    loop.call_later = call_later
+
+
 class FastWebLoop(FastLoop, WebLoop):  # type: ignore[misc]  # Pyodide has no types here
     """Pyodide's event loop with the scheduling of `FastLoop`."""
 
@@ -30,6 +42,7 @@ class FastWebLoop(FastLoop, WebLoop):  # type: ignore[misc]  # Pyodide has no ty
         """Change the class of `loop`, which must be Pyodide's `WebLoop`."""
         if not isinstance(loop, WebLoop):
             raise TypeError(f"This is not Pyodide's event loop: {loop!r}")
+        vars(loop).pop("call_later", None)  # of `allow_late_timers`
         loop.__class__ = cls
         fast = cast("FastWebLoop", loop)
         fast.open_channel()

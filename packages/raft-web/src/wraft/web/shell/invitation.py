@@ -42,7 +42,7 @@ class Invitation:
     def __init__(self, services: Services, key: str) -> None:
         settings, address = services.settings, services.address
         self._document = document = services.document
-        self._link = link = own_link(address, key)
+        self._link = link = own_link(address, key, settings.link)
         self._call_later = services.call_later
         self._has_code = False
         command = keep_command(settings, key, introducer_urls(settings.introducer, address))

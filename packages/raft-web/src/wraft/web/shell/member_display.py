@@ -203,6 +203,28 @@ class MemberDisplay:
                 self.redraw_frame()
         self._scheduler.flush()
 
+    def sentences(self) -> tuple[str, str]:
+        """Return where the data is saved, and the worst problem or "", for a page to show."""
+        if not self.app_shown:
+            return "", self._opening_screen.sentence
+        status = self._member.status
+        saving = self._describe_saving(status)
+        whole = f"{saving.sentence} {saving.advice}".strip()
+        problem = (
+            (whole if status.removed else "")
+            or stopped_notice(status)
+            or outdated_notice(status)
+            or ("" if self.keeping is None else self.keeping.notice(status))
+            or (f"There are two versions of this {self._noun}." if status.other_clusters else "")
+            or ("" if status.keepers else self._connection_problem())
+        )
+        return whole, problem
+
+    def _connection_problem(self) -> str:
+        transport, offline = self._transport, self._document.is_offline()
+        introducer = str(transport.introducer_state)
+        return self._connection.describe(introducer, transport.problem, offline=offline)
+
     # --- drawing --------------------------------------------------------------------------------
 
     def _draw(self) -> None:
@@ -222,9 +244,7 @@ class MemberDisplay:
         for notice in self._versions.update(status.incompatible):
             self._messages.show(notice)
         introducer = str(self._transport.introducer_state)
-        problem = self._connection.describe(
-            introducer, self._transport.problem, offline=self._document.is_offline()
-        )
+        problem = self._connection_problem()
         # Without the app there is nothing to say about its data, unless this device has stopped.
         self._document.show_part("bar", shown=self.app_shown or status.problem is not None)
         self._draw_status_bar(status, introducer, problem)

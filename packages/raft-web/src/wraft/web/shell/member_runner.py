@@ -155,6 +155,8 @@ class MemberRunner:
         priority = await voter_priority(self._window)
         self._make_member(member, transport, priority, bootstrap=bootstrap)
         async with self._node as node:
+            if bootstrap and not node.status().voters:  # It has waited for this cluster before.
+                node.admin.bootstrap()
             entered()
             self._display = display = self._make_display(transport, is_new=bootstrap)
             self._stop_if_storage_lost()
@@ -282,6 +284,16 @@ class MemberRunner:
             await prepare_bootstrap(store.open(member), member)
 
     # --- called by the shell --------------------------------------------------------------------
+
+    def sentences(self) -> tuple[str, str] | None:
+        """See `MemberDisplay.sentences`; None if the member does not run."""
+        return None if self._display is None else self._display.sentences()
+
+    async def keep(self) -> None:
+        """Store a copy at the keepers, as the dialog "Invite" can. See `KeeperTransport.keep`."""
+        if self._keepers is None:
+            raise ValueError("There are no keepers: name them in join(..., keepers=[...])")
+        await self._keepers.keep(self._node.admin)
 
     def on_page_close(self) -> None:
         """The page is being closed: tell the other members at once."""

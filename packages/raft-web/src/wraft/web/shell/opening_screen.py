@@ -29,6 +29,7 @@ class OpeningScreen:
         self._document = document
         self._noun = noun
         self._waits_since: float | None = None
+        self.sentence = ""
 
     def draw(self, status: Status, *, introducer: str, peers: Sequence[str], problem: str) -> None:
         """Update the screen. The arguments are those of `describe_opening`."""
@@ -40,6 +41,7 @@ class OpeningScreen:
             problem=problem,
             is_stuck=self._is_stuck(searching=introducer == "joined" and not problem),
         )
+        self.sentence = opening.sentence
         self._document.set_text("opening", opening.sentence)
         self._document.show_part("opening-problem", shown=opening.sentence == problem)
         self._document.show_part("leave-opening", shown=opening.may_last)

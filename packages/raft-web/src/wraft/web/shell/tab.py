@@ -121,7 +121,8 @@ class Tab:
         """Leave nothing behind in the page. Call it after `run` has ended."""
         self._next_poll.cancel()
         self.listeners.clear()
-        self.other_tabs.close()
+        if hasattr(self, "other_tabs"):  # Without any storage, `run` ends before it makes them.
+            self.other_tabs.close()
 
     async def run(
         self,

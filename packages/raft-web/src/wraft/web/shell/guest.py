@@ -1,0 +1,344 @@
+"""Runs a member in somebody else's page. `wraft.web.join` documents what the page sees.
+
+The member and the bar are the shell's. The bar is in a shadow tree, so that its styles and the
+page's do not meet. Without a bar that tree is never put into the page.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import html
+import sys
+from collections.abc import Callable
+from contextlib import AsyncExitStack
+from functools import partial
+from importlib import resources
+from typing import TYPE_CHECKING, Any, Final, NamedTuple
+
+from js import (
+    URL,
+    Array,
+    Blob,
+    CSSStyleSheet,
+    DOMParser,
+    Worker,
+    console,
+    document,
+    location,
+    window,
+)
+from pyodide.code import run_js
+
+from wraft.core import Stopped
+from wraft.storage.indexeddb import this_browser
+from wraft.storage.localstorage import local_area
+from wraft.transport.common.cluster_key import LINK_QUERY, cluster_name, new_key, parse_invitation
+from wraft.web.app import CannotJoin
+from wraft.web.elements import listen, make
+from wraft.web.notices.errors import error_screen, moved_screen
+from wraft.web.page.document import Screen, ShellDocument
+from wraft.web.page.urls import introducer_urls, own_link, parse_fragment, repair_link
+from wraft.web.runtime.pyodide_event_loop import FastWebLoop, allow_late_timers, install
+from wraft.web.shell.tab import Ending, Tab, js_object, last_or_new
+from wraft.web.storage.cluster_store import delete_cluster
+from wraft.web.view import App
+
+if TYPE_CHECKING:
+    from wraft.web.app import FullRoom
+    from wraft.web.dom import JsElement
+    from wraft.web.page.settings import Settings
+
+_RESERVE_SPACE: Final = """(host, foot) => new ResizeObserver(() => {
+  host.style.setProperty("--raft-foot", `${foot.offsetHeight}px`);
+}).observe(foot)"""
+
+
+class Guest:
+    """A `wraft.web.JoinedRoom`. What it lacks is taken from the room of the running member."""
+
+    def __init__(
+        self,
+        make_state: Callable[[], Any],
+        settings: Settings,
+        *,
+        bar: bool,
+        on_message: Callable[[str], object] | None,
+        fast_loop: bool,
+    ) -> None:
+        _prepare_loop(fast=fast_loop)
+        self._make_state = make_state
+        self._settings = settings
+        self._has_bar = bar
+        self._document = _GuestDocument(settings.noun)
+        self._tab = Tab(settings, self._document)
+        self._messages = self._tab.services.messages
+        self._messages.on_show = on_message or (None if bar else console.warn)
+        self._room: FullRoom[Any]
+        self._task: asyncio.Task[None]
+        self._shown: asyncio.Future[None] = asyncio.Future()
+        self._observers: list[Callable[[], object]] = []
+        self._receivers: list[Callable[[str, bytes], None]] = []
+        self._closing = False
+        self.key = ""
+        self.saving = ""
+        self.problem = ""
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(object.__getattribute__(self, "_room"), name)
+
+    # --- start and end --------------------------------------------------------------------------
+
+    async def enter(
+        self, key: str | None, *, create: bool, take_over: bool, wait: float | None
+    ) -> None:
+        """Choose the cluster, and run its member until it has a state to show."""
+        route = "/"
+        if key is not None:
+            key = parse_invitation(key)
+        elif create:
+            key = new_key(self._settings.durability)
+        elif not self._settings.link:
+            key, route = _invitation_in_address()
+        async with AsyncExitStack() as stack:
+            if key is None:
+                self.key, create, _ = await stack.enter_async_context(last_or_new(self._settings))
+            else:
+                self.key = key
+            page: Any = _GuestPage(self._make_state, self._mount, self._refresh)
+            run = partial(self._tab.run, page, self.key, route, entered=lambda: None)
+            self._task = asyncio.ensure_future(self._run(run, create=create, take_over=take_over))
+            try:
+                await asyncio.wait([self._shown], timeout=wait)
+                if not self._shown.done():
+                    raise CannotJoin(self._why_no_data())
+                self._shown.result()
+            except BaseException:
+                await self.close()
+                raise
+        self._poll()
+        if self._has_bar:
+            self._document.attach()
+
+    async def _run(self, run: Callable[..., Any], *, create: bool, take_over: bool) -> None:
+        tab, noun = self._tab, self._settings.noun
+        self._document.on_action(tab.act)
+        tab.listeners.add(window, "hashchange", self._on_hash_change)
+        tab.listeners.add(window, "pageshow", self._on_page_show)
+        tab.open(on_poll=self._poll)
+        try:
+            ending = await run(bootstrap=create, take_over=take_over)
+            while ending is Ending.RESTART and not self._closing:
+                tab.other_tabs.close()
+                ending = await run(bootstrap=False)
+            if self._closing:
+                self._end(f"This {noun} is closed.")
+            elif ending is Ending.MOVED:
+                self._end(moved_screen(noun).sentence)
+            else:
+                self._end("This device has stopped. Reload the page to go on.")
+        except Exception as error:  # noqa: BLE001  (`join` raises it, or the user learns of it)
+            if self._shown.done():
+                self._end(error_screen(error, noun).sentence)
+            else:
+                self._shown.set_exception(error)
+        finally:
+            tab.close()
+
+    def _end(self, why: str) -> None:
+        self.saving, self.problem = "", why
+        self._document.show_part("bar", shown=False)
+        if not self._closing:
+            self._messages.show(why)
+        self._notify()
+
+    async def close(self, *, delete: bool = False) -> None:
+        """See `wraft.web.JoinedRoom`."""
+        self._closing = True
+        while not self._task.done():  # It may still wait for its lock, and have no runner.
+            if self._tab.runner is not None:
+                self._tab.runner.stop()
+            await asyncio.wait([self._task], timeout=0.1)
+        self._document.detach()
+        self._observers.clear()
+        if delete:
+            lock = await self._tab.other_tabs.lock()
+            try:
+                names = self._settings.name, cluster_name(self.key)
+                await delete_cluster(local_area(), this_browser(), *names)
+            finally:
+                lock.release()
+
+    def _why_no_data(self) -> str:
+        self._poll()
+        urls = introducer_urls(self._settings.introducer, self._tab.services.address)
+        return f"{self.problem or 'The member has not started.'} (introducer: {', '.join(urls)})"
+
+    # --- what the page calls --------------------------------------------------------------------
+
+    @property
+    def invitation(self) -> str:
+        """See `wraft.web.JoinedRoom`."""
+        return own_link(self._tab.services.address, self.key, self._settings.link).url
+
+    def observe(self, callback: Callable[[], object]) -> Callable[[], None]:
+        """See `wraft.web.JoinedRoom`."""
+        callback()
+        return _subscribe(self._observers, callback)
+
+    def observe_messages(self, callback: Callable[[str, bytes], None]) -> Callable[[], None]:
+        """See `wraft.web.Room`. The subscription lasts if the member starts again."""
+        return _subscribe(self._receivers, callback)
+
+    async def render(self, view: Callable[[Any, Any], Any], into: str | JsElement) -> None:
+        """See `wraft.web.JoinedRoom`."""
+        root = document.querySelector(into) if isinstance(into, str) else into
+        if not root:
+            raise LookupError(f"The page has no element {into!r}")
+        if "wraft_view" not in sys.modules:
+            script = _static("view.mjs").replace("./preact.mjs", _url(_static("preact.mjs")))
+            sys.modules["wraft_view"] = await run_js("url => import(url)")(_url(script))
+        page: Any = App(self._make_state, view)()
+        page.mount(self, root)
+        self._observers.append(page.refresh)
+
+    async def ask_name(self) -> bool:
+        """See `wraft.web.Room`. Without the bar, only the dialogs are put into the page."""
+        self._document.attach(foot=self._has_bar)
+        return await self._room.ask_name()
+
+    async def confirm(self, question: str, yes: str = "OK") -> bool:
+        """See `wraft.web.Room`, and `ask_name`."""
+        self._document.attach(foot=self._has_bar)
+        return await self._room.confirm(question, yes)
+
+    async def keep(self) -> None:
+        """See `wraft.web.JoinedRoom`."""
+        if self._tab.runner is None:
+            raise Stopped(self.problem)
+        await self._tab.runner.keep()
+
+    # --- events ---------------------------------------------------------------------------------
+
+    def _mount(self, room: FullRoom[Any], _root: JsElement) -> None:
+        self._room = room
+        room.observe_messages(self._on_message)
+        if not self._shown.done():
+            self._shown.set_result(None)
+
+    def _on_message(self, sender: str, data: bytes) -> None:
+        for receiver in [*self._receivers]:
+            receiver(sender, data)
+
+    def _read_display(self) -> bool:
+        """Take the sentences of the bar; return whether they have changed."""
+        before, runner = (self.saving, self.problem), self._tab.runner
+        self.saving, self.problem = (runner and runner.sentences()) or before
+        return before != (self.saving, self.problem)
+
+    def _poll(self) -> None:
+        if not self._read_display():
+            return
+        if self._shown.done():
+            self._notify()
+        elif self._messages.on_show is not None and self.problem:
+            self._messages.on_show(self.problem)
+
+    def _refresh(self) -> None:
+        self._read_display()
+        self._notify()
+
+    def _notify(self) -> None:
+        for observer in [*self._observers]:
+            try:
+                observer()
+            except Exception as error:  # noqa: BLE001  (the page's code; the others must hear)
+                self._room.report(error)
+
+    def _on_hash_change(self, _event: Any) -> None:
+        fragment, runner = parse_fragment(str(location.hash)), self._tab.runner
+        if runner is None or fragment.key is None or self._settings.link:
+            return
+        if fragment.key == self.key:
+            runner.set_route(fragment.route)
+        else:
+            self._messages.show(f"Reload the page to open this other {self._settings.noun}.")
+
+    def _on_page_show(self, event: Any) -> None:
+        if event.persisted and self._tab.runner:  # from the cache: the member had left the cluster
+            self._tab.runner.stop()
+
+
+class _GuestPage(NamedTuple):
+    """A `wraft.web.app.Page` that draws nothing itself."""
+
+    make_state: Callable[[], Any]
+    mount: Callable[[FullRoom[Any], JsElement], None]
+    refresh: Callable[[], None]
+
+
+class _GuestDocument(ShellDocument):
+    """The shell's elements in a shadow tree. It has no screens: the page is its owner's."""
+
+    def __init__(self, noun: str) -> None:
+        text = _static("page.html").replace("{{noun}}", html.escape(noun))
+        parsed = DOMParser.new().parseFromString(text, "text/html")
+        self._host = make("wraft-bar", "")
+        self._tree = self._host.attachShadow(js_object(mode="open"))
+        self._tree.append(parsed.getElementById("raft-shell"))
+        super().__init__(document, make, listen, tree=self._tree)
+
+    def attach(self, *, foot: bool = True) -> None:
+        """Put the elements at the end of the page.
+
+        :param foot: False for the dialogs alone
+        """
+        if self._host.isConnected:
+            return
+        sheet = CSSStyleSheet.new()
+        sheet.replaceSync("".join(map(_static, ("shell.css", "member.css", "guest.css"))))
+        self._tree.adoptedStyleSheets = Array.of(sheet)
+        element = self._tree.querySelector(".foot")
+        element.hidden = not foot
+        run_js(_RESERVE_SPACE)(self._host, element)
+        document.body.append(self._host)
+
+    def detach(self) -> None:
+        """Take the elements out of the page."""
+        self._host.remove()
+
+    def show_screen(self, screen: Screen) -> None:
+        self.screen = screen
+
+
+def _invitation_in_address() -> tuple[str | None, str]:
+    """Return the key and the route of the page's address; no key if it is no invitation."""
+    query, text = str(location.search), str(location.hash)
+    repaired = repair_link(query, text)
+    if repaired is None and query == LINK_QUERY:
+        raise CannotJoin("This link is not complete: its end was cut off. Ask for it again.")
+    fragment = parse_fragment(repaired or "")
+    return fragment.key, "/" if fragment.key is None else fragment.route
+
+
+def _prepare_loop(*, fast: bool) -> None:
+    loop = asyncio.get_running_loop()
+    if isinstance(loop, FastWebLoop):
+        return
+    if fast:
+        install().use_ticker(Worker.new(_url(_static("ticker.js"))), document)
+    else:
+        allow_late_timers(loop)
+
+
+def _subscribe(callbacks: list[Any], callback: Any) -> Callable[[], None]:
+    callbacks.append(callback)
+    return lambda: callbacks.remove(callback) if callback in callbacks else None
+
+
+def _static(name: str) -> str:
+    return (resources.files("wraft.web") / "static" / name).read_text(encoding="utf-8")
+
+
+def _url(script: str) -> str:
+    """Return a URL from which the browser loads this script."""
+    return str(URL.createObjectURL(Blob.new(Array.of(script), js_object(type="text/javascript"))))

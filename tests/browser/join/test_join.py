@@ -1,0 +1,222 @@
+"""`join` in pages that start their own Python: with Pyodide alone, and with PyScript."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+from playwright.sync_api import BrowserContext, Page, expect
+
+from tests.browser.console import collect_errors
+from tests.docs.follow import SAVE, blocks_of
+from tools.harness.introducer import IntroducerProcess
+from tools.harness.repository import ROOT
+from tools.harness.site import serve_folder
+
+pytestmark = pytest.mark.slow
+
+INTRODUCER = "ws://localhost:8765/v1"
+EXAMPLE = ROOT / "examples/pyscript"
+GUIDE = blocks_of((ROOT / "docs/how_to/join_from_a_page.md").read_text())
+
+IN_A_WORKER = """async () => {
+  const script = `
+    import { loadPyodide } from "${location.origin}/node_modules/pyodide/pyodide.mjs";
+    const get = (name) => fetch("${location.origin}/" + name);
+    const python = await loadPyodide();
+    python.unpackArchive(await (await get("wraft.zip")).arrayBuffer(), "zip");
+    const code = "import wraft.web; await wraft.web.join(dict, introducer='/v1')";
+    postMessage(await python.runPythonAsync(code).catch(String));`;
+  const url = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
+  const worker = new Worker(url, { type: "module" });
+  const { data } = await new Promise((done) => (worker.onmessage = worker.onerror = done));
+  worker.terminate();
+  return data;
+}"""
+
+Open = Callable[[str], Page]
+
+
+def run(script: str, folder: Path) -> None:
+    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
+    subprocess.run(["sh", "-ec", script], cwd=folder, env={**os.environ, "PATH": path}, check=True)
+
+
+@pytest.fixture
+def folder() -> Iterator[Path]:
+    # In the repository, so that it uses its cache of wheels. Other tests run at the same time.
+    made = ROOT / "build" / "joining" / str(os.getpid())
+    made.mkdir(parents=True)
+    yield made
+    shutil.rmtree(made)
+
+
+@pytest.fixture
+def open_page(profile: BrowserContext) -> Iterator[Open]:
+    """Opens pages. The test fails if one logs an error. Each new port has an empty storage."""
+    errors: list[str] = []
+    pages: list[Page] = []
+
+    def open_one(url: str) -> Page:
+        pages.append(page := profile.new_page())
+        collect_errors(page, errors)
+        page.goto(url)
+        return page
+
+    yield open_one
+    for page in pages:
+        page.close()
+    assert errors == []
+
+
+def elsewhere(link: str | None, host: str) -> str:
+    """The link on another host, where this browser is another device."""
+    return (link or "").replace("//a.localhost", f"//{host}.localhost")
+
+
+def test_a_pyscript_page_shares_a_poll(
+    folder: Path, open_page: Open, introducer: IntroducerProcess
+) -> None:
+    steps = blocks_of((EXAMPLE / "README.md").read_text())[0].code
+    run(steps.replace("build/poll", f"'{folder}'"), ROOT)
+    html = (folder / "index.html").read_text().replace(INTRODUCER, introducer.url)
+    with serve_folder(folder, {"/": html.encode()}) as port:
+        ann = open_page(f"http://a.localhost:{port}/")
+        ann.get_by_role("button", name="Pizza: 0").click()
+        ann.get_by_role("button", name="Invite").click()
+        link = ann.get_by_test_id("invite-link").input_value()
+        expect(ann.get_by_test_id("code")).to_have_attribute("src", re.compile("svg"))
+        ann.get_by_role("button", name="Done").click()
+
+        ben = open_page(elsewhere(link, "b"))
+        ben.get_by_role("button", name="Pizza: 1").click()
+        ann.get_by_role("button", name="Pizza: 2").click()
+        expect(ann.get_by_test_id("message")).to_contain_text("You have voted for this already.")
+        expect(ann.get_by_test_id("saving")).to_contain_text("2 devices")
+
+        # The address has no key, and she is the same member.
+        ann.reload()
+        assert ann.url == f"http://a.localhost:{port}/"
+        expect(ann.locator("button.mine")).to_have_text("Pizza: 2")
+        ann.get_by_role("button", name="Salad").click()
+        expect(ben.locator("#poll button")).to_have_text(["Pizza: 1", "Curry: 0", "Salad: 1"])
+
+        # The styles of the page and of the bar do not meet.
+        expect(ben.get_by_role("button", name="Curry")).to_have_css("color", "rgb(0, 128, 128)")
+        expect(ben.get_by_test_id("invite")).to_have_css("font-family", "system-ui, sans-serif")
+        assert ben.evaluate("document.styleSheets.length + document.adoptedStyleSheets.length") == 1
+        expect(ben.locator(".py-error")).to_have_count(0)
+
+
+@pytest.fixture
+def guide(folder: Path, introducer: IntroducerProcess) -> Iterator[str]:
+    """Follow the guide; give the address of its page. There `python` is its Pyodide."""
+    (folder / "node_modules").symlink_to(ROOT / "node_modules")
+    shutil.copy(EXAMPLE / "wraft.zip.lock", folder)  # Then it needs no index.
+    for block in GUIDE:
+        if saved := SAVE.search(block.before):
+            code = block.code.replace(INTRODUCER, introducer.url)
+            code = code.replace("const pyodide =", "const pyodide = window.python =")
+            (folder / saved[1]).write_text(code)
+        elif block.language == "sh":
+            run(block.code, folder)
+    with serve_folder(folder) as port:
+        yield f"http://a.localhost:{port}/"
+
+
+def python(page: Page, code: str) -> Any:
+    """Run code after the guide's `main.py`; return the value of its last line."""
+    return page.evaluate("code => python.runPythonAsync(code)", code)
+
+
+def failure(page: Page, call: str) -> str:
+    """The error of an awaited call."""
+    code = f"try:\n  await {call}\n  said = ''\nexcept Exception as e:\n  said = repr(e)\nsaid"
+    return str(python(page, code))
+
+
+def test_the_guide_s_page_shares_a_room_without_a_bar(
+    guide: str, open_page: Open, introducer: IntroducerProcess
+) -> None:
+    join = f"join(Applause, introducer='{introducer.url}'"
+    ann = open_page(guide)
+    expect(ann.locator("#status")).to_contain_text("Saved on this device")
+    ann.click("#clap")
+    ben = open_page(elsewhere(ann.get_attribute("#invitation", "href"), "b"))
+    expect(ben.locator("#claps")).to_have_text("1")
+    ben.click("#clap")
+    expect(ann.locator("#claps")).to_have_text("2")
+    expect(ann.locator("wraft-bar")).to_have_count(0)
+
+    # The page's loop can still block, and takes anyio's deadlines.
+    assert python(ann, "import asyncio\nasyncio.run(asyncio.sleep(0.01, 7))") == 7
+    python(ann, "asyncio.get_running_loop().call_at(0, int); None")
+
+    # One room at a time in a browser. After `close` the same member goes on.
+    assert "StorageInUse" in failure(ann, f"{join})")
+    member = python(ann, "room.me.id")
+    python(ann, f"old, room = room, await {join}, take_over=True)\nroom.observe(draw); None")
+    assert python(ann, "old.problem") == "This room is open in another tab now. Nothing is lost."
+    python(ann, f"await room.close()\nroom = await {join}, fast_loop=True)")
+    assert python(ann, "await room.do.clap()\nroom.me.id") == member
+    expect(ben.locator("#claps")).to_have_text("3")
+
+    # A second room beside it, in a page with links of its own.
+    python(ben, f"own = await {join}, create=True, link='#/board?room={{key}}')")
+    key = python(ben, "own.key")
+    assert python(ben, "own.invitation") == f"{elsewhere(guide, 'b')}#/board?room={key}"
+    assert python(ben, "await own.do.clap()\nown.state.claps") == 1
+    assert python(ann, f"(await {join}, key='{key}')).state.claps") == 1
+
+    assert "a worker has no RTCPeerConnection" in ben.evaluate(IN_A_WORKER)
+
+    # Without a copy, the error says what is missing.
+    python(ben, "await own.close(delete=True)")
+    assert ben.evaluate("key => JSON.stringify(localStorage).includes(key)", key) is False
+    nobody = f"{join}, key='{key[:-8]}00000000', timeout=6)"
+    assert "CannotJoin('Nobody who has this room is here" in failure(ben, nobody)
+    lost = f"join(Applause, introducer='ws://127.0.0.1:1/v1', key='{key}', timeout=3)"
+    assert "cannot be reached" in failure(ben, lost)
+
+    # After waiting in vain, the page can make that room.
+    python(ben, f"made = await {nobody[:-1]}, create=True)")
+    assert python(ben, "await made.do.clap()\nmade.state.claps") == 1
+
+
+def test_a_removed_device_gets_the_room_again_from_a_keeper(
+    guide: str, open_page: Open, introducer: IntroducerProcess, tmp_path: Path
+) -> None:
+    introducer.kill()
+    introducer.start("--keep", str(tmp_path))
+    keepers = [introducer.page_keeper_url]
+    join = f"join(Applause, introducer='{introducer.url}', keepers={keepers}"
+    ann, ben = open_page(guide), open_page(elsewhere(guide, "b"))
+    for page in ann, ben:
+        expect(page.locator("#status")).to_contain_text("Saved on this device")
+    python(ann, f"room = await {join}, create=True)\nroom.observe(draw)\nawait room.do.clap()")
+    key = python(ann, "room.key")
+    python(ben, f"await room.close()\nroom = await {join}, key='{key}', bar=True)")
+    python(ben, "room.observe(draw)\nawait room.do.clap()")
+    before = python(ben, "room.me.id")
+
+    python(ann, f"await room._tab.runner._node.admin.change_members(remove=['{before}'])")
+    expect(ben.locator("#status")).to_contain_text("This device was removed.")
+    python(ann, "await room.keep()\nawait room.do.clap()\nawait room.close()")
+
+    # The member starts again in the same page, and behind the same room.
+    ben.get_by_test_id("rejoin").click()
+    ben.get_by_test_id("confirm").click()
+    expect(ben.locator("#claps")).to_have_text("3")
+    ben.click("#clap")
+    expect(ben.locator("#status")).to_contain_text("Saved on a server.")
+    expect(ben.locator("#claps")).to_have_text("4")
+    assert python(ben, "room.me.id") != before
+    python(ben, "await room.close()")
+    expect(ben.locator("wraft-bar")).to_have_count(0)
