@@ -52,13 +52,18 @@ def test_a_lost_member_is_replaced_and_the_user_forces_a_new_cluster(
     expect(other.by_id("removed")).to_contain_text("This device was removed")
     expect(other.items.first).to_have_text("first")
     assert violations(other.page, *NARROW) == []
+    one.page.locator(".todo-list li").first.hover()
+    one.page.locator(".destroy").first.click()  # Now only the removed device has it.
+    one.expect_titles("second", "third", "fourth")
     other.by_id("rejoin").click()
-    other.by_id("cancel").click()
-    expect(other.by_id("removed")).to_be_visible()
-    other.by_id("rejoin").click()
-    expect(other.by_id("question-text")).to_contain_text("lost for good")
+    other.expect_titles("second", "third", "fourth")
+    other.page.set_viewport_size({"width": 390, "height": 760})
+    other.picture("joined")
+    other.by_id("add-replaced-data").click()
+    expect(other.by_id("question-text")).to_contain_text("Only the old version has “first”.")
+    other.picture("question")
     other.by_id("confirm").click()
-    other.expect_titles("first", "second", "third", "fourth")
+    expect(one.items.filter(has_text="first")).to_have_count(1)
     for window in windows:
         window.expect_fault_tolerance()
 

@@ -326,7 +326,6 @@ async def test_a_removed_member_clears_its_data_and_joins_again(window: Browser)
     window.area.setItem(change, "waits")
     (button,) = window.page.buttons("rejoin")
     window.runner.act("rejoin", button)
-    window.services.dialog.answer(confirmed=True)
     await window.until(lambda: window.runner._display is None)
     await window.until(lambda: window.databases.stored == {})
     # The person's name is for all clusters. The new member sends the changes that wait.

@@ -45,6 +45,7 @@ from wraft.web.runtime.freezable_transport import FreezableTransport
 from wraft.web.shell.invitation import Invitation
 from wraft.web.shell.keeping import Keeping
 from wraft.web.shell.member_display import MemberDisplay
+from wraft.web.shell.opening_screen import has_data
 from wraft.web.shell.replaced_data import ReplacedDataBanner
 from wraft.web.shell.window_member import WindowInternals, WindowMember
 from wraft.web.storage.browser_storage import BrowserStorage
@@ -166,6 +167,8 @@ class MemberRunner:
             display.choose_screen()
             self._replaced_data.show_saved()
             self._corrupt_data.show_saved()
+            compares = self._missing_items is not None
+            self._services.document.show_part("add-replaced-data", shown=compares)
             try:
                 await self._stop.wait()
             finally:
@@ -329,7 +332,11 @@ class MemberRunner:
             return
         if self._display is None:
             return
-        if action == "save-file":
+        if action == "add-replaced-data":
+            self._add_replaced_data()
+        elif action == "rejoin" and not self._replaced_data.is_shown and self._save_replaced_data():
+            self._restart(AfterStop.REJOIN)  # Otherwise the panel asks: the copy would be lost.
+        elif action == "save-file":
             self._save_file()
         elif action == "invite":
             self._display.open_invitation()
@@ -337,6 +344,20 @@ class MemberRunner:
             self._display.invitation.close()
         elif not (self._display.keeping and self._display.keeping.act(action)):
             self._panel.act(action, lambda name: str(getattr(target.dataset, name)))
+
+    def _save_replaced_data(self) -> bool:
+        return self._replaced_data.save(self._node.state, self._page.make_state())
+
+    def _add_replaced_data(self) -> None:
+        missing, member = self._missing_items, self._member
+        if missing is None or not has_data(member.status):  # All items would seem to be missing.
+            self._services.messages.show("Wait until this device has joined again.", "note")
+            return
+        self._replaced_data.ask_to_add(
+            self._page.make_state(),
+            lambda old: missing(member.optimistic_state, old),
+            member.propose,
+        )
 
     def _save_file(self) -> None:
         """Save what the user sees: also changes that wait, perhaps because the storage is full."""
@@ -392,7 +413,7 @@ class MemberRunner:
         # is cleared, and can save a file before.
         is_given_up = status.replaced_by or (status.removed and status.stuck_entry)
         is_replaced = is_given_up and self._after_stop is None
-        if is_replaced and self._replaced_data.save(self._node.state, self._page.make_state()):
+        if is_replaced and self._save_replaced_data():
             self._restart(AfterStop.REJOIN)
         self._panel.on_status(status)
         if self._display is not None:
