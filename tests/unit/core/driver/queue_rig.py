@@ -74,7 +74,6 @@ class QueueRig:
             self.config,
             client=f"client {self._starts}",
             first=1000 * self._starts,
-            refusal=self.refusal,
         )
         for item in self.queue.commands.values():
             item.done = self.results.append
@@ -104,12 +103,6 @@ class QueueRig:
                 {}, other.machine, self.config, client=f"other {number}", first=1
             )
             self.machine.apply(other.propose("other").data)
-
-    def refusal(self, command: Text, _result: int) -> str:
-        """The result of "taken" is a refusal, and that of "odd" cannot be judged."""
-        if command.text == "odd":
-            raise ValueError("an odd text")
-        return "somebody was faster" if command.text == "taken" else ""
 
     @property
     def texts(self) -> list[str]:

@@ -169,20 +169,6 @@ def test_a_refused_command_stays_until_it_is_discarded_and_others_go_on() -> Non
     assert not rig.storage
 
 
-def test_the_user_can_say_that_a_result_is_a_refusal(caplog: pytest.LogCaptureFixture) -> None:
-    rig = QueueRig()
-    rig.apply(rig.propose("taken", "odd", "a"))
-    assert rig.texts == ["taken", "odd", "a"]
-    assert [str(result) for result in rig.results] == [
-        "somebody was faster",
-        "applied, but its result cannot be judged: an odd text",
-        "3",
-    ]
-    rig.restart()
-    assert [str(item.error) for item in rig.queue.commands.values()] == ["somebody was faster"]
-    assert "cannot be judged" in caplog.text
-
-
 def test_a_command_that_waits_cannot_be_discarded() -> None:
     rig = QueueRig()
     (item,) = rig.add("a")

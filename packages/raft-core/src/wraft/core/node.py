@@ -83,8 +83,6 @@ class Node(Generic[Command, Result]):
         again with the same arguments: on an empty storage it would start a second cluster. That
         calls ``Admin.bootstrap``, when a person asks for it
     :param queue: stores the commands of ``enqueue``; without it they do not survive a restart
-    :param refusal: returns why the result of a queued command is a refusal, or "". Then the command
-        ends with ``CommandFailed``, and stays in ``queued``
     :param rng: for election timeouts. Tests pass one with a seed
     :param clock: returns seconds and never goes back. See ``Config.read_lease``
     :param wall_clock: returns seconds since 1970. While this member leads, ``Context.now`` comes
@@ -112,7 +110,6 @@ class Node(Generic[Command, Result]):
         config: Config | None = None,
         bootstrap: bool = False,
         queue: QueueStorage | None = None,
-        refusal: Callable[[Command, Result], str] = lambda _command, _result: "",
         rng: Random | None = None,
         clock: Callable[[], float] = time.monotonic,
         wall_clock: Callable[[], float] = time.time,
@@ -130,7 +127,6 @@ class Node(Generic[Command, Result]):
         check_flag("bootstrap", bootstrap)
         if queue is not None:
             check_methods("queue", queue, ("items", "__setitem__", "__delitem__"))
-        check_type("refusal", refusal, Callable, "a function")
         check_type("rng", rng, Random | None, "a random.Random")
         check_type("clock", clock, Callable, "a function")
         check_type("wall_clock", wall_clock, Callable, "a function")
@@ -151,7 +147,6 @@ class Node(Generic[Command, Result]):
         self._queue_storage: QueueStorage = {} if queue is None else queue
         self._has_queue_storage = queue is not None
         """False after the end of the block: the next node may use the storage."""
-        self._refusal = refusal
         self._keep_corrupt = keep_corrupt
         self._rng = rng or Random()
         self._clock = clock
@@ -562,7 +557,6 @@ class Node(Generic[Command, Result]):
             client=token_hex(8),
             first=randbits(47),
             sender=self.node_id,
-            refusal=self._refusal,
         )
         raft = Raft(
             config,

@@ -18,7 +18,7 @@ methods run on the page's main thread and must not block.
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, runtime_checkable
+from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
 
 if TYPE_CHECKING:
     from wraft.core import Config, RaftError, Status
@@ -159,14 +159,14 @@ class Room(Protocol[T_co]):
         after earlier ones.
 
         Awaiting it raises `wraft.core.Refused`, or another `wraft.core.RaftError`. The shell also
-        shows this to the user, unless the app does: see `RefusalPage`.
+        shows this to the user, unless the app does: see `App.keeps_refused`.
         """
 
     @property
     def changes(self) -> Sequence[Change]:
         """The commands of this window that are not applied yet, in order, also after a reload.
 
-        For a `RefusalPage`, also the refused ones.
+        With `App.keeps_refused`, also the refused ones.
         """
 
     def discard(self, change: Change) -> None:
@@ -309,18 +309,4 @@ class Page(Protocol):
         """Update the app: its commands, the route, the status or the people changed.
 
         Called at most 20 times a second.
-        """
-
-
-@runtime_checkable
-class RefusalPage(Protocol):
-    """A `Page` that shows refused changes itself.
-
-    They stay in `Room.changes`, also after a reload, until the page discards them.
-    """
-
-    def refusal(self, command: Any, result: Any) -> str:
-        """Return why the result of `apply` means that `command` was refused, or "".
-
-        `Change.error` is then a `CommandFailed` with this text.
         """

@@ -53,13 +53,10 @@ from wraft.core.state_machine.sessions import (
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import RequestId
 from wraft.core.wire.decoding import MsgpackDecoder
-from wraft.core.wire.messages import APPLIED, EXPIRED, FAILED, TOO_NEW, Answer, decode_versions
+from wraft.core.wire.messages import APPLIED, EXPIRED, TOO_NEW, Answer, decode_versions
 
 Done: TypeAlias = Callable[[Any], None]
 """Called once with the result, or with a ``RaftError``. What it raises is logged."""
-
-Refusal: TypeAlias = Callable[[Any, Any], str]
-"""Says why the result of a command is a refusal; "" if it is none."""
 
 _log = logging.getLogger("wraft.core")
 
@@ -103,7 +100,6 @@ class DurableQueue:
     :param client: unique among all clients that ever existed
     :param first: the first sequence number; random, as in ``Proposals``
     :param sender: the id of the member
-    :param refusal: see ``Node``
     """
 
     def __init__(
@@ -115,7 +111,6 @@ class DurableQueue:
         client: str,
         first: RequestId,
         sender: str = "",
-        refusal: Refusal = lambda _command, _result: "",
     ) -> None:
         self.clients = {client}
         """Those of the stored commands, and the one of this incarnation."""
@@ -128,7 +123,6 @@ class DurableQueue:
         self._config = config
         self._client = client
         self._sender = sender
-        self._refusal = refusal
         self._next_sequence = first
         self._next_key = 0
         self._proposed: Proposed | None = None
@@ -307,12 +301,10 @@ class DurableQueue:
             error = command_failure(outcome.data)
             return error, None if isinstance(error, OutcomeUnknown) else outcome
         try:
-            result = self._machine.decode_result(outcome, command)
-            reason = self._refusal(command, result)
+            return self._machine.decode_result(outcome, command), None
         except Exception as error:  # noqa: BLE001 - the user's code; the member must not stop for it
-            _log.exception("the result of a queued command cannot be judged")
-            return OutcomeUnknown(f"applied, but its result cannot be judged: {error}"), None
-        return result, Outcome(FAILED, reason.encode()) if reason else None
+            _log.exception("the result of a queued command cannot be read")
+            return OutcomeUnknown(f"applied, but its result cannot be read: {error}"), None
 
     # --- storage -------------------------------------------------------------------------------
 

@@ -30,7 +30,6 @@ from wraft.transport.common import (
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
 from wraft.web.administration.peer_states import PeerStates
 from wraft.web.administration.split_cluster import Difference
-from wraft.web.app import RefusalPage
 from wraft.web.notices.connection import (
     ConnectionProblems,
     event_notice,
@@ -201,7 +200,6 @@ class MemberRunner:
             ),
             bootstrap=bootstrap,
             queue=WaitingChanges(store, services.tab_area, self._on_fragile_changes),
-            refusal=page.refusal if isinstance(page, RefusalPage) else lambda _command, _result: "",
             clock=freezable.clock,
             keep_corrupt=lambda _: self._corrupt_data.keep(self._node.state),
             checks=getattr(page, "checks", None),  # Only `wraft web dev` gives it some.
@@ -223,7 +221,7 @@ class MemberRunner:
             ask_name=lambda: self._people_bar.ask_name(),  # noqa: PLW0108  (it is made below)
             confirm=services.dialog.confirm,
             known_name=self._names.get,
-            keeps_refused=getattr(page, "keeps_refused", isinstance(page, RefusalPage)),
+            keeps_refused=getattr(page, "keeps_refused", False),
         )
         people = self._member.presence = People(
             load_profile(store.area),
