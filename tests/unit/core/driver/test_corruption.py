@@ -176,6 +176,18 @@ def test_of_two_that_differ_neither_is_replaced_while_the_third_is_away() -> Non
     assert (cluster.ledger(good).stain, cluster.are_equal(), cluster.read(good)) == (1, True, None)
 
 
+def test_a_large_state_is_compared_rarely() -> None:
+    class Large(StainedLedger):
+        def compared(self) -> bytes:
+            return bytes(500_000)
+
+    cluster = Cluster(Large)
+    for _ in range(50):
+        cluster.write()
+        cluster.run(0.5)
+    assert 2 <= cluster.counts["states agreed"] / len(cluster.followers) <= 3  # Every 10 s.
+
+
 def test_a_state_that_cannot_be_kept_is_not_replaced() -> None:
     def refuse(_: CorruptState) -> None:
         raise OSError("the disk is full")

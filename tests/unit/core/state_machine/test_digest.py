@@ -5,6 +5,7 @@ import sys
 from collections import OrderedDict
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta, timezone
+from enum import StrEnum
 from math import inf, nan
 from typing import Any
 
@@ -26,6 +27,10 @@ class Dog(Struct, frozen=True, tag=True):
     name: str
 
 
+class Side(StrEnum):
+    LEFT = "left"
+
+
 class Sparse(Struct, omit_defaults=True):
     text: str = "the default"
 
@@ -40,6 +45,7 @@ class Everything(Struct):
     tags: set[str] = set()
     groups: set[frozenset[str]] = set()
     pets: set[Cat | Dog] = set()
+    row: list[Cat | Dog] = []
     total: float = 0.0
     by_name: dict[str, int] = {}
     by_place: dict[tuple[int, int], float] = {}
@@ -66,6 +72,7 @@ def example() -> Everything:
         tags=set(WORDS),
         groups={frozenset(WORDS[start : start + 3]) for start in range(9)},
         pets={Cat("a"), Dog("a"), Dog("ä")},
+        row=[Cat("a"), Cat("b")],
         total=0.1 + 0.2,
         by_name=dict.fromkeys(set(WORDS), 1),
         by_place={(1, 2): 3, (0, 5): inf - inf},
@@ -82,8 +89,8 @@ def test_the_digest_is_the_same_in_every_python() -> None:
     """This file also runs in Pyodide."""
     digest = digest_of(example())
     assert (digest.layout.hex(), digest.value.hex()) == (
-        "6ef84df109e5fbd73318990127ca627f",
-        "3f7dd0f14b785f06ae77136b4abc23f6",
+        "215ccf32e70514cede51866e4d4af672",
+        "bdf17f1494308ab70b6cf0174ba7a64a",
     )
 
 
@@ -112,6 +119,7 @@ def test_a_restored_state_has_the_digest_of_the_original() -> None:
         ("total", nan, -nan),
         ("by_name", {"a": 1, "b": 2}, OrderedDict(b=2, a=1)),
         ("by_place", {(1, 1): 1, (2, 2): 2}, {(2, 2): 2.0, (1, 1): 1.0}),
+        ("by_name", {Side.LEFT: 1, "right side": 2, "z": 3}, {"z": 3, "left": 1, "right side": 2}),
         ("sparse", Sparse(), Sparse("THE DEFAULT".lower())),
         ("at", NOON, NOON.astimezone(timezone(timedelta(hours=2)))),
     ],
@@ -128,6 +136,8 @@ def test_equal_values_have_one_digest(name: str, one: object, other: object) -> 
         ("pets", {Cat("a")}, {Dog("a")}),
         ("by_name", {"a": 1, "b": 2}, {"a": 2, "b": 1}),
         ("boxes", [Box(1), Box(2)], [Box(2), Box(1)]),
+        ("row", [Cat("a"), Cat("b")], [Dog("a"), Dog("b")]),
+        ("row", [Cat("a"), Cat("b")], [Cat("b"), Cat("a")]),
         ("maybe", UNSET, 0),
     ],
 )

@@ -338,7 +338,15 @@ class CorruptionCheck:
             return digest.layout, digest.value
         finally:
             self._hashed_at = self._clock()
-            self._pause = max(size / _BYTES_PER_SECOND, (self._hashed_at - started) / _TIME_SHARE)
+            seconds = self._hashed_at - started
+            self._pause = max(size / _BYTES_PER_SECOND, seconds / _TIME_SHARE)
+            if seconds > self._raft.config.election_timeout / 2:
+                _log.warning(
+                    "member %s did nothing else for %.1f s while it made a digest, which can cause "
+                    "an election: make the state smaller, or raise the election timeout",
+                    self._raft.node_id,
+                    seconds,
+                )
 
     def _on_verdict(self, verdict: DigestVerdict) -> None:
         request, own = self._request, self._raft.node_id

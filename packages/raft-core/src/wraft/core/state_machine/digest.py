@@ -5,9 +5,11 @@ given 0 comes back from a snapshot as 0.0. So the digest follows ``==``: sets an
 order, and a whole float is an int. Every NaN is the same, because processors make different ones.
 """
 
+from collections.abc import Iterable, Sequence
 from dataclasses import fields, is_dataclass
 from functools import cache
 from hashlib import sha256
+from operator import attrgetter
 from typing import Any, Final
 
 import msgspec
@@ -20,6 +22,8 @@ from wraft.core.interfaces import ComparedState, SnapshotState
 DIGEST_BYTES: Final = 16
 
 _encode = msgspec.msgpack.Encoder(order="deterministic").encode
+_EXACT: Final = frozenset({str, int, bool, bytes, type(None)})
+"""Equal values of these types have equal bytes."""
 _NAN: Final = Ext(1, b"")
 _UNSET: Final = Ext(2, b"")
 
@@ -76,64 +80,46 @@ def _compared(state: object, layout: list[object]) -> object:
 
 def _canonical(value: Any) -> object:  # noqa: PLR0911 - one for each kind of value
     """Return a value that ``_encode`` turns into the same bytes as that of any equal one."""
-    kind: Any = type(value)
-    if _is_exact(kind):
+    if type(value) in _EXACT:
         return value
     if isinstance(value, float):
         if value.is_integer() and abs(value) < 2**63:
             return int(value)
         return value if value == value else _NAN  # noqa: PLR0124 - only NaN is not
     if isinstance(value, Struct):
-        return value.__struct_config__.tag, _each(astuple(value))
-    if isinstance(value, list | tuple):
+        return value.__struct_config__.tag, [_canonical(item) for item in astuple(value)]
+    if isinstance(value, (list, tuple)):
         return _each(value)
     if isinstance(value, dict):
-        values = _each(list(value.values()))
-        if set(map(type, value)) <= {str}:
-            return dict(zip(value, values, strict=True))
-        return sorted(map(_encode, zip(_each(list(value)), values, strict=True)))
-    if isinstance(value, set | frozenset):
-        return sorted(map(_encode, _each(list(value))))
+        keys = sorted(value, key=None if _are_texts(value) else _encoded)
+        return _each(keys), _each([value[key] for key in keys])
+    if isinstance(value, (set, frozenset)):
+        return sorted(map(_encoded, value))
     if is_dataclass(value):
         return _each([getattr(value, field.name) for field in fields(value)])
-    if hasattr(kind, "__attrs_attrs__"):
-        return _each([getattr(value, field.name) for field in kind.__attrs_attrs__])
+    if hasattr(value, "__attrs_attrs__"):
+        return _each([getattr(value, field.name) for field in value.__attrs_attrs__])
     return _UNSET if value is msgspec.UNSET else value
 
 
-def _each(items: list[Any] | tuple[Any, ...]) -> list[Any] | tuple[Any, ...]:
-    if all(map(_is_exact, set(map(type, items)))):
+def _encoded(value: object) -> bytes:
+    return _encode(_canonical(value))
+
+
+def _are_texts(keys: Iterable[object]) -> bool:
+    """A member of a ``StrEnum`` counts, because a snapshot may give it back as a ``str``."""
+    return all(issubclass(kind, str) for kind in set(map(type, keys)))
+
+
+def _each(items: Sequence[Any]) -> object:
+    """Structs of one class are taken by columns, most of which need no work in Python."""
+    kinds = set(map(type, items))
+    if kinds <= _EXACT:
         return items
-    return [_canonical(item) for item in items]
-
-
-@cache
-def _is_exact(kind: type) -> bool:
-    """Whether msgspec alone encodes equal values of this type alike. That is ten times as fast."""
-    if kind in (str, int, bool, bytes, type(None)):
-        return True
-    return issubclass(kind, Struct) and all(map(_has_one_encoding, _types_in(kind)))
-
-
-def _has_one_encoding(node: inspect.Type) -> bool:
-    if isinstance(node, inspect.DictType):
-        return isinstance(node.key_type, inspect.StrType)
-    if isinstance(node, inspect.StructType):  # It tells defaults by identity.
-        return not node.cls.__struct_config__.omit_defaults
-    return isinstance(
-        node,
-        inspect.StrType
-        | inspect.IntType
-        | inspect.BoolType
-        | inspect.BytesType
-        | inspect.NoneType
-        | inspect.LiteralType
-        | inspect.EnumType
-        | inspect.UnionType
-        | inspect.ListType
-        | inspect.TupleType
-        | inspect.VarTupleType,
-    )
+    if len(kinds) == 1 and isinstance(first := items[0], Struct):
+        columns = [_each(list(map(attrgetter(name), items))) for name in first.__struct_fields__]
+        return {"tag": first.__struct_config__.tag, "count": len(items), "columns": columns}
+    return list(map(_canonical, items))
 
 
 @cache
