@@ -11,6 +11,7 @@ from wraft.core.context import Context
 from wraft.core.errors import CommandFailed, InvalidState, OutcomeUnknown
 from wraft.core.interfaces import State
 from wraft.core.state_machine.commands import Call
+from wraft.core.state_machine.digest import digest_of
 from wraft.core.state_machine.introspection import apply_function, supported_version, types_of_apply
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.testing.replica import Replica
@@ -155,6 +156,10 @@ class StateConformance:
             StateMachine(restored).restore(StateMachine(original).snapshot())
             assert self.encode(restored) == self.encode(original), (
                 f"after {saved} commands the restored state differs from the original"
+            )
+            assert digest_of(restored) == digest_of(original), (
+                f"after {saved} commands the restored state has another digest, so members would "
+                "call it corrupt: check the types of its values, and what compared returns"
             )
             later = zip(self._decoded()[saved:], self._decoded()[saved:], strict=True)
             for number, (one, other) in enumerate(later, saved):
