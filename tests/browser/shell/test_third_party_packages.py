@@ -20,7 +20,7 @@ def test_a_page_uses_packages_of_pypi_and_npm(
     monkeypatch.setenv("XDG_CACHE_HOME", str(ROOT / "build/caches"))
     (tmp_path / "node_modules").symlink_to(ROOT / "node_modules")
     text = (ROOT / "docs/how_to/packages_in_a_page.md").read_text()
-    follow(text, tmp_path, {"ave this as `": "ave this as `visitors/"})
+    follow(text, tmp_path)
     app = tmp_path / "work/visitors"
     assert "humanize==" in (app / "wraft.lock").read_text()
     licences = (app / "site/licences.txt").read_text().lower()
