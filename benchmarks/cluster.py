@@ -74,12 +74,23 @@ async def read_each(leader: Member, count: int) -> None:
         await leader.read(lambda _: None, timeout=TIMEOUT)
 
 
-async def propose_many(leader: Member, count: int, outstanding: int) -> None:
+async def propose_in_tasks(leader: Member, count: int, outstanding: int) -> None:
     """Make `count` proposals in as many tasks as proposals are outstanding."""
     share = count // outstanding
     async with anyio.create_task_group() as tasks:
         for _ in range(outstanding):
             tasks.start_soon(propose_each, leader, share)
+
+
+async def propose_in_batches(leader: Member, count: int, outstanding: int) -> None:
+    """Make `count` proposals with `propose_many`, in two tasks."""
+    size = outstanding // 2
+
+    async def propose() -> None:
+        for first in range(0, count // 2, size):
+            await leader.propose_many(map(command, range(first, first + size)), timeout=TIMEOUT)
+
+    await asyncio.gather(propose(), propose())
 
 
 async def propose_from_threads(leader: Member, count: int, threads: int) -> None:

@@ -23,7 +23,8 @@ from benchmarks.cluster import (
     leader_of_three,
     propose_each,
     propose_from_threads,
-    propose_many,
+    propose_in_batches,
+    propose_in_tasks,
     read_each,
     submit_many,
 )
@@ -49,7 +50,10 @@ async def run(*, scale: float, repeats: int, longest: int) -> Report:
         await watch.measure("sequential, read", one, lambda: read_each(leader, one))
         await watch.measure("sequential, submit", one, lambda: submit_many(leader, one, 1))
         await watch.measure(
-            "pipelined, propose", many, lambda: propose_many(leader, many, OUTSTANDING)
+            "pipelined, propose", many, lambda: propose_in_tasks(leader, many, OUTSTANDING)
+        )
+        await watch.measure(
+            "pipelined, propose_many", many, lambda: propose_in_batches(leader, many, OUTSTANDING)
         )
         await watch.measure(
             "pipelined, submit", many, lambda: submit_many(leader, many, OUTSTANDING)
@@ -81,7 +85,7 @@ async def _measure_threads(watch: Stopwatch, leader: Member, count: int) -> None
     await watch.measure(
         "sequential, from a thread", count, lambda: propose_from_threads(leader, count, 1)
     )
-    await watch.measure("16 tasks, propose", sixteen, lambda: propose_many(leader, sixteen, 16))
+    await watch.measure("16 tasks, propose", sixteen, lambda: propose_in_tasks(leader, sixteen, 16))
     await watch.measure("16 threads", sixteen, lambda: propose_from_threads(leader, sixteen, 16))
 
 

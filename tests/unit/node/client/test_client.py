@@ -14,7 +14,15 @@ from tests.unit.node.client.members import KEY, cluster
 from tests.unit.node.client.memory_links import MemoryConnector
 from tests.unit.transport.tcp.authority import Authority
 from tests.unit.transport.tcp.ports import free_ports
-from wraft.coordination import BlockingCluster, Cluster, Coordination, Entry, NamedStates
+from wraft.coordination import (
+    BlockingCluster,
+    Cluster,
+    Conflict,
+    Coordination,
+    Entry,
+    NamedStates,
+    Put,
+)
 from wraft.core import (
     CommandFailed,
     NoLeader,
@@ -44,6 +52,20 @@ async def test_a_client_has_the_calls_of_a_member() -> None:
         assert await inside.holders("backup") == ()
         with pytest.raises(CommandFailed, match="no whole number"):
             await outside.add("colour")
+
+
+async def test_many_writes_of_one_call_keep_their_order_and_fail_one_by_one() -> None:
+    async with cluster() as members, members.client() as client:
+        for calls in Cluster(client), Cluster(members.members[0].node):
+            puts = [Put("n", str(number)) for number in range(3000)]
+            *revisions, conflict, last = await calls.propose_many(
+                [*puts, Put("n", "new", revision=0), Put("n", "last")]
+            )
+            assert isinstance(conflict, Conflict)
+            assert isinstance(last, int)
+            assert revisions == list(range(last - 3000, last))
+            assert await calls.get("n") == "last"
+            assert await calls.propose_many([]) == []
 
 
 async def test_256_writes_at_once_are_applied_once_each() -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import operator
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from copy import deepcopy
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any, Generic, Self, TypeVar, cast
@@ -17,6 +17,7 @@ from wraft.core import (
     ForcedState,
     ManyTimersState,
     MsgpackDecoder,
+    RaftError,
     SizedState,
     State,
     TimedState,
@@ -243,6 +244,21 @@ class NamedNode(Generic[Command, Result]):
             self._name, await self._node.propose(wrapped, timeout=timeout), command
         )
         return result
+
+    async def propose_many(
+        self,
+        commands: Iterable[Command],
+        *,
+        timeout: float | None = None,  # noqa: ASYNC109 - as in Node
+    ) -> list[Result | RaftError]:
+        """See `Node.propose_many`."""
+        name, states, listed = self._name, self._states, tuple(commands)
+        wrapped = [states.wrap(name, command) for command in listed]
+        results = await self._node.propose_many(wrapped, timeout=timeout)
+        return [
+            raw if isinstance(raw, RaftError) else states.decode_result(name, raw, command)
+            for command, raw in zip(listed, results, strict=True)
+        ]
 
     async def read(self, query: Callable[[Any], T], *, timeout: float | None = None) -> T:  # noqa: ASYNC109 - as in Node
         """See `Node.read`. The query gets the state with this name."""

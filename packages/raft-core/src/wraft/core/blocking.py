@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import os
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterable
 from copy import deepcopy
 from functools import partial
 from queue import Empty, SimpleQueue
@@ -107,6 +107,10 @@ class _Node(Protocol):
         self, command: Any, done: Callable[[Any], None], *, timeout: float | None
     ) -> None: ...
 
+    def submit_many(
+        self, commands: Iterable[Any], done: Callable[[Any], None], *, timeout: float | None
+    ) -> None: ...
+
     def submit_read(self, done: Callable[[Any], None], *, timeout: float | None) -> None: ...
 
     def status(self) -> Status: ...
@@ -140,6 +144,25 @@ class BlockingNode(Generic[Command, Result]):
         def start(done: Callable[[Answer[Result]], None]) -> None:
             self._node.submit(
                 command, lambda result: done(partial(_require, result)), timeout=timeout
+            )
+
+        return self._thread.call(start)
+
+    @overload
+    def propose_many(
+        self, commands: Iterable[Call[T]], *, timeout: float | None = None
+    ) -> list[T | RaftError]: ...
+    @overload
+    def propose_many(
+        self, commands: Iterable[Command], *, timeout: float | None = None
+    ) -> list[Result | RaftError]: ...
+    def propose_many(self, commands: Iterable[Any], *, timeout: float | None = None) -> list[Any]:
+        """Replicate ``commands`` in their order. See ``Node.propose_many``."""
+        listed = tuple(commands)  # A generator shall not run in the node's thread.
+
+        def start(done: Callable[[Answer[list[Any]]], None]) -> None:
+            self._node.submit_many(
+                listed, lambda results: done(partial(_require, results)), timeout=timeout
             )
 
         return self._thread.call(start)

@@ -3,7 +3,7 @@
 import asyncio
 import logging
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import AsyncExitStack
 from math import inf
 from random import Random
@@ -327,6 +327,97 @@ class Node(Generic[Command, Result]):
         seconds = self.config.propose_timeout if timeout is None else timeout
         data = self._machine.encode_command(command)
         return driver.submit(data, seconds, done, self._machine.version_needed_by(command))
+
+    @overload
+    async def propose_many(
+        self,
+        commands: Iterable[Call[T]],
+        *,
+        timeout: float | None = None,  # noqa: ASYNC109 - see below
+    ) -> list[T | RaftError]: ...
+    @overload
+    async def propose_many(
+        self,
+        commands: Iterable[Command],
+        *,
+        timeout: float | None = None,  # noqa: ASYNC109 - see below
+    ) -> list[Result | RaftError]: ...
+    async def propose_many(
+        self,
+        commands: Iterable[Any],
+        *,
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> list[Any]:
+        """Replicate ``commands`` in one entry of the log. Return a result or an error for each.
+
+        This is cheaper than a task for each command. Every member applies them once and in their
+        order, and no other proposal comes between them. It is no transaction: if one fails, the
+        list has its ``Refused`` or ``CommandFailed``, and the others are applied all the same.
+
+        What this call raises concerns all of the commands; see ``propose``. After
+        ``OutcomeUnknown`` or a cancellation, all of them reach the log or none.
+
+        :param timeout: in seconds, for all together; the default is ``Config.propose_timeout``
+        :raises TooLarge: together they exceed ``Config.max_proposal_bytes``, with 5 more bytes for
+            each, or are more than ``Config.max_inbox``; nothing was proposed
+        """
+        answered: asyncio.Future[list[Any] | RaftError] = self._running_loop().create_future()
+
+        def done(answer: list[Any] | RaftError) -> None:
+            if not answered.done():  # It may be cancelled.
+                answered.set_result(answer)
+
+        requests = self._submit_many(commands, timeout, done)
+        try:
+            answer = await answered
+        except asyncio.CancelledError:
+            self._started().forget(*requests)
+            raise
+        if isinstance(answer, RaftError):
+            raise answer
+        return answer
+
+    def submit_many(
+        self,
+        commands: Iterable[Command],
+        done: Callable[[list[Result | RaftError] | RaftError], None],
+        *,
+        timeout: float | None = None,
+    ) -> None:
+        """Like ``propose_many``, with a callback as in ``submit``."""
+        self._submit_many(commands, timeout, done)
+
+    def _submit_many(
+        self,
+        given: Iterable[Command],
+        timeout: float | None,
+        done: Callable[[list[Result | RaftError] | RaftError], None],
+    ) -> range:
+        driver, machine, commands = self._started(), self._machine, tuple(given)
+        metrics = self._metrics
+        count = None if metrics is None else metrics.proposing(lambda _: None, self._clock)
+
+        def answer(outcomes: list[Outcome] | RaftError) -> None:
+            if count is not None:
+                for each in outcomes if isinstance(outcomes, list) else [outcomes] * len(commands):
+                    count(each)
+            if isinstance(outcomes, RaftError):
+                _call_logged("submit_many", done, driver.add_advice(outcomes))
+                return
+            results: list[Result | RaftError] = []
+            for command, outcome in zip(commands, outcomes, strict=True):
+                try:
+                    results.append(machine.decode_result(outcome, command))
+                except RaftError as error:
+                    results.append(error)
+            _call_logged("submit_many", done, results)
+
+        return driver.submit_many(
+            [machine.encode_command(command) for command in commands],
+            self.config.propose_timeout if timeout is None else timeout,
+            answer,
+            max(map(machine.version_needed_by, commands), default=0),
+        )
 
     def enqueue(
         self, command: Command, done: Callable[[Result | RaftError], None] | None = None

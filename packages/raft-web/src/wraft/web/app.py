@@ -255,6 +255,11 @@ class FullRoom(Room[T_co], Protocol[T_co]):
         Raises as `wraft.core.Node.submit`.
         """
 
+    def submit_many(
+        self, commands: Iterable[Any], done: Callable[[Any], None], *, timeout: float | None = None
+    ) -> None:
+        """Like `submit`, for several commands in order. See `wraft.core.Node.submit_many`."""
+
     def submit_read(self, done: Callable[[Any], None], *, timeout: float | None = None) -> None:
         """Read linearizably; `done` gets the state or the `RaftError`.
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from concurrent.futures import Future
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Generic, Protocol, TypeVar
@@ -13,9 +13,11 @@ from wraft.coordination.client.cluster import Cluster
 from wraft.coordination.client.connection import MemberConnection, connect
 from wraft.coordination.client.leases import Lease
 from wraft.coordination.client.watches import Mirror
-from wraft.coordination.state.commands import Operation
+from wraft.coordination.errors import Conflict
+from wraft.coordination.state.commands import Delete, Operation, Put
 from wraft.coordination.state.queries import Entries, Holder
 from wraft.coordination.state.store import Entry
+from wraft.core import RaftError
 
 if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
     from wraft.core import Node
@@ -141,6 +143,11 @@ class BlockingCluster:
     def transaction(self, *operations: Operation) -> int:
         """See `Cluster.transaction`."""
         return self._connection.call(lambda: self._cluster.transaction(*operations))
+
+    def propose_many(self, writes: Iterable[Put | Delete]) -> list[int | Conflict | RaftError]:
+        """See `Cluster.propose_many`."""
+        listed = tuple(writes)  # A generator shall not run in the thread of the connection.
+        return self._connection.call(lambda: self._cluster.propose_many(listed))
 
     def add(self, key: str, amount: int = 1) -> int:
         """See `Cluster.add`."""

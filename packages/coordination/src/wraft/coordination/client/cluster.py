@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from wraft.coordination.client.claims import Lock, Queue
@@ -23,11 +23,13 @@ from wraft.coordination.state.commands import (
 )
 from wraft.coordination.state.queries import Entries, GetEntries, GetEntry, GetHolders, Holder
 from wraft.coordination.state.store import Entry
-from wraft.core import NoLeader, OutcomeUnknown
+from wraft.core import NoLeader, OutcomeUnknown, RaftError
 
 if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
     from wraft.core import Node
 T = TypeVar("T")
+
+_CONFLICT = "a condition was false, so nothing was changed: read again, and repeat it"
 
 
 class Cluster:
@@ -116,6 +118,18 @@ class Cluster:
         :raises Conflict: a condition is false
         """
         return _require(await self._connection.propose(Transaction(operations)))
+
+    async def propose_many(
+        self, writes: Iterable[Put | Delete]
+    ) -> list[int | Conflict | RaftError]:
+        """Do many writes in their order. Return the new revision or the error of each.
+
+        Unlike in a `transaction`, each succeeds or fails by itself: with `Conflict` if its
+        condition is false or the key to delete does not exist, or with `QuotaExceeded`.
+        `Node.propose_many` has the guarantees and the limits.
+        """
+        results = await self._connection.propose_many(tuple(writes))
+        return [Conflict(_CONFLICT) if result == CONFLICT else result for result in results]
 
     async def add(self, key: str, amount: int = 1) -> int:
         """Add to the whole number in a key, 0 if it does not exist. Return the sum.
@@ -213,5 +227,5 @@ class Cluster:
 
 def _require(revision: int) -> int:
     if revision == CONFLICT:
-        raise Conflict("a condition was false, so nothing was changed: read again, and repeat it")
+        raise Conflict(_CONFLICT)
     return revision

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast, runtime_checkable
 
@@ -11,7 +11,7 @@ from wraft.coordination.named_states import NamedNode
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.coordination import Coordination
 from wraft.coordination.state.queries import Changes, GetChanges, GetRevision, Query
-from wraft.core import NoLeader
+from wraft.core import NoLeader, RaftError
 
 if TYPE_CHECKING:  # A program that is no member shall not load the algorithm.
     from wraft.core import Node
@@ -29,6 +29,10 @@ class MemberConnection(Protocol):
 
     async def propose(self, command: Command, /) -> int:
         """Apply a command once, and return its result. Raises what `Node.propose` raises."""
+        ...
+
+    async def propose_many(self, commands: Sequence[Command], /) -> list[int | RaftError]:
+        """Apply commands once and in their order, as `Node.propose_many` does."""
         ...
 
     async def query(self, query: Query[T], /) -> T:
@@ -86,6 +90,11 @@ class NodeConnection:
         """See `MemberConnection`."""
         result: int = await self._part.propose(command)
         return result
+
+    async def propose_many(self, commands: Sequence[Command], /) -> list[int | RaftError]:
+        """See `MemberConnection`."""
+        results: list[int | RaftError] = await self._part.propose_many(commands)
+        return results
 
     async def query(self, query: Query[T], /) -> T:
         """See `MemberConnection`."""

@@ -8,7 +8,7 @@ The driver has no event loop. ``Node`` gives it real time, the simulator virtual
 """
 
 import logging
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf
 from typing import Any, Final, cast, get_args
@@ -48,7 +48,7 @@ from wraft.core.driver.log_clock import LogClock
 from wraft.core.driver.operations import OperationDone, Operations
 from wraft.core.driver.outbox import Outbox
 from wraft.core.driver.peer_headers import PeerHeaders
-from wraft.core.driver.proposals import Done, Proposals
+from wraft.core.driver.proposals import AllDone, Done, Proposals
 from wraft.core.driver.quota import QuotaAlarm
 from wraft.core.driver.reads import PendingRead, PendingReads, ReadDone
 from wraft.core.driver.remote_clients import RemoteClient, RemoteClients
@@ -221,6 +221,19 @@ class Driver:
             self._schedule_step(now, at_once=len(proposals) == 1)
         return request
 
+    def submit_many(
+        self, commands: Sequence[bytes], timeout: float, done: AllDone, state_version: int = 0
+    ) -> range:
+        """Propose encoded commands in one entry. Otherwise like ``submit``."""
+        self.require_running()
+        if len(self._inbox) >= self._config.max_inbox:
+            raise Overloaded("inputs", self._config.max_inbox)
+        proposals, in_use, now = self._proposals, self._machine.version, self.clock()
+        requests = proposals.add_many(commands, now, timeout, done, state_version, in_use=in_use)
+        if proposals.is_ready():
+            self._pump()
+        return requests
+
     def propose_for(self, client: RemoteClient, batch: Proposed) -> None:
         """Propose a batch of a client that is no member, unless it is applied already.
 
@@ -256,9 +269,9 @@ class Driver:
         self._inbox.extend(self._queue.take(self.clock(), self.raft))
         self._pump()
 
-    def forget(self, request: RequestId) -> None:
-        """Do not call ``done`` of this proposal. It may still be applied."""
-        self._proposals.forget(request)
+    def forget(self, *requests: RequestId) -> None:
+        """Do not call ``done`` of these proposals. They may still be applied."""
+        self._proposals.forget(*requests)
 
     def read(self, timeout: float, done: ReadDone) -> PendingRead:
         """Call ``done(None)`` when the state contains all that was acknowledged before this call.

@@ -6,6 +6,7 @@ applies each command only once. The caller passes the time; there is no clock an
 """
 
 from collections.abc import Callable, Container, Sequence
+from functools import partial
 from math import inf
 from typing import Final, Self, TypeAlias
 
@@ -43,6 +44,9 @@ from wraft.core.wire.messages import (
 
 Done: TypeAlias = Callable[[Outcome | RaftError], None]
 """Called once with the outcome, or with an error that says what is known about it."""
+
+AllDone: TypeAlias = Callable[[list[Outcome] | RaftError], None]
+"""Called once with the outcomes of several commands in their order, or with one error for all."""
 
 MAX_SMALL_BATCHES: Final = 4
 """How many small batches can be under way at the same time: see ``Proposals.is_ready``."""
@@ -170,8 +174,9 @@ class Proposals:
         self._pending: dict[RequestId, _Pending] = {}
         self._batches: dict[RequestId, ProposalBatch] = {}
         """The batches with a pending proposal, by their first requests."""
-        self._alone: dict[RequestId, int] = {}
-        """Waiting commands that the leader may refuse, and the versions of the state they need."""
+        self._alone: dict[RequestId, tuple[int, int]] = {}
+        """Waiting commands that get a batch of their own, by the first request: how many they are,
+        and the version of the state that they need, if the leader may refuse them for it."""
         self._bytes = 0
         self._next = self._oldest = first
 
@@ -226,9 +231,62 @@ class Proposals:
         self._pending[request] = _Pending(size, expires, done)
         self.waiting.append(command)
         if state_version > in_use:
-            self._alone[request] = state_version
+            self._alone[request] = 1, state_version
         self.deadline = min(self.deadline, expires)
         return request
+
+    def add_many(
+        self,
+        commands: Sequence[bytes],
+        now: float,
+        timeout: float,
+        done: AllDone,
+        state_version: int = 0,
+        *,
+        in_use: int = 0,
+    ) -> range:
+        """Add proposals as one batch, so that they keep their order. Otherwise like ``add``.
+
+        Two batches could overtake each other, if the first is lost and repeated.
+        """
+        count, size = len(commands), sum(map(len, commands))
+        requests = range(self._next, self._next + count)
+        if not count:
+            done([])
+            return requests
+        needed = size + count * COMMAND_OVERHEAD + SESSION_OVERHEAD + len(self._sender.encode())
+        if needed > self._max_proposal_bytes or count > self._limit:
+            raise TooLarge(
+                f"these are {count} commands of {needed} bytes, but the limits are {self._limit} "
+                f"(max_inbox) and {self._max_proposal_bytes} (max_proposal_bytes): propose fewer"
+            )
+        if len(self._pending) + count > self._limit:
+            raise Overloaded("proposals", self._limit)
+        if self._bytes + size > self._max_bytes and self._pending:
+            raise Overloaded("bytes of proposals", self._max_bytes)
+        outcomes: dict[RequestId, Outcome] = {}
+        missing = count
+
+        def gather(request: RequestId, answer: Outcome | RaftError) -> None:
+            nonlocal missing
+            if isinstance(answer, Outcome):
+                outcomes[request] = answer
+                missing -= 1
+                if not missing:
+                    done([outcomes[each] for each in requests])
+            elif missing > 0:
+                missing = 0
+                done(answer)
+
+        expires = now + timeout
+        for request, command in zip(requests, commands, strict=True):
+            self._pending[request] = _Pending(len(command), expires, partial(gather, request))
+        self._bytes += size
+        self._next += count
+        self.waiting += commands
+        self._alone[requests.start] = count, state_version if state_version > in_use else 0
+        self.deadline = min(self.deadline, expires)
+        return requests
 
     def is_ready(self) -> bool:
         """Whether the next batch is large enough for a step.
@@ -245,24 +303,21 @@ class Proposals:
         """
         waiting = self.waiting
         first = self._next - len(waiting)
-        commands = take_fitting(waiting, len(self._pending), self._batch_bytes)
-        if self._alone:
-            commands = commands[: self._count_shared(first, len(commands))]
+        if first in self._alone:
+            count, version = self._alone.pop(first)
+            commands = tuple(waiting[:count])
+        else:
+            commands, version = take_fitting(waiting, len(self._pending), self._batch_bytes), 0
+            if self._alone:
+                commands = commands[: min(self._alone) - first]
         del waiting[: len(commands)]
         requests = range(first, first + len(commands))
         data = self._encode(first, commands, proposed_at)
-        version = self._alone.pop(first, 0)
         batch = ProposalBatch(requests, data, now + self._retry_interval, version)
         if self._is_pending(batch):  # The clients may have cancelled all of it.
             self._batches[first] = batch
             self.deadline = min(self.deadline, batch.retry_at)
         return batch.proposed
-
-    def _count_shared(self, first: RequestId, count: int) -> int:
-        """Return how many of these commands can share a batch."""
-        if first in self._alone:
-            return 1
-        return min(count, *(request - first for request in self._alone))
 
     def retry_all(self, now: float) -> list[Proposed]:
         """Propose all batches again, because there is a new leader."""
@@ -366,9 +421,12 @@ class Proposals:
 
     # --- the end -------------------------------------------------------------------------------
 
-    def forget(self, request: RequestId) -> None:
-        """Do not call ``done`` of this proposal. It may still be applied."""
-        if self._close(request) is not None:
+    def forget(self, *requests: RequestId) -> None:
+        """Do not call ``done`` of these proposals. They may still be applied.
+
+        Pass all requests of ``add_many`` together.
+        """
+        if [request for request in requests if self._close(request) is not None]:
             self._drop_closed_batches()
 
     def fail_all(self, error: Callable[[], RaftError]) -> None:

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import secrets
-from collections.abc import Callable
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
 from math import inf
-from typing import Final
+from typing import Final, TypeVar
 
 from wraft.core import Config, RaftError
 from wraft.core.clients import NOT_LEADER, Answer, Outcome, Proposals, Proposed
@@ -18,6 +19,8 @@ from wraft.node.service.messages import (
     Welcome,
     encode,
 )
+
+T = TypeVar("T")
 
 _CONFIG: Final = Config()
 """The limits of members, as long as nobody has changed theirs."""
@@ -53,19 +56,29 @@ class Batches:
     ) -> Outcome:
         """Propose an encoded command, and return its outcome. Raises what `Node.propose` raises."""
         answered: asyncio.Future[Outcome | RaftError] = self._loop.create_future()
-
-        def done(answer: Outcome | RaftError) -> None:
-            if not answered.done():  # It may be cancelled.
-                answered.set_result(answer)
-
-        now, in_use = self._loop.time(), self._state_version
+        now, in_use, done = self._loop.time(), self._state_version, partial(_resolve, answered)
         request = self._proposals.add(command, now, timeout, done, state_version, in_use=in_use)
+        return await self._wait(answered, (request,))
+
+    async def propose_many(
+        self,
+        commands: Sequence[bytes],
+        state_version: int,
+        timeout: float,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> list[Outcome]:
+        """Propose encoded commands in one entry. Raises what `Node.propose_many` raises."""
+        answered: asyncio.Future[list[Outcome] | RaftError] = self._loop.create_future()
+        now, in_use, done = self._loop.time(), self._state_version, partial(_resolve, answered)
+        added = self._proposals.add_many(commands, now, timeout, done, state_version, in_use=in_use)
+        return await self._wait(answered, added)
+
+    async def _wait(self, answered: asyncio.Future[T | RaftError], requests: Iterable[int]) -> T:
         self._flush_soon()
         self._set_timer()
         try:
             answer = await answered
         except asyncio.CancelledError:
-            self._proposals.forget(request)
+            self._proposals.forget(*requests)
             raise
         if isinstance(answer, RaftError):
             raise answer
@@ -157,3 +170,8 @@ class Batches:
     def _cancel_timer(self) -> None:
         if self._timer is not None:
             self._timer.cancel()
+
+
+def _resolve(answered: asyncio.Future[T], answer: T) -> None:
+    if not answered.done():  # It may be cancelled.
+        answered.set_result(answer)

@@ -7,7 +7,7 @@ import logging
 import os
 import socket
 import threading
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from concurrent.futures import Future
 from contextlib import AbstractAsyncContextManager, suppress
 from dataclasses import dataclass, field
@@ -222,19 +222,36 @@ class Client:
     async def propose(self, command: Command, /) -> int:
         """See `MemberConnection`."""
         self._require_running()
+        data, version = self._encode(command), getattr(command, "state_version", 0)
+        outcome = await self._explained(self._batches.propose(data, version, self._timeout))
+        if outcome.status == FAILED:
+            raise errors.command_failure(outcome.data)
+        return _decode_number(outcome.data)
+
+    async def propose_many(self, commands: Sequence[Command], /) -> list[int | errors.RaftError]:
+        """See `MemberConnection`."""
+        self._require_running()
+        data = [self._encode(command) for command in commands]
+        version = max((getattr(command, "state_version", 0) for command in commands), default=0)
+        outcomes = await self._explained(self._batches.propose_many(data, version, self._timeout))
+        return [
+            errors.command_failure(each.data)
+            if each.status == FAILED
+            else _decode_number(each.data)
+            for each in outcomes
+        ]
+
+    def _encode(self, command: Command) -> bytes:
         data = _encode_command(command)
-        if self._name is not None:
-            data = encode((self._name, command))
-        version: int = getattr(command, "state_version", 0)
+        return data if self._name is None else encode((self._name, command))
+
+    async def _explained(self, proposing: Awaitable[T]) -> T:
         try:
-            outcome = await self._batches.propose(data, version, self._timeout)
+            return await proposing
         except (NoLeader, OutcomeUnknown) as error:
             if self._is_served:
                 raise
             raise type(error)(f"{error}; no member is connected: {self._problem}") from None
-        if outcome.status == FAILED:
-            raise errors.command_failure(outcome.data)
-        return _decode_number(outcome.data)
 
     async def query(self, query: Query[T], /) -> T:
         """See `MemberConnection`."""

@@ -102,6 +102,7 @@ class WindowMember:
         self.internals = internals
         self.send_message = node.send_message
         self.submit = node.submit  # no method in between: it is called very often
+        self.submit_many = node.submit_many
         self.submit_read = node.submit_read
         self.observe_events = node.observe_events
 

@@ -1,0 +1,85 @@
+"""``propose_many``: commands are applied once, in their order, with an answer for each."""
+
+import asyncio
+
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.cluster import QUICK, B, follower_of, items, leader_of, member, three
+from tests.unit.core.driver.test_proposals import DONE, FIRST, RETRY, TIMEOUT, Client
+from tests.unit.core.test_node_requests import summing
+from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Overloaded, RaftError, TooLarge
+from wraft.core.state_machine.keyvalue import Put
+from wraft.core.state_machine.sessions import Outcome, decode_session_commands
+from wraft.core.wire.messages import APPLIED, Answer
+
+
+async def test_a_command_that_fails_does_not_stop_the_others() -> None:
+    async with summing() as node:
+        first, failed, last = await node.propose_many([1, 10, 2])
+        assert (first, last) == (1, 3)
+        assert isinstance(failed, CommandFailed)
+        assert await node.propose_many([]) == []
+        assert await asyncio.to_thread(node.blocking().propose_many, [1, 2]) == [4, 6]
+
+
+async def test_no_other_proposal_comes_between_them() -> None:
+    """They are larger than a usual batch. A `Put` returns the value before it."""
+    async with three() as members:
+        leader, follower = leader_of(members), follower_of(members)
+        values = [f"{number:040}" for number in range(2000)]
+        _, results, _, _ = await asyncio.gather(
+            follower.propose(Put("k", "before")),
+            follower.propose_many(Put("k", value) for value in values),
+            follower.propose(Put("k", "after")),
+            leader.propose(Put("k", "other")),
+        )
+        assert results[1:] == values[:-1]
+
+
+async def test_nothing_is_proposed_if_one_is_invalid_or_all_are_too_much() -> None:
+    async with member(bootstrap=True, config=replace(QUICK, max_inbox=100)) as node:
+        with pytest.raises(TypeError):
+            await node.propose_many([Put("a", ""), 7])  # type: ignore[arg-type]
+        with pytest.raises(TooLarge, match="propose fewer"):
+            await node.propose_many([Put("a", "x" * 100_000)] * 3)
+        with pytest.raises(TooLarge, match="propose fewer"):
+            await node.propose_many([Put("a", "")] * 101)
+        await node.propose_many([Put("b", "")] * 100)
+        assert items(node) == {"b": ""}
+
+
+async def test_an_error_for_all_is_raised_and_a_cancelled_call_frees_its_room() -> None:
+    async with member(B, config=replace(QUICK, max_inbox=100)) as node:
+        puts = [Put("a", "")] * 60
+        waiting = asyncio.create_task(node.propose_many(puts))
+        await asyncio.sleep(0)
+        with pytest.raises(Overloaded):
+            await node.propose_many(puts)
+        waiting.cancel()
+        await asyncio.wait([waiting])
+        with pytest.raises(NoLeader):
+            await node.propose_many(puts, timeout=0.01)
+
+
+def test_they_are_repeated_together_and_answers_may_come_in_any_order() -> None:
+    proposals = Client().proposals
+    answers: list[list[Outcome] | RaftError] = []
+    proposals.add_many([b"a", b"b"], 0.0, TIMEOUT, answers.append)
+    proposed = proposals.take(0.0, 0)
+    assert decode_session_commands(proposed.data).commands == (b"a", b"b")
+    proposals.on_answers([Answer(FIRST + 1, APPLIED, b"second")])
+    assert proposals.due(RETRY) == [proposed]
+    assert not answers
+    proposals.on_applied(FIRST, [DONE, DONE], proposed.data, 2)
+    assert answers == [[DONE, Outcome(APPLIED, b"second")]]
+
+
+def test_a_timeout_after_some_answers_is_one_error() -> None:
+    proposals = Client().proposals
+    answers: list[list[Outcome] | RaftError] = []
+    proposals.add_many([b"a", b"b", b"c"], 0.0, TIMEOUT, answers.append)
+    proposals.take(0.0, 0)
+    proposals.on_answers([Answer(FIRST, APPLIED, b"")])
+    proposals.due(TIMEOUT)
+    assert [type(answer) for answer in answers] == [OutcomeUnknown]
