@@ -24,11 +24,12 @@ class Member:
 
     def __init__(self, *, log: float, wall: float, timer: float = inf) -> None:
         self.now, self._wall = 0.0, wall
-        self.raft: Any = SimpleNamespace(role=Role.LEADER, now=0.0)
+        raft: Any = SimpleNamespace(role=Role.LEADER, now=0.0)
+        self.raft = raft
         machine = StateMachine(Table())
         machine.timeline.now = log
         machine.timeline.update({1: Timer(timer, b"")})
-        self.clock = LogClock(Config(), self.raft, machine, lambda: self._wall + self.now)
+        self.clock = LogClock(Config(), raft, machine, lambda: self._wall + self.now)
         self.clock.on_applied(0.0)
 
     def time_after(self, seconds: float) -> float:
