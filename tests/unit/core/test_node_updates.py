@@ -160,6 +160,30 @@ async def test_members_are_updated_one_after_the_other_while_all_take_commands()
         await eventually(lambda: cluster.totals() == [4, 4, 4])
 
 
+class Noting(New):
+    """Notes the version and the sender of each command, and whether it has a time."""
+
+    seen: list[tuple[int, str, bool]] = []
+
+    def apply(self, command: Add | Double, context: Context) -> int:
+        self.seen.append((context.version, context.sender, context.now > 1e9))
+        return super().apply(command, context)
+
+
+@pytest.mark.slow
+async def test_commands_have_a_time_from_the_first_version_that_takes_a_context() -> None:
+    async with running(Old) as cluster:
+        node = await cluster.start(B, Noting())
+        await cluster.nodes[A].admin.transfer_leadership(A)
+        await cluster.nodes[C].propose(Add(1))
+        for name in (C, A):
+            await cluster.start(name, Noting())
+        await cluster.settle(version=2)
+        await node.propose(Double())
+        expected = [(1, C, False), (2, B, True)]
+        await eventually(lambda: all(one.state.seen == expected for one in cluster.nodes.values()))
+
+
 @pytest.mark.parametrize("leader", [A, B])
 async def test_a_command_that_a_member_cannot_apply_is_refused_at_once(leader: str) -> None:
     """By a newer leader, and by an older one."""
