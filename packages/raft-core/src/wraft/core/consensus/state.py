@@ -40,6 +40,20 @@ class RaftState:
     ``Raft`` documents the arguments.
     """
 
+    # Python has a fast path for the attributes of an object, but only for slots or fewer than 30.
+    __slots__ = (
+        "accepted_round", "accepted_upto", "amnesia", "answers", "app", "applied_index",
+        "can_apply", "candidacy", "commit_index", "committed_configuration", "config",
+        "configuration", "configuration_index", "configurations", "confirmed_reads", "connected",
+        "connected_keepers", "connected_since", "election_deadline", "encoded_snapshot",
+        "has_waited", "headers", "idle", "incoming", "incompatible", "lagging", "leader",
+        "leader_heard", "leadership", "log", "log_summaries", "node_id", "now", "pending_writes",
+        "poll", "recovering", "removal_notice_since", "removed", "replaced_by", "replies",
+        "reported", "rng", "role", "sends", "snapshot", "state_version", "term", "time",
+        "tombstones", "uncommitted_configuration", "unreadable_digest", "voted_for",
+        "wants_snapshot",
+    )  # fmt: skip
+
     def __init__(  # noqa: PLR0915 - all of the state, in one place
         self,
         config: Config,

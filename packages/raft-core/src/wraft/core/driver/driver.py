@@ -114,8 +114,15 @@ class Driver:
         ``raft`` may have changed
     """
 
-    storage_failed = False  # True: this is why the member has stopped
-    _pumping = False
+    # For speed, as in ``RaftState``.
+    __slots__ = (
+        "_compaction", "_config", "_has_stepped", "_inbox", "_journal", "_last_leader",
+        "_log_clock", "_machine", "_needed_peers", "_now", "_on_needed_peers", "_outbox",
+        "_proposals", "_pumped", "_pumping", "_queue", "_reads", "_timers", "_unreported_write",
+        "clients", "clock", "corruption", "datagrams", "deadline", "dropped",
+        "durable_snapshot_index", "operations", "peer_headers", "problem", "quota", "raft",
+        "state_copies", "storage_failed",
+    )  # fmt: skip
 
     def __init__(
         self,
@@ -137,6 +144,9 @@ class Driver:
         """Call ``tick`` no later than this."""
         self.problem: str | None = None
         """Why this member has stopped; None while it runs."""
+        self.storage_failed = False
+        """True: this is why the member has stopped."""
+        self._pumping = False
         self.dropped = DroppedMessages()
         self.operations = Operations(proposals.client, retry_interval=config.retry_interval)
         self.clock = clock

@@ -232,7 +232,8 @@ class Proposals:
         self.waiting.append(command)
         if state_version > in_use:
             self._alone[request] = 1, state_version
-        self.deadline = min(self.deadline, expires)
+        if expires < self.deadline:  # noqa: PLR1730 - for each command, a call of min is too slow
+            self.deadline = expires
         return request
 
     def add_many(

@@ -166,8 +166,11 @@ class StateMachine(Generic[Command, Result]):
         data = outcome.data
         if outcome.status == FAILED:
             raise command_failure(data)
+        decode: Callable[[bytes], Result] = self._decode_result
+        if self.takes_context:
+            decode = result_decoder(command, decode)
         try:
-            result: Result = result_decoder(command, self._decode_result)(data)
+            result: Result = decode(data)
         except msgspec.DecodeError as error:
             raise OutcomeUnknown(
                 f"applied, but the result does not have the type that apply says: {error}"
