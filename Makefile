@@ -124,6 +124,10 @@ coverage: python ## measure what the tests reach in each folder of the core
 bench: python npm browser ## what a write costs in browser windows, beside what the browser allows
 	@$(BIN)/python -m benchmarks.browser $(BENCH)
 
+.PHONY: bench-docs
+bench-docs: ## the same in under five minutes, written into the documents; needs a quiet machine
+	@$(MAKE) -s bench BENCH="--browser chromium --rounds 5 --seconds 1 --no-hidden --write-docs"
+
 .PHONY: bench-core
 bench-core: python ## what the core costs here; BENCH="--json FILE", "--compare FILE", "--help"
 	@$(BIN)/python -m benchmarks.core $(BENCH)

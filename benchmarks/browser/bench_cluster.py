@@ -9,6 +9,8 @@ from playwright.async_api import ConsoleMessage, Page
 from benchmarks.browser.figures import Run
 from benchmarks.browser.limit import MessageSizes
 from benchmarks.browser.loads import COMMAND_BYTES, Load
+from wraft.transport.common.cluster_key import Durability
+from wraft.web.page.urls import OVERVIEW
 
 COLLECT_CONNECTIONS = """
 // Collects the page's connections, to query their statistics.
@@ -69,6 +71,12 @@ class Point(Struct, frozen=True):
     max: float
 
 
+class Environment(Struct, frozen=True):
+    """The cluster of a result."""
+
+    durability: str
+
+
 class Result(Struct, frozen=True):
     """The used part of a result of the bench app: see `bench.measurement.result`."""
 
@@ -80,6 +88,7 @@ class Result(Struct, frozen=True):
     elections: int
     points: list[Point]
     verdict: Verdict
+    environment: Environment
 
     @property
     def problem(self) -> str:
@@ -113,7 +122,12 @@ class BenchCluster:
         """How many measurements were repeated because the leader had changed."""
 
     @classmethod
-    async def form(cls, pages: list[Page], addresses: tuple[str, ...]) -> "BenchCluster":
+    async def form(
+        cls,
+        pages: list[Page],
+        addresses: tuple[str, ...],
+        durability: Durability = Durability.BROWSER,
+    ) -> "BenchCluster":
         """Start a cluster in the first window, and let the others join it."""
         cluster = cls(pages, [])
         for page in pages:
@@ -121,7 +135,9 @@ class BenchCluster:
             page.on("pageerror", lambda error: cluster._errors.append(str(error)))
             await page.add_init_script(COLLECT_CONNECTIONS)
         first, *others = pages
-        await first.goto(addresses[0])
+        await first.goto(f"{addresses[0]}#{OVERVIEW}")
+        for button in ("options", f"durability-{durability}", "start"):
+            await first.get_by_test_id(button).click()
         await _wait_for(first, "running")
         key = first.url.partition("#")[2]
         for page, address in zip(others, addresses[1:], strict=True):
@@ -188,12 +204,15 @@ class BenchCluster:
             "seconds": seconds,
             "warm_up": 0.0,
             "reads": load.reads,
+            "batch": load.batch if load.at_once else 1,
         }
         page = self.page(follower=load.follower)
         text: str = await page.evaluate(
             "plan => bench.run(plan)", msgspec.json.encode(plan).decode()
         )
         result = msgspec.json.decode(text, type=Result)
+        if result.environment.durability != load.durability:
+            raise ClusterFailed(f"{load.name}: the cluster has another durability")
         if problem := result.problem:
             raise ClusterFailed(f"{load.name}: {problem}")
         return result

@@ -56,16 +56,14 @@ class Limit:
         :raises RuntimeError: a counted write was not stored in two windows
         """
         rounded = {name: max(round(size), MIN_MESSAGE) for name, size in asdict(sizes).items()}
+        mode = {"batch": load.batch, "thrifty": thrifty, "durability": load.durability}
         for page in self._pages:
-            await page.evaluate(
-                "([sizes, batch]) => limit.prepare(sizes, batch)", [rounded, load.batch]
-            )
+            await page.evaluate("settings => limit.prepare(settings)", rounded | mode)
         plan = {
             "seconds": seconds,
             "depth": load.outstanding // load.batch,
             "batch": load.batch,
             "from": "follower" if load.follower else "leader",
-            "thrifty": thrifty,
         }
         page = self._pages[1 if load.follower else 0]
         result: dict[str, Any] = await page.evaluate("plan => limit.run(plan)", plan)

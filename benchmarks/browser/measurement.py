@@ -15,12 +15,14 @@ from benchmarks.browser.bench_cluster import BenchCluster
 from benchmarks.browser.browsers import contexts, version_of
 from benchmarks.browser.figures import Figure
 from benchmarks.browser.limit import Limit
+from benchmarks.browser.loads import DISK_LOADS, LOADS
 from benchmarks.browser.processor_time import ProcessorMeter
 from benchmarks.browser.report import Machine, Report
 from benchmarks.browser.rounds import Comparison, Plan
 from benchmarks.browser.serving import Served
 from benchmarks.browser.sustained import sustain
 from tools.harness.repository import revision
+from wraft.transport.common.cluster_key import Durability
 
 
 class Options(Namespace):
@@ -79,11 +81,15 @@ class Measurement:
                 [await each.new_page() for each in windows], self._served.limit
             )
             meter = await ProcessorMeter.connect(windows)
-            comparison = Comparison(plan, cluster, limit, meter)
-            say("warming up")
-            await comparison.warm_up()
-            await comparison.measure(say)
+            comparison = Comparison(plan, limit, meter)
+            await comparison.measure(cluster, LOADS, say)
             sustained = await sustain(cluster, options.sustain, say) if options.sustain else None
+            say("starting three windows that store in IndexedDB")
+            for page in pages:
+                await page.close()
+            pages = [await each.new_page() for each in windows]
+            on_disk = await BenchCluster.form(pages, self._served.bench, Durability.DISK)
+            await comparison.measure(on_disk, DISK_LOADS, say)
             return Report(
                 Machine(version_of(windows), platform.platform(), os.cpu_count() or 1),
                 datetime.now(UTC).date().isoformat(),
@@ -91,7 +97,7 @@ class Measurement:
                 plan.rounds,
                 plan.seconds,
                 options.separate,
-                cluster.elections,
+                cluster.elections + on_disk.elections,
                 comparison.sizes,
                 comparison.figures(),
                 sustained=sustained,

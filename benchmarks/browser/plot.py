@@ -8,7 +8,7 @@ from benchmarks.browser.figures import LIMIT, OURS, THRIFTY, Figure
 from benchmarks.browser.report import Report
 from benchmarks.browser.sustained import Stretch
 
-WIDTH: Final = 800
+WIDTH: Final = 1000
 TOP: Final = 64
 HEIGHT: Final = 240
 """The height of the bars."""
@@ -122,7 +122,7 @@ def _legend(left: float, y: float) -> Iterable[str]:
     yield _text(
         left,
         y + 10,
-        "whiskers: all rounds; numbers: ratio to the limit, with reads to writes only",
+        "whiskers: all rounds; numbers: ours / thrifty limit, with reads / writes only",
         colour="#5b6472",
     )
 

@@ -124,7 +124,7 @@ def _figures(figures: Iterable[Figure], before: Iterable[Figure]) -> list[str]:
 def _costs_by_process(figures: Iterable[Figure]) -> list[str]:
     """Return the processor time by kinds of processes, if the browser reports it."""
     lines = [
-        f"  {figure.load:17}{figure.system:18}" + "".join(f"{part * 1e6:9.1f}" for part in parts)
+        f"  {figure.load:19}{figure.system:16}" + "".join(f"{part * 1e6:9.1f}" for part in parts)
         for figure, parts in _costs(figures)
     ]
     heads = f"{'us CPU per operation':37}{'pages':>9}{'network':>9}{'storage':>9}{'rest':>9}"
@@ -200,9 +200,9 @@ def sustained_line(sustained: Sustained) -> str:
 
 NOTES = """\
 "us CPU" is the processor time of all browser processes per operation. "ratio" divides the rate by
-that of the limit; for half reads by that of writes only; for a hidden window by that of a visible
-one. "by CPU" compares processor time instead, which a busy machine affects less; above 1 is
-cheaper."""
+that of the thrifty limit; for half reads by that of writes only; for a hidden window by that of a
+visible one. "by CPU" compares processor time instead, which a busy machine affects less; above 1
+is cheaper."""
 
 
 # --------------------------------------------------------------------------------------- Markdown

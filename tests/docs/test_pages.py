@@ -1,11 +1,11 @@
 """Who follows a page to the letter sees what it says."""
 
-import re
 import socket
 from pathlib import Path
 
 import pytest
 
+from benchmarks.browser.document import between_marks, summary
 from tests.docs.follow import follow
 from tests.headless.test_pytest_plugin import CONFTEST, run_pytest
 from tests.unit.test_documents import blocks
@@ -70,11 +70,7 @@ def test_the_program_of_the_front_page(tmp_path: Path) -> None:
 
 
 def test_the_front_page_gives_the_measured_ratio() -> None:
-    """If this fails after a new measurement, change the words on the front page."""
-    measured = (DOCS / "explanation/performance.md").read_text()
-    ratios = dict(re.findall(r"^\| (.*?) \| ours \|.* (\S+) \|$", measured, re.MULTILINE))
-    text = " ".join((DOCS / "index.md").read_text().split())
-    assert "single writes reach three quarters" in text
-    assert 0.7 <= float(ratios["one, leader"]) < 0.85
-    assert "many at a time a third" in text
-    assert 0.28 <= float(ratios["256, leader"]) < 0.42
+    measured = summary((DOCS / "explanation/performance.md").read_text())
+    front_page = (DOCS / "index.md").read_text()
+    assert "writes a second" in measured
+    assert between_marks(front_page, measured) == front_page

@@ -1,22 +1,53 @@
-// The limit of the browser: only the messages and setItem calls of a replicated write.
+// The limit of the browser: only the messages and storage calls of a replicated write.
 //
-// Three of these pages are a leader and two followers. For a write the leader calls setItem and sends
-// a message to the followers; a follower calls setItem and sends an answer. The first answer completes
+// Three of these pages are a leader and two followers. For a write the leader stores a record and sends
+// a message to the followers; a follower stores it and sends an answer. Two stored copies complete
 // the write. Sizes are those of the bench app, measured before. There is no Raft: no terms, no
 // elections, no checks. Keys are used again, so the storage does not fill up.
 
 const KEYS = 256;
-const BATCH_DELAY = 5; // milliseconds that messages to one follower wait, if thrifty
+const BATCH_DELAY = 25; // milliseconds that messages to one follower wait, if thrifty; as in our pages
 const PROPOSE = 1, APPEND = 2, ANSWER = 3, DONE = 4; // the first byte; a number of 4 bytes follows
 
 const peers = []; // { channel, connection }, in the order of the windows without this one
 const latin1 = new TextDecoder("latin1");
-let onAnswer = () => {}; // the leader's
 let onDone = () => {}; // a proposing follower's
 let stored = 0; // records of this run
 
 const key = (number) => `limit:${String(number % KEYS).padStart(10, "0")}`;
-const store = (value) => localStorage.setItem(key(++stored), value);
+
+const result = (request) =>
+  new Promise((resolve, reject) => {
+    request.onsuccess = () => resolve(request.result);
+    request.onerror = () => reject(request.error);
+  });
+const opening = indexedDB.open("limit");
+opening.onupgradeneeded = () => opening.result.createObjectStore("records");
+const database = await result(opening);
+const records = (mode) =>
+  database.transaction("records", mode, { durability: "strict" }).objectStore("records");
+
+// By the durability. `store` takes bytes, and calls `done` when they are stored.
+const STORAGES = {
+  browser: {
+    store(bytes, done) {
+      localStorage.setItem(key(++stored), latin1.decode(bytes));
+      done();
+    },
+    last: () => localStorage.getItem(key(stored)),
+    clear: () => localStorage.clear(),
+  },
+  disk: {
+    store(bytes, done) {
+      const { transaction } = records("readwrite").put(bytes, key(++stored));
+      transaction.oncomplete = done;
+      transaction.commit();
+    },
+    last: () => result(records("readonly").get(key(stored))),
+    clear: () => result(records("readwrite").clear()),
+  },
+};
+let storage;
 
 function frame(kind, size) {
   const bytes = new Uint8Array(size).fill(0x78);
@@ -69,32 +100,32 @@ async function accept(position, sdp) {
 
 // ------------------------------------------------------------------------------------------ messages
 
-let proposeFrame, messageFrame, answerFrame, doneFrame, record;
+let proposeFrame, messageFrame, answerFrame, doneFrame;
 
 // Sets the sizes in bytes and the writes per message, on all three pages before each run.
-function prepare({ message, answer }, batch) {
+async function prepare({ message, answer, batch, thrifty: isThrifty, durability }) {
+  thrifty = isThrifty;
+  storage = STORAGES[durability];
   proposeFrame = frame(PROPOSE, message * batch);
   messageFrame = frame(APPEND, message * batch);
   answerFrame = frame(ANSWER, answer);
   doneFrame = frame(DONE, answer);
-  record = "x".repeat(message * batch);
   stored = 0;
-  localStorage.clear();
+  await storage.clear();
 }
 
 // The number of records that this page has stored in the run, and the length of the last one.
-const written = () => ({ records: stored, last: localStorage.getItem(key(stored))?.length ?? 0 });
+const written = async () => ({ records: stored, last: (await storage.last())?.length ?? 0 });
 
 function receive(peer, data) {
   const view = new DataView(data);
   const number = view.getUint32(1);
   switch (view.getUint8(0)) {
     case APPEND:
-      store(latin1.decode(data));
-      peer.channel.send(answerFrame(number));
+      storage.store(new Uint8Array(data), () => peer.channel.send(answerFrame(number)));
       break;
     case ANSWER:
-      onAnswer(number);
+      onStored(number);
       break;
     case PROPOSE:
       replicate(number, () => peer.channel.send(doneFrame(number)));
@@ -109,22 +140,22 @@ function receive(peer, data) {
 let lastNumber = 0;
 const waiting = new Map();
 
-onAnswer = (number) => {
-  const done = waiting.get(number);
-  if (done) {
+function onStored(number) {
+  const write = waiting.get(number);
+  if (write && ++write.copies === 2) {
     waiting.delete(number);
-    done();
+    write.done();
   }
-};
+}
 
 function replicate(_, done) {
   const number = (lastNumber = (lastNumber + 1) >>> 0);
-  waiting.set(number, done);
+  waiting.set(number, { copies: 0, done });
   const message = messageFrame(number);
   peers[0].channel.send(message);
   if (thrifty) later(message);
   else peers[1].channel.send(message);
-  store(record);
+  storage.store(message, () => onStored(number));
 }
 
 let thrifty = false;
@@ -149,8 +180,7 @@ function sendHeld() {
 
 // Runs a closed loop of `depth` batches for some seconds. `from` is the role of this page. The leader
 // of a follower is its first peer.
-function run({ seconds, depth, batch, from, thrifty: isThrifty }) {
-  thrifty = isThrifty;
+function run({ seconds, depth, batch, from }) {
   const open = new Map();
   onDone = (number) => {
     const done = open.get(number);

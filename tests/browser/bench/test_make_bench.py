@@ -10,7 +10,7 @@ import msgspec
 import pytest
 
 from benchmarks.browser.figures import LIMIT, OURS, THRIFTY
-from benchmarks.browser.loads import LOADS, MANY_WRITES, ONE
+from benchmarks.browser.loads import DISK_LOADS, LOADS, MANY_WRITES, ONE
 from benchmarks.browser.report import Report, Results
 from benchmarks.browser.sustained import QUOTA
 from tests.browser.site import Site
@@ -45,17 +45,19 @@ def test_ours_and_the_limit_are_measured_in_one_run(
 ) -> None:
     report = measured(site, tmp_path, browser_name)
     figures = {(figure.load, figure.system): figure for figure in report.figures}
-    assert {key for key in figures if key[1] == OURS} == {(load.name, OURS) for load in LOADS}
-    assert {key for key in figures if key[1] == LIMIT} == {
-        (load.name, LIMIT) for load in LOADS if not load.reads
+    assert set(figures) == {
+        (load.name, system)
+        for load in (*LOADS, *DISK_LOADS)
+        for system in ((OURS, LIMIT, THRIFTY) if load.has_limit else (OURS,))
     }
-    assert (ONE.name, THRIFTY) in figures
+    ours, thrifty = figures[ONE.name, OURS], figures[ONE.name, THRIFTY]
+    assert ours.ratio == pytest.approx(ours.rate / thrifty.rate)
     for figure in figures.values():
         assert figure.failed == 0
         assert 0 < figure.lowest <= figure.rate <= figure.highest
         assert 0 < figure.p50 <= figure.p99 <= figure.longest
         assert bool(figure.cost) == (browser_name == "chromium")  # the other does not tell
-        assert (figure.ratio is None) == (figure.system == LIMIT)
+        assert (figure.ratio is None) == (figure.system != OURS)
 
     # What the limit sends is what was seen of ours: a command of 60 bytes and what surrounds it.
     assert 80 < report.sizes[ONE.name].message < 300
