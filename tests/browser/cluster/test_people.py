@@ -37,11 +37,20 @@ def test_people_see_each_other_and_who_edits_what(cluster: Cluster) -> None:
     # In Firefox, an element of a window in the background does not match ":focus".
     assert second.page.evaluate("document.activeElement.className") == "new-todo"
     assert violations(second.page, 360, "light") == []
-    first.page.keyboard.press("Escape")
+    second.items.dispatch_event("dblclick")
+    second.page.locator(".edit").fill("oat milk")
+    second.page.locator(".edit").press("Enter")
+    expect(second.pending).to_have_count(0)
+    first.page.locator(".edit").fill("goat milk")
+    first.page.locator(".edit").press("Enter")
     expect(second.page.locator(".editor")).to_have_count(0)
+    refused = first.page.locator(".todo-list li.failed")
+    expect(refused).to_contain_text("somebody else has changed this to “oat milk”")
 
     first.reload()
     first.wait_for("running")
+    refused.get_by_role("button", name="Keep mine").click()
+    second.expect_titles("goat milk")
     expect(first.by_id("own-person")).to_have_text("AL")
     expect(first.by_id("others-here").get_by_role("img")).to_have_count(2)
     third.close()
