@@ -23,8 +23,8 @@ async def test_a_command_that_fails_does_not_stop_the_others() -> None:
         assert await asyncio.to_thread(node.blocking().propose_many, [1, 2]) == [4, 6]
 
 
-async def test_no_other_proposal_comes_between_them() -> None:
-    """They are larger than a usual batch. A `Put` returns the value before it."""
+async def test_thousands_at_a_follower_get_their_results_in_order() -> None:
+    """A `Put` returns the value before it."""
     async with three() as members:
         leader, follower = leader_of(members), follower_of(members)
         values = [f"{number:040}" for number in range(2000)]
@@ -60,6 +60,18 @@ async def test_an_error_for_all_is_raised_and_a_cancelled_call_frees_its_room() 
         await asyncio.wait([waiting])
         with pytest.raises(NoLeader):
             await node.propose_many(puts, timeout=0.01)
+
+
+def test_many_commands_get_one_entry_of_their_own() -> None:
+    """They are larger than a usual batch, and two entries could overtake each other."""
+    client = Client()
+    many = (b"a" * 900, b"b" * 900, b"c")
+    client.add(command=b"before")
+    client.proposals.add_many(many, 0.0, TIMEOUT, lambda _: None)
+    client.add(command=b"after")
+    entries = [client.proposals.take(0.0, 0).data for _ in range(3)]
+    batches = [decode_session_commands(data).commands for data in entries]
+    assert batches == [(b"before",), many, (b"after",)]
 
 
 def test_they_are_repeated_together_and_answers_may_come_in_any_order() -> None:
