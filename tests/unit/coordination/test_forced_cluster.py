@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from copy import copy
 from random import Random
-from typing import Any
+from typing import Any, ClassVar
 
 import pytest
 
@@ -136,6 +136,8 @@ async def test_running_programs_are_told() -> None:
 
 async def test_a_state_that_fails_at_the_jump_stops_only_its_reads() -> None:
     class Failing(Coordination):
+        app_name: ClassVar[str] = "Coordination"
+
         def on_forced(self, forced_at: int) -> None:
             raise ZeroDivisionError(forced_at)
 

@@ -295,12 +295,12 @@ def test_a_voter_that_cannot_apply_the_log_campaigns_for_a_member_that_can() -> 
 def test_a_keeper_that_is_left_as_a_learner_can_be_removed() -> None:
     left = Configuration.of("a", ["b", "@0"])
     after = apply_change(left, MembersChange(add=("b",), keepers=()), "")
-    assert after == Configuration.of("a", "b")
+    assert after == replace(Configuration.of("a", "b"), tombstones=("@0",))
 
 
 def test_a_keeper_of_the_cluster_before_a_forcing_is_refused() -> None:
     forced = replace(Configuration.of("a"), tombstones=("@0",))
-    assert "empty copy" in str(why_impossible(forced, MembersChange(keepers=("@0",))))
+    assert "was removed" in str(why_impossible(forced, MembersChange(keepers=("@0",))))
 
 
 def test_a_recovering_member_campaigns_only_if_its_own_vote_does_not_count() -> None:

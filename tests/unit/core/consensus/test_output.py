@@ -126,7 +126,7 @@ def test_a_new_snapshot_is_written_as_a_checkpoint() -> None:
     out = member.step(SnapshotTaken(2, b"state"))
     expected = Checkpoint(1, 1, None, snapshot, 2, 1, entries([1], 3), 2, Incarnation(0, False, 1))
     assert out.write == expected
-    member.step(SnapshotTaken(2, b"state"))
+    member.step(SnapshotTaken(1, b"older"))
     assert len(member.writes) == 1
 
 
