@@ -154,6 +154,10 @@ def test_the_guide_s_page_shares_a_room_without_a_bar(
     ben.click("#clap")
     expect(ann.locator("#claps")).to_have_text("2")
     expect(ann.locator("wraft-bar")).to_have_count(0)
+    python(ben, "import asyncio\nanswer = asyncio.ensure_future(room.confirm('Sure?')); None")
+    ben.get_by_test_id("confirm").click()
+    assert python(ben, "await answer") is True
+    expect(ben.get_by_test_id("invite")).to_be_hidden()
 
     # The page's loop can still block, and takes anyio's deadlines.
     assert python(ann, "import asyncio\nasyncio.run(asyncio.sleep(0.01, 7))") == 7
@@ -180,8 +184,11 @@ def test_the_guide_s_page_shares_a_room_without_a_bar(
     # Without a copy, the error says what is missing.
     python(ben, "await own.close(delete=True)")
     assert ben.evaluate("key => JSON.stringify(localStorage).includes(key)", key) is False
-    nobody = f"{join}, key='{key[:-8]}00000000', timeout=6)"
-    assert "CannotJoin('Nobody who has this room is here" in failure(ben, nobody)
+    nobody = f"{join}, key='{key[:-8]}00000000', timeout=8)"
+    python(ben, "heard = []")
+    telling = f"{nobody[:-1]}, on_message=heard.append)"
+    assert "CannotJoin('Nobody who has this room is here" in failure(ben, telling)
+    assert python(ben, "heard[-1]").startswith("Nobody who has this room is here")
     lost = f"join(Applause, introducer='ws://127.0.0.1:1/v1', key='{key}', timeout=3)"
     assert "cannot be reached" in failure(ben, lost)
 
