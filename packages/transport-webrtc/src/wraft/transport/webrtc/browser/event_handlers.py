@@ -107,10 +107,22 @@ memory => {
   };
   return {
     sender: channel => size => { channel.send(bytes().subarray(0, size)); },
-    receiver: handler => ({ data }) => {
-      const fits = data.byteLength <= bytes().length;  // false for a text, which has no byteLength
-      if (fits) bytes().set(new Uint8Array(data));
-      handler(fits ? data.byteLength : 0);
+    receiver: handler => {
+      const waiting = [];  // while Python cannot run: see make_caller
+      const deliver = () => {
+        for (; waiting.length; waiting.shift()) {
+          const [data] = waiting;
+          const fits = data.byteLength <= bytes().length;  // false for a text: it has no byteLength
+          if (fits) bytes().set(new Uint8Array(data));
+          try {
+            handler(fits ? data.byteLength : 0);
+          } catch (error) {
+            if (error?.name === "NoGilError") return setTimeout(deliver);
+            reportError(error);
+          }
+        }
+      };
+      return ({ data }) => { if (waiting.push(data) === 1) deliver(); };
     },
   };
 }
