@@ -12,7 +12,7 @@ from js import Promise, setTimeout
 from pyodide.code import run_js
 from pyodide.ffi import JsException, create_proxy, to_js
 
-from wraft.transport.webrtc.browser.event_handlers import make_caller
+from wraft.transport.webrtc.browser.event_handlers import frames, make_caller
 
 
 def loop() -> Any:
@@ -224,3 +224,19 @@ async def check_an_event_waits_until_python_can_run() -> None:
     while len(calls) < 2:  # noqa: ASYNC110  the call comes from JavaScript
         await asyncio.sleep(0.001)
     assert list(calls) == [5, 5]
+
+
+async def check_frames_wait_in_their_order_until_python_can_run() -> None:
+    received: list[bytes] = []
+    proxy = create_proxy(lambda size: received.append(frames().memory[:size].tobytes()))
+    fails_once = run_js("""(handler, calls = 0) => size => {
+      if (calls++ === 0) throw Object.assign(new Error(), { name: "NoGilError" });
+      handler(size);
+    }""")
+    receive = frames().receiver(fails_once(proxy))
+    for number in 1, 2:
+        receive(run_js(f"({{ data: Uint8Array.of({number}).buffer }})"))
+    while len(received) < 2:  # noqa: ASYNC110  the call comes from JavaScript
+        await asyncio.sleep(0.001)
+    proxy.destroy()
+    assert received == [b"\x01", b"\x02"]

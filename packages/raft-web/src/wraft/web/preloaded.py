@@ -8,6 +8,7 @@ other modules as it starts.
 
 # ruff: noqa: F401  (to import them is all that this module does)
 
+import encodings.utf_16_le  # Local storage counts its size in these units.
 import hashlib
 import hmac
 import logging
