@@ -13,7 +13,8 @@ export async function keepSite() {
   navigator.locks.request(scope + version, { mode: "shared" }, () => new Promise(() => {}));
   try {
     const registration = await serviceWorker.register(`${scope}sw.js`);
-    const update = () => registration.update().catch(() => {}); // no network: next time
+    // A browser that blocks workers may give no registration. Without a network: next time.
+    const update = () => registration?.update().catch(() => {});
     addEventListener("online", update);
     setInterval(update, HOUR);
   } catch (error) {
