@@ -96,3 +96,12 @@ async def test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer() -> Non
             port.propose(*batch(A))
         port.propose(*batch(""))
         await eventually(lambda: list(node.state.players) == ["client:script"])
+
+
+async def test_a_member_whose_clock_is_behind_takes_the_time_from_the_log() -> None:
+    network = MemoryNetwork()
+    a = member(A, NOON, transport=network.transport())
+    async with a, member(B, NOON - 1e8, transport=network.transport()) as b:
+        assert b.now() == NOON - 1e8
+        await b.propose(Table.sit())
+        assert NOON <= b.now() < NOON + 600

@@ -12,6 +12,7 @@ from wraft.core.errors import CommandFailed, RaftError, Stopped
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 from wraft.core.observability.events import Event, RoleChanged
+from wraft.testing.conformance.waiting import until
 from wraft.web.shell.window_member import WindowMember
 
 KEY = "0123456789abcdef0123456789abcdef"
@@ -197,3 +198,17 @@ async def test_events_arrive_until_the_subscription_ends() -> None:
         end()
         events.clear()
     assert events == []
+
+
+async def test_a_countdown_draws_the_page_until_it_has_ended() -> None:
+    async with make_node() as node:
+        shown: list[tuple[int, int]] = []
+        start = node.now()
+
+        def draw() -> None:
+            shown.append((room.seconds_until(start + 60.9), room.seconds_until(start + 0.05)))
+
+        room = WindowMember(node, KEY, "/", print, INTERNALS, on_refresh=draw)
+        draw()
+        await until(lambda: shown[-1][1] == 0, "the end of the short countdown", 60)
+        assert room.seconds_until(start - 5) == 0

@@ -537,6 +537,16 @@ class Node(Generic[Command, Result]):
         """This member's replica. It costs nothing to look at, but may be old: see ``read``."""
         return self._machine.state
 
+    def now(self) -> float:
+        """Estimate the ``Context.now`` of a command that is proposed now.
+
+        It is this member's wall clock, unless the log is ahead of that: then the time goes on from
+        the latest applied entry. A wall clock that is ahead of the leader's is not corrected.
+
+        :raises Stopped: this node was never started
+        """
+        return self._started().log_time()
+
     def status(self) -> Status:
         """Return what this member knows now. :raises Stopped: it was never started."""
         return status_of_member(self._started())

@@ -135,7 +135,7 @@ class Room(Protocol[T_co]):
         """`state` as it will be when the `changes` that wait are applied, for showing them at once.
 
         Without any it is `state` itself. What differs from `state` still waits. Others may be
-        faster, so it can turn out differently. `context.now` is this device's time. A command that
+        faster, so it can turn out differently. `context.now` is an estimate. A command that
         raises or uses `context.random` is left out, and timers do not run.
         """
 
@@ -230,6 +230,13 @@ class Room(Protocol[T_co]):
         """Return this window's one instance of a class, for what the others do not see.
 
         For example, it says which row is being edited. It lasts until the page is closed.
+        """
+
+    def seconds_until(self, when: float) -> int:
+        """Return the seconds until a time of `context.now`, rounded up; 0 if it has passed.
+
+        The page is drawn again when the number changes, so a view that shows it is a countdown.
+        A device whose clock is ahead of the leader's reaches 0 early: see `wraft.core.Node.now`.
         """
 
     def refresh(self) -> None:

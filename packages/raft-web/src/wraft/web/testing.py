@@ -9,8 +9,8 @@ For example::
     assert "milk" in ben.text
 
 Each command is applied at once, by `wraft.testing.Replica`, unless its window is offline. There is
-no DOM and no style sheet, and `on_mount` is not called. Call this from plain tests, not from async
-ones.
+no DOM and no style sheet, and `on_mount` is not called. A task that a handler or `App.start` leaves
+running is cancelled. Call this from plain tests, not from async ones.
 """
 
 from __future__ import annotations
@@ -23,6 +23,7 @@ from copy import deepcopy
 from dataclasses import dataclass
 from functools import partial
 from itertools import islice
+from math import ceil
 from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
 
 from wraft.core import RaftError, Refused
@@ -74,7 +75,7 @@ class Visit(Generic[T]):
         return window
 
     def advance(self, seconds: float) -> None:
-        """Let time pass, and run the state's timers."""
+        """Let time pass, for the state's timers and for `Room.seconds_until`."""
         self.replica.advance(seconds)
 
 
@@ -437,6 +438,9 @@ class _Room:
         if kind not in self._locals:
             self._locals[kind] = kind()
         return cast("L", self._locals[kind])
+
+    def seconds_until(self, when: float) -> int:
+        return ceil(max(0, when - self._visit.replica.now))
 
     def refresh(self) -> None:
         """Do nothing: the view is called whenever the test looks."""

@@ -191,6 +191,10 @@ class Driver:
         self._needed_peers: NeededPeers | None = None
         self._on_needed_peers: Callable[[NeededPeers], None] | None = None
 
+    def log_time(self) -> float:
+        """Return the seconds since 1970 that this member would give a command, as the leader."""
+        return self._log_clock.stamp(self.clock()) / 1e6
+
     @property
     def state_problem(self) -> str | None:
         """Why this member applies no more entries; None while it does."""

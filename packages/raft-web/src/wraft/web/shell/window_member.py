@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from copy import deepcopy
 from itertools import islice
-from typing import TYPE_CHECKING, Any, NoReturn, cast
+from math import ceil
+from typing import TYPE_CHECKING, Any, Final, NoReturn, cast
 
 import msgspec
 
@@ -26,6 +26,10 @@ if TYPE_CHECKING:
     from wraft.web.presence.people import People
     from wraft.web.runtime.freezable_transport import FreezableTransport
     from wraft.web.storage.cluster_store import MemberStorage
+
+_TICK_MARGIN: Final = 0.005
+"""Seconds that a countdown is drawn late. Browsers round their clocks, and a draw that comes too
+early shows the old number."""
 
 
 def _copy(state: Any) -> Any:
@@ -95,6 +99,7 @@ class WindowMember:
         self._known_name = known_name
         self._locals: dict[object, Any] = {}
         self._not_guessed: set[QueuedCommand] = set()
+        self._tick: asyncio.TimerHandle | None = None
         self.confirm = confirm
         self.refresh = on_refresh
         self.do: Any = Commands(type(node.state), self.propose)
@@ -119,7 +124,7 @@ class WindowMember:
         while guessed := [change for change in waiting if change not in self._not_guessed]:
             state = _copy(self.state)
             apply = apply_function(state)
-            context = _Guess(self._node.node_id, time.time(), self.status.state_version)
+            context = _Guess(self._node.node_id, self._node.now(), self.status.state_version)
             for change in guessed:
                 try:
                     apply(deepcopy(change.command), context)  # The state may keep its arguments.
@@ -219,6 +224,23 @@ class WindowMember:
         if kind not in self._locals:
             self._locals[kind] = kind()
         return cast("L", self._locals[kind])
+
+    def seconds_until(self, when: float) -> int:
+        """The whole seconds that are left. The app is drawn again when they change."""
+        left = when - self._node.now()
+        if left <= 0:
+            return 0
+        loop = asyncio.get_running_loop()
+        changes_at = loop.time() + left - (ceil(left) - 1) + _TICK_MARGIN
+        if self._tick is None or changes_at < self._tick.when():  # One timer for all countdowns.
+            if self._tick is not None:
+                self._tick.cancel()
+            self._tick = loop.call_at(changes_at, self._on_tick)
+        return ceil(left)
+
+    def _on_tick(self) -> None:
+        self._tick = None
+        self.refresh()
 
     def report(self, error: Exception) -> None:
         """Show an error of the app's code. The user has already seen why a proposal failed."""
