@@ -208,6 +208,30 @@ def test_the_suite_runs_the_timers() -> None:
         check_state(Game, Game.later())
 
 
+class Deadline(Struct):
+    ends: float = 0
+
+    @command
+    def start(self, context: Context) -> None:
+        self.ends = context.now + 20
+
+
+def test_the_suite_accepts_a_whole_number_in_a_float_field() -> None:
+    check_state(Deadline, Deadline.start())
+
+
+class Seats(Struct):
+    taken: set[int] = set()
+
+    @command
+    def toggle(self, _context: Context, seat: int) -> None:
+        self.taken ^= {seat}
+
+
+def test_the_suite_accepts_a_set_that_a_snapshot_gives_another_order() -> None:
+    check_state(Seats, *(Seats.toggle(seat) for seat in (*range(40), *range(7), *range(9, 40))))
+
+
 @cache
 def length(name: str) -> int:
     return len(name)

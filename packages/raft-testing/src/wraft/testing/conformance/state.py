@@ -10,6 +10,7 @@ import msgspec
 from wraft.core.context import Context
 from wraft.core.errors import CommandFailed, InvalidState, OutcomeUnknown
 from wraft.core.interfaces import State
+from wraft.core.mistakes.values import difference
 from wraft.core.state_machine.commands import Call
 from wraft.core.state_machine.digest import digest_of
 from wraft.core.state_machine.introspection import apply_function, supported_version, types_of_apply
@@ -154,8 +155,9 @@ class StateConformance:
             original = self._replay(self._decoded()[:saved])
             restored = self._replay(self._decoded())
             StateMachine(restored).restore(StateMachine(original).snapshot())
-            assert self.encode(restored) == self.encode(original), (
-                f"after {saved} commands the restored state differs from the original"
+            found = self._difference(original, restored)
+            assert found is None, (
+                f"after {saved} commands the restored state differs from the original: {found}"
             )
             assert digest_of(restored) == digest_of(original), (
                 f"after {saved} commands the restored state has another digest, so members would "
@@ -177,6 +179,14 @@ class StateConformance:
         assert StateMachine(state).snapshot() == first, "a second snapshot differs from the first"
 
     # --- help -------------------------------------------------------------------------------------
+
+    def _difference(self, one: State[Any, Any], other: State[Any, Any]) -> str | None:
+        """Say where two states differ. Equal ones can have other bytes: 0 comes back as 0.0."""
+        if self.encode(one) == self.encode(other):
+            return None
+        if type(self).encode is not StateConformance.encode:
+            return "encode returns other bytes"
+        return difference(one, other, type(one).__name__)
 
     def _types(self) -> tuple[Any, Any]:
         """Return the annotated types of commands and results."""
