@@ -136,5 +136,6 @@ def _links(site: DevSite, cluster: LocalCluster, windows: str) -> str:
     return (
         f"{site.app.title} runs in three windows at\n\n    {windows}\n\n"
         f"One window alone: http://{cluster.hosts[0]}/{site.app.name}/\n"
+        f"The introducer, for a process or another page that joins: {cluster.introducer}\n"
         "Save a file, and all windows reload and keep their data. Ctrl-C ends this."
     )

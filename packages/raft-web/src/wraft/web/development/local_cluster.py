@@ -23,6 +23,8 @@ class LocalCluster(NamedTuple):
 
     port: int
     hosts: list[str]
+    introducer: str
+    """Its address for processes and other pages on this machine."""
 
 
 def member_hosts(port: int, count: int = 3, name: str = "wraft{}.localhost") -> list[str]:
@@ -68,7 +70,7 @@ async def serve_cluster(
         files["/site.json"] = site_json(url, hosts, len(hosts), keepers=keepers).encode()
         threading.Thread(target=server.serve_forever, daemon=True).start()
         stack.callback(server.shutdown)
-        yield LocalCluster(server.port, hosts)
+        yield LocalCluster(server.port, hosts, f"ws://{HOST}:{other_port}/v1")
 
 
 def _listen(make_server: Callable[[int], AnyServer], port: int) -> AnyServer:

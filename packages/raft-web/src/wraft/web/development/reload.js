@@ -62,7 +62,8 @@
     const places = [...text.matchAll(/File "([^"]+)", line (\d+).*\n(?: +(.*))?/g)].map(
       ([, file, line, code]) => ({ file: file.replace(/^.*\/site-packages\//, ""), line, code }),
     );
-    const last = places.findLast(({ file }) => own.includes(file.split("/")[0])) ?? places.at(-1);
+    // A line of a library would not tell the author what to change: the traceback has those.
+    const last = places.findLast(({ file }) => own.includes(file.split("/")[0]));
     const message = text.trim().split("\n").findLast((line) => /^\w/.test(line));
     const details = document.createElement("details");
     details.append(element("summary", "Traceback"), element("pre", text));
