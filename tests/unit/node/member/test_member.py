@@ -1,13 +1,15 @@
 """A `Member` as a program uses it."""
 
+import asyncio
 import shutil
 from contextlib import AsyncExitStack
 from pathlib import Path
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
-from wraft.core import Config, InvalidConfig, InvalidState
+from wraft.core import Config, InvalidConfig, InvalidState, Node
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
 from wraft.core.types import name_of
@@ -120,3 +122,36 @@ def test_invalid_arguments_are_refused(options: dict[str, Any], message: str) ->
 def test_a_text_without_a_cluster_key_is_refused() -> None:
     with pytest.raises(InvalidInvitationError):
         make_member("hello")
+
+
+@pytest.mark.parametrize("stores", [False, True])
+async def test_only_a_member_that_stores_takes_the_vote_of_a_window(*, stores: bool) -> None:
+    """Otherwise a bot that ends would take the cluster with it."""
+    network = MemoryNetwork()
+    config = replace(FAST, voter_priority=1, replacement_timeout=0.01)
+    window: Node[Any, Any] = Node(
+        KeyValue(),
+        node_id="a" * 16,
+        storage=MemoryStorage(),
+        transport=network.transport(),
+        config=config,
+        bootstrap=True,
+    )
+    storage = MemoryStorage() if stores else None
+    async with window, make_member(transport=network.transport(), storage=storage) as bot:
+        await bot.node.propose(Put("bid", "6"))
+        if stores:
+            await until(lambda: set(window.status().voters) == {bot.node_id}, "its vote", 60)
+        else:
+            await asyncio.sleep(20 * config.replacement_timeout)
+            assert set(window.status().voters) == {window.node_id}
+
+
+@pytest.mark.slow
+async def test_members_that_store_nothing_found_a_cluster_of_three() -> None:
+    network = MemoryNetwork()
+    one, two, three = (make_member(transport=network.transport()) for _ in range(3))
+    async with one, two, three:
+        await until(lambda: len(one.node.status().voter_priorities) == 3, "their headers", 60)
+        await one.init(timeout=20)
+        assert len(one.node.status().voters) == 3

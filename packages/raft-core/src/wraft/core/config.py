@@ -104,7 +104,8 @@ class Config(Struct, frozen=True, kw_only=True):
     voter_priority: int = PROCESS
     """How suitable this member is as a voter: the leader prefers higher values
     (``consensus.membership.automatic``). A process has 2, a browser window 1, and a phone on
-    battery 0. If a process is a member, only processes vote, unless a client chooses otherwise."""
+    battery 0, as has a ``wraft.node.Member`` that stores nothing. If a member has 2 or more, only
+    such members vote, unless a client chooses otherwise."""
     max_members: int = 128
     """How many voters and learners a leader accepts by itself. It sends messages to each of them:
     ``docs/explanation/performance.md`` has what that costs."""

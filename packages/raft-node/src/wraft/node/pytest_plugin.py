@@ -6,7 +6,8 @@ imported only when a test uses the fixture.
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Awaitable, Callable
+import asyncio
+from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack
 from itertools import count
 from pathlib import Path
@@ -16,9 +17,7 @@ import pytest
 
 if TYPE_CHECKING:
     from wraft.core import State
-    from wraft.node.testing import Cluster
-
-    MakeCluster = Callable[..., Awaitable[Cluster[Any, Any]]]
+    from wraft.node.testing import Cluster, MakeCluster
 
 
 @pytest.fixture
@@ -35,6 +34,10 @@ async def raft_cluster(tmp_path: Path) -> AsyncIterator[MakeCluster]:
     from wraft.core.state_machine.keyvalue import KeyValue  # noqa: PLC0415  pytest always loads this module
     from wraft.node.testing import Cluster  # noqa: PLC0415  likewise
 
+    try:
+        asyncio.get_running_loop()
+    except RuntimeError:  # anyio runs each test with trio too, if that is installed.
+        pytest.skip('members need asyncio: let a fixture anyio_backend return "asyncio"')
     numbers = count()
     async with AsyncExitStack() as stack:
 

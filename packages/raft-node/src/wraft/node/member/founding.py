@@ -117,12 +117,13 @@ def _obstacle(status: Status, transport: Transport, size: int, *, is_patient: bo
     for peer, problem in status.incompatible.items():
         return f"{peer} may be in one: {problem}"
     # Beside a process no window gets a vote.
-    processes = [
+    least = PROCESS if status.voter_priorities[status.node_id] >= PROCESS else 0
+    may_vote = [
         peer
         for peer in status.connected
-        if not is_keeper(peer) and status.voter_priorities.get(peer, PROCESS) >= PROCESS
+        if not is_keeper(peer) and status.voter_priorities.get(peer, PROCESS) >= least
     ]
-    if (present := 1 + len(processes)) < size:
+    if (present := 1 + len(may_vote)) < size:
         return (
             f"{present} of {size} members are here. Start the others: they may have a cluster "
             "already. If they come later, and there has never been a cluster, give --alone"

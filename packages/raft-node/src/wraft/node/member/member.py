@@ -7,6 +7,7 @@ node, and closes everything at the end.
 from __future__ import annotations
 
 import os
+import time
 from collections.abc import Callable, Sequence
 from contextlib import AsyncExitStack
 from pathlib import Path
@@ -70,7 +71,8 @@ class Member(Generic[Command, Result]):
         without another connection reach each other through it. Needs the extra wraft-node[keeper]
     :param transport: a transport that is not started, in place of all these
     :param data_directory: stores the member's data, and is locked while the member runs. Or give a
-        `storage`. With neither, the member stores nothing and cannot be started again
+        `storage`. With neither, the member stores nothing and cannot be started again. Its
+        `Config.voter_priority` is then 0, so it takes no vote from windows or other processes
     :param storage: a storage that is not loaded
     :param node_id: the member that `storage` belongs to. None: a new member
     :param name: the name of a new member. If a member loses its storage, a new one with its name
@@ -81,6 +83,7 @@ class Member(Generic[Command, Result]):
     :param on_event: called for each event of the transport. Must not raise
     :param metrics: counts what the node does. Give each member its own
     :param checks: finds mistakes in `state`. It is slow: for tests only
+    :param wall_clock: see `wraft.core.Node`
     :raises InvalidInvitationError: `cluster_key` contains no key
     :raises InvalidConfig: an argument is invalid, or two exclude each other
     :raises ValueError: the address of an introducer or a keeper is malformed
@@ -113,6 +116,7 @@ class Member(Generic[Command, Result]):
         on_event: Callable[[Event], None] | None = None,
         metrics: Metrics | None = None,
         checks: StateChecks | None = None,
+        wall_clock: Callable[[], float] = time.time,
     ) -> None:
         check_type("cluster_key", cluster_key, str, "a cluster key or a member's link")
         check_type("config", config, Config | None, "a Config")
@@ -133,6 +137,10 @@ class Member(Generic[Command, Result]):
         self._state, self._storage = state, storage
         self._data_directory = None if data_directory is None else Path(data_directory)
         self._new_id = _new_id(node_id, name, self._data_directory)
+        if data_directory is None and storage is None:
+            # As a process it would become the only voter among windows, and never come back.
+            config = replace(config or Config(), voter_priority=0)
+        self._wall_clock = wall_clock
         self._config, self._metrics, self._checks = config, metrics, checks
         self._exit = AsyncExitStack()
 
@@ -176,9 +184,10 @@ class Member(Generic[Command, Result]):
                 applying=applying,
                 keep_corrupt=keep_corrupt,
                 checks=self._checks,
+                wall_clock=self._wall_clock,
             )
             await stack.enter_async_context(self.node)
-            if self._data_directory is not None:  # The class may have a new name, or module.
+            if directory is not None:  # The class may have a new name, or module.
                 directory.save_identity(replace(identity, state=self.state_reference))
             self.client_server.start(self.node, parts_of(self.transport))
             self._exit = stack.pop_all()

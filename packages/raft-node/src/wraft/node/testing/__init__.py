@@ -3,6 +3,6 @@
 Imports `member`, and the package introducer.
 """
 
-from wraft.node.testing.cluster import Cluster, WaitTimedOut
+from wraft.node.testing.cluster import Cluster, MakeCluster, WaitTimedOut
 
-__all__ = ["Cluster", "WaitTimedOut"]
+__all__ = ["Cluster", "MakeCluster", "WaitTimedOut"]

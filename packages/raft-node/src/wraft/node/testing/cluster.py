@@ -12,11 +12,12 @@ from __future__ import annotations
 import asyncio
 import inspect
 import os
-from collections.abc import Callable, Iterable
+import time
+from collections.abc import Awaitable, Callable, Iterable
 from contextlib import AsyncExitStack
 from pathlib import Path
 from types import TracebackType
-from typing import Final, Generic, Literal, Self
+from typing import Any, Final, Generic, Literal, Self, TypeAlias
 
 import msgspec
 
@@ -117,6 +118,7 @@ class Cluster(Generic[Command, Result]):
         self._partitions = Partitions()
         self._checks = StateChecks(self._on_mistake) if checked else None
         self._mistake: StateMistake | None = None
+        self._advanced = 0.0
         self._ids: list[NodeId] = []
         self._members: dict[int, RunningMember[Command, Result]] = {}
 
@@ -277,6 +279,7 @@ class Cluster(Generic[Command, Result]):
             data_directory=self._directory / f"member-{number}",
             config=self._config,
             checks=self._checks,
+            wall_clock=lambda: time.time() + self._advanced,
         )
         running = RunningMember(member)
         await running.start()
@@ -284,6 +287,17 @@ class Cluster(Generic[Command, Result]):
         self._members[number] = running
         if self._server is None:
             self._addresses[number] = f"127.0.0.1:{getattr(parts_of(transport)[0], 'port', 0)}"
+
+    def advance(self, seconds: float) -> None:
+        """Put the members' wall clocks forward, so that a test need not wait for `Context.call_at`.
+
+        The timers that are then due run within a second, and before the next command. They all get
+        the new `Context.now`. Timeouts of Raft, leases and locks are not affected.
+
+        :raises InvalidConfig: `seconds` is negative or not finite
+        """
+        check_number("seconds", seconds, may_be_zero=True)
+        self._advanced += seconds
 
     def partition(self, *groups: Iterable[int]) -> None:
         """Lose all messages between these groups of members until `heal`.
@@ -394,6 +408,10 @@ def _holds(condition: Callable[[], object]) -> bool:
         result.close()
         raise TypeError("condition must be a plain function, not an async one")
     return bool(result)
+
+
+MakeCluster: TypeAlias = Callable[..., Awaitable[Cluster[Any, Any]]]
+"""The type of the fixture `raft_cluster`."""
 
 
 class RunningMember(Generic[Command, Result]):
