@@ -34,8 +34,8 @@ RECOVERY_BUGS = (
     Bug(
         "a skipped command is applied when its client repeats it",
         "_skipped",
-        "if _commands(entry):",
-        "if False:",
+        "kind=SKIPPED",
+        'kind=NOOP, data=b""',
         (),
         shown_by="test_skipped_entries_are_applied_by_nobody_also_if_they_are_repeated",
     ),

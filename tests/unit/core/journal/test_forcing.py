@@ -4,12 +4,14 @@ import logging
 from contextlib import AsyncExitStack
 
 import pytest
+from msgspec import Struct
 from msgspec.structs import replace
 
 from tests.unit.core.cluster import A, B, C, eventually, items, member, three
 from tests.unit.core.rig import command
 from tests.unit.core.storages import LossyStorage
 from tests.unit.core.support import configured, entry
+from wraft.core import Context, Node
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.errors import JournalDamaged, OperationRefused, StorageFailed, WrongJournal
 from wraft.core.journal.forcing import NewCluster, force_new_cluster, has_more_than, log_end, survey
@@ -226,6 +228,38 @@ async def test_skipped_entries_are_applied_by_nobody_also_if_they_are_repeated()
         await new.propose(Put("new", "v"))
         await eventually(lambda: items(survivor) == items(new))
         assert list(items(new)) == ["k", "later", "new"]
+
+
+class Ring(Struct, tag=True):
+    pass
+
+
+class Alarm(Struct):
+    count: int = 0
+
+    def apply(self, command: Ring | bool, context: Context) -> int:
+        if isinstance(command, Ring):
+            raise RecursionError
+        if command:
+            context.call_at(context.now, Ring)
+        self.count += 1
+        return self.count
+
+
+async def test_a_timer_that_cannot_be_applied_is_skipped() -> None:
+    storage = MemoryStorage()
+
+    def start() -> Node[Ring | bool, int]:
+        transport = MemoryNetwork().transport()
+        return Node(Alarm(), node_id=A, storage=storage, transport=transport, bootstrap=True)
+
+    async with start() as node:
+        await node.propose(True)
+        await eventually(lambda: node.status().stuck_entry > 0)
+        stuck = node.status().stuck_entry
+    await skip(storage, stuck)
+    async with start() as node:
+        assert await node.propose(False) == 2
 
 
 async def test_the_end_of_a_log_is_not_that_of_its_forcing() -> None:

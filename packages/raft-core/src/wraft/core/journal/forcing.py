@@ -164,7 +164,8 @@ async def force_new_cluster(
     :param now: seconds since 1970, for a ``ForcedState`` and to tell two restores of one backup
         apart. The default is this machine's clock
     :param skip: entries that no member can apply (``Status.stuck_entry``). All their commands fail
-        with ``CommandFailed``, also if they are proposed again. Later entries are applied
+        with ``CommandFailed``, also if they are proposed again. One without commands drops the
+        timers that were due. Later entries are applied
     :param await_voters: as for ``Admin.bootstrap``, if several members voted in the old cluster
     :raises OperationRefused: not confirmed, there is nothing to recover, or an entry cannot be
         skipped; nothing was changed
@@ -239,9 +240,12 @@ def _without(restored: Restored, skip: Collection[Index]) -> list[Entry]:
 
 def _skipped(entry: Entry) -> Entry:
     # The data stays. It names the client, which would otherwise propose the commands again.
-    if _commands(entry):
-        return replace(entry, kind=SKIPPED)
-    return replace(entry, kind=NOOP, data=b"")
+    # An entry without commands is there for timers, which would otherwise run at the next one.
+    try:
+        decode_session_commands(entry.data)
+    except UnsupportedVersion:
+        return replace(entry, kind=NOOP, data=b"")
+    return replace(entry, kind=SKIPPED)
 
 
 def _commands(entry: Entry) -> tuple[bytes, ...]:

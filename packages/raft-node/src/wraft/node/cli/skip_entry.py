@@ -91,6 +91,9 @@ def _skip(member: StoppedMember, entries: Sequence[int], *, ask: bool, alone: bo
     found = asyncio.run(survey(member.storage(), node_id, skip=entries))
     term, last_index = asyncio.run(log_end(member.storage(), node_id))
     for index, commands in found.skipped.items():
+        if not commands:
+            tell(f"Entry {index} has no commands. The timers that were due then will not run.")
+            continue
         tell(f"The commands of entry {index} will fail, also if a member has acknowledged them:")
         for command in commands[:_SHOWN_COMMANDS]:
             tell(f"  {_describe(command)}")
