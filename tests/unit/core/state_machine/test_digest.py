@@ -74,7 +74,7 @@ def example() -> Everything:
         pets={Cat("a"), Dog("a"), Dog("ä")},
         row=[Cat("a"), Cat("b")],
         total=0.1 + 0.2,
-        by_name=dict.fromkeys(set(WORDS), 1),
+        by_name=dict.fromkeys(WORDS, 1),
         by_place={(1, 2): 3, (0, 5): inf - inf},
         boxes=[Box(2, set(WORDS))],
         at=NOON,
@@ -90,7 +90,7 @@ def test_the_digest_is_the_same_in_every_python() -> None:
     digest = digest_of(example())
     assert (digest.layout.hex(), digest.value.hex()) == (
         "215ccf32e70514cede51866e4d4af672",
-        "bdf17f1494308ab70b6cf0174ba7a64a",
+        "ecee4fddc5f541430796cffd81d2d20b",
     )
 
 
@@ -117,9 +117,9 @@ def test_a_restored_state_has_the_digest_of_the_original() -> None:
         ("total", 1, 1.0),
         ("total", 0.0, -0.0),
         ("total", nan, -nan),
-        ("by_name", {"a": 1, "b": 2}, OrderedDict(b=2, a=1)),
-        ("by_place", {(1, 1): 1, (2, 2): 2}, {(2, 2): 2.0, (1, 1): 1.0}),
-        ("by_name", {Side.LEFT: 1, "right side": 2, "z": 3}, {"z": 3, "left": 1, "right side": 2}),
+        ("by_name", {"a": 1, "b": 2}, OrderedDict(a=1, b=2)),
+        ("by_place", {(1, 1): 1, (2, 2): 2}, {(1, 1): 1.0, (2, 2): 2.0}),
+        ("by_name", {Side.LEFT: 1, "right side": 2, "z": 3}, {"left": 1, "right side": 2, "z": 3}),
         ("sparse", Sparse(), Sparse("THE DEFAULT".lower())),
         ("at", NOON, NOON.astimezone(timezone(timedelta(hours=2)))),
     ],
@@ -135,6 +135,7 @@ def test_equal_values_have_one_digest(name: str, one: object, other: object) -> 
         ("tags", {"ab", "c"}, {"a", "bc"}),
         ("pets", {Cat("a")}, {Dog("a")}),
         ("by_name", {"a": 1, "b": 2}, {"a": 2, "b": 1}),
+        ("by_name", {"a": 1, "b": 1}, {"b": 1, "a": 1}),
         ("boxes", [Box(1), Box(2)], [Box(2), Box(1)]),
         ("row", [Cat("a"), Cat("b")], [Dog("a"), Dog("b")]),
         ("row", [Cat("a"), Cat("b")], [Cat("b"), Cat("a")]),

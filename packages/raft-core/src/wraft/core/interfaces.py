@@ -442,8 +442,8 @@ class ComparedState(Protocol):
     def compared(self) -> object:
         """Return a value that msgspec can encode, and that is equal for equal states.
 
-        Sets and dicts in it may have any order. ``self.snapshot()`` will do if equal states always
-        give equal bytes. This must not change the state.
+        Sets in it may have any order; that of a dict counts. ``self.snapshot()`` will do if equal
+        states always give equal bytes. This must not change the state.
         """
         ...
 

@@ -1,11 +1,12 @@
 """The digest of a State: equal for equal states, in every process and every version of Python.
 
 The bytes of a snapshot are not. A set has the order of its hashes, and a field ``float`` that was
-given 0 comes back from a snapshot as 0.0. So the digest follows ``==``: sets and dicts have no
-order, and a whole float is an int. Every NaN is the same, because processors make different ones.
+given 0 comes back from a snapshot as 0.0. So sets have no order here, and a whole float is an
+int. Every NaN is the same, because processors make different ones. The order of a dict counts,
+although ``==`` ignores it: commands and views see it, and snapshots keep it.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from dataclasses import fields, is_dataclass
 from functools import cache
 from hashlib import sha256
@@ -91,8 +92,7 @@ def _canonical(value: Any) -> object:  # noqa: PLR0911 - one for each kind of va
     if isinstance(value, (list, tuple)):
         return _each(value)
     if isinstance(value, dict):
-        keys = sorted(value, key=None if _are_texts(value) else _encoded)
-        return _each(keys), _each([value[key] for key in keys])
+        return _each(list(value)), _each(list(value.values()))
     if isinstance(value, (set, frozenset)):
         return sorted(map(_encoded, value))
     if is_dataclass(value):
@@ -104,11 +104,6 @@ def _canonical(value: Any) -> object:  # noqa: PLR0911 - one for each kind of va
 
 def _encoded(value: object) -> bytes:
     return _encode(_canonical(value))
-
-
-def _are_texts(keys: Iterable[object]) -> bool:
-    """A member of a ``StrEnum`` counts, because a snapshot may give it back as a ``str``."""
-    return all(issubclass(kind, str) for kind in set(map(type, keys)))
 
 
 def _each(items: Sequence[Any]) -> object:
