@@ -211,11 +211,26 @@ class Versioned(Struct):
 
 
 def test_a_timer_cannot_have_a_command_that_other_members_lack() -> None:
-    with pytest.raises(CommandFailed, match="does not exist in version 1"):
+    """Older programs have applied this entry, so it must not fail here and be taken back."""
+    with pytest.raises(StateFailed, match=r"does not exist in version 1.*context.version >= 2"):
         Replica(Versioned(), version=1).propose(Versioned.plan())
 
 
 # --- refusals -----------------------------------------------------------------------------------
+
+
+def test_an_exception_without_a_text_is_an_ordinary_failure() -> None:
+    class Broken(Exception):
+        def __str__(self) -> str:
+            return str(self.args[0])
+
+    class Fails(Struct):
+        @command
+        def fail(self, context: Context) -> None:
+            raise Broken
+
+    with pytest.raises(CommandFailed, match=r"Broken: \(its __str__ has failed\)"):
+        Replica(Fails()).propose(Fails.fail())
 
 
 def test_a_refusal_has_only_its_text(caplog: pytest.LogCaptureFixture) -> None:

@@ -372,9 +372,13 @@ class StateMachine(Generic[Command, Result]):
 
         :raises StateFailed: other members may not have this error
         """
-        name, text = type(error).__name__, str(error)
+        name = type(error).__name__
+        try:
+            text = str(error)
+        except Exception:  # noqa: BLE001 - the user's code. It must not halt every member.
+            text = "(its __str__ has failed)"
         if isinstance(error, _Fatal):
-            raise StateFailed(str(error)) from error.__cause__
+            raise StateFailed(text) from error.__cause__
         if isinstance(error, MemoryError | RecursionError | SystemExit):
             raise StateFailed(f"a command could not be applied here: {name}: {text}") from error
         if isinstance(error, Refused) and self._rollback is not None:
@@ -423,8 +427,12 @@ class StateMachine(Generic[Command, Result]):
         self._apply_in_context(self._commands.decode(data), Context(*arguments))
 
     def _encode_timer(self, when: float, command: Command) -> Timer:
-        if self.version_needed_by(command) > self.version:
-            raise ValueError(f"{command!r} does not exist in version {self.version} of the state")
+        if (needed := self.version_needed_by(command)) > self.version:
+            # Not a failure of the command: older programs apply it, and may have acknowledged it.
+            raise _Fatal(
+                f"the timer {command!r} does not exist in version {self.version} of the state: "
+                f"set it only if context.version >= {needed}"
+            )
         # Encoded anew: one member may have 1 where another, after a snapshot, has 1.0.
         return Timer(when, self._encode(self._commands.decode(self.encode_command(command))))
 
