@@ -12,7 +12,7 @@ import time
 import uuid
 from collections import defaultdict
 from dataclasses import dataclass, field
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta, timezone
 from functools import cache, cached_property
 from queue import SimpleQueue
 from time import time as imported_time
@@ -45,6 +45,7 @@ class Game:
     points: dict[str, int] = field(default_factory=dict)
     notes: list[Note] = field(default_factory=list)
     number: float = 0
+    start: datetime | None = None
 
     @command
     def dice(self, context: Context) -> None:
@@ -73,6 +74,14 @@ class Game:
     @command
     def noise(self, context: Context) -> bytes:
         return os.urandom(4)
+
+    @command
+    def colour(self, context: Context) -> int:
+        return hash(context.sender) % 6
+
+    @command
+    def zoned(self, context: Context) -> None:
+        self.start = datetime.fromtimestamp(context.now, timezone(timedelta(hours=9)))
 
     @command
     def pop(self, context: Context) -> None:
@@ -161,6 +170,7 @@ def mistake_of(name: str) -> str:
     [
         ("dice own_dice new_id token noise", " uses random numbers"),
         ("clock year", " reads the clock"),
+        ("colour", " calls hash()"),
         ("pop", " takes any item with set.pop()"),
         ("loop unique winner keys refuse", " depends on the order of a set"),
         ("log", ": the global variable `LOG` has changed"),
@@ -181,6 +191,7 @@ def test_a_mistake_is_named_by_its_line(names: str, problem: str) -> None:
         ("wrong_type", "$.points"),
         ("no_data", "a value in Game.order breaks its annotation"),
         ("counter", "Game.points is a defaultdict, but a dict after a snapshot was restored"),
+        ("zoned", "Game.start is in the time zone UTC+09:00, but in UTC after a snapshot"),
         ("note", "Game.notes[0].at is "),
     ],
 )
@@ -237,6 +248,11 @@ def length(name: str) -> int:
     return len(name)
 
 
+@dataclass(frozen=True)
+class Seat:
+    name: str
+
+
 class Careful(Struct, dict=True):
     players: set[str] = set()
     order: list[str] = []
@@ -254,6 +270,7 @@ class Careful(Struct, dict=True):
     def play(self, context: Context, names: set[str]) -> set[str]:
         logging.getLogger("game").warning("the rules are: %s", self.rules)
         self.join(names)
+        self.total += len({Seat(name) for name in names})
         self.order = sorted(self.players, key=lambda name: (len(name), name))
         for name in self.players:
             self.total += length(name)

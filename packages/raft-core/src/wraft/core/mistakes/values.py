@@ -1,6 +1,7 @@
 """Says where two states differ. ``==`` is not enough: it ignores the order of a dict."""
 
 from dataclasses import fields, is_dataclass
+from datetime import datetime
 from enum import Enum
 from functools import cached_property
 from reprlib import repr as short
@@ -20,9 +21,11 @@ def difference(one: Any, other: Any, name: str) -> str | None:
         one, other, name = todo.pop()
         names = _field_names(one)
         if names is None and not isinstance(one, dict | list | tuple):
-            if _are_equal(one, other):
-                continue
-            return f"{name} is {short(one)}, but {short(other)}"
+            if not _are_equal(one, other):
+                return f"{name} is {short(one)}, but {short(other)}"
+            if isinstance(one, datetime) and one.utcoffset() != other.utcoffset():
+                return f"{name} is in the time zone {one.tzinfo}, but in {other.tzinfo}"
+            continue
         if type(one) is not type(other):
             return f"{name} is a {type(one).__name__}, but a {type(other).__name__}"
         if names is not None:

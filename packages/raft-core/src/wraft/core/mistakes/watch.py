@@ -25,6 +25,7 @@ _RANDOM: Final = (
 _POP: Final = (
     "takes any item with set.pop(), and members take different ones. Use min(...) and remove"
 )
+_HASH: Final = "calls hash(), which differs between members. Use zlib.crc32 or hashlib"
 _CLOCKS: Final = ("time", "monotonic", "perf_counter", "process_time")
 _FORBIDDEN: Final = {
     **{f"time.{name}{unit}": _CLOCK for name in _CLOCKS for unit in ("", "_ns")},
@@ -84,6 +85,9 @@ class Watch:
             owner = getattr(called, "__self__", None)
             if owner is _SHARED_RANDOM:
                 self._found(frame, _RANDOM)
+            elif called is hash:
+                if frame.f_code.co_name != "__hash__" and self._is_own(frame):
+                    self._found(frame, _HASH)
             elif isinstance(owner, set):
                 if called.__name__ == "pop" and len(owner) > 1:
                     self._found(frame, _POP)
