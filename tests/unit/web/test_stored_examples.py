@@ -62,6 +62,10 @@ def shop(changes: dict[str, str]) -> Any:
         ({"item: int": "number: int"}, "sell has no field `item`"),
         ({"item: int": "item: int, to: str"}, "missing required field `to`"),
         ({"count: int = 1": "count: int = 2"}, "a default has changed"),
+        (
+            {"= {}": "= field(default_factory=lambda: {1: []})"},
+            "Shop.items has the keys [1], but []",
+        ),
         ({"Shop": "Store"}, 'app_name: ClassVar[str] = "Shop"'),
     ],
 )

@@ -473,8 +473,9 @@ class Node(Generic[Command, Result]):
         leader confirms by a round of heartbeats that it still leads. Reads at the same time share
         it.
 
-        :param query: called once. It must be quick and must not change the state. What it raises is
-            raised here. Annotate its parameter to let a type checker check it
+        :param query: called once. It must be quick and must not change the state. What it returns
+            is not copied. What it raises is raised here. Annotate its parameter to let a type
+            checker check it
         :param timeout: in seconds; the default is ``Config.propose_timeout``
         :raises NoLeader: no leader confirmed the read in time
         :raises Overloaded: too many reads are pending

@@ -15,6 +15,7 @@ import msgspec
 from msgspec import UNSET, DecodeError, inspect
 
 from wraft.core import SnapshotState
+from wraft.core.mistakes.values import difference
 from wraft.core.state_machine.introspection import app_name_of, supported_version, types_of_apply
 from wraft.core.state_machine.stored import (
     CommandDecoder,
@@ -46,6 +47,8 @@ class _Example(msgspec.Struct, frozen=True, omit_defaults=True, forbid_unknown_f
     command: Any = UNSET
     defaults: dict[str, Any] = {}
     """What the fields mean that this command leaves out."""
+    empty: bool = False
+    """The state is the one before the first command, to which members apply the log."""
     valid: bool = True
     """False: the app refuses these made-up values, so only the fields are checked."""
 
@@ -81,6 +84,8 @@ def with_examples(text: str, state: Any) -> str:
             example = msgspec.structs.replace(example, valid=False)
         if example not in examples:
             examples.append(example)
+    if not any(one.empty and one.state_version == supported_version(state) for one in examples):
+        examples += reader.empty_example()
     lines = (msgspec.json.format(msgspec.json.encode(one), indent=0).decode() for one in examples)
     return "[\n" + ",\n".join(lines) + "\n]\n"
 
@@ -90,6 +95,7 @@ class _Reader:
         self._app, self._version = app_name_of(state), supported_version(state)
         self._kind = None if isinstance(state, SnapshotState) else type(state)
         """None: it has its own format."""
+        self._empty = state
         self._command_type = types_of_apply(state)[0]
         self._commands: CommandDecoder[Any] = CommandDecoder(self._command_type)
 
@@ -103,6 +109,16 @@ class _Reader:
             if examples and (defaults := _omitted_defaults(kind)):
                 short = {name: examples[0][name] for name in examples[0] if name not in defaults}
                 yield _Example(self._app, self._version, command=short, defaults=defaults)
+
+    def empty_example(self) -> list[_Example]:
+        """Return the state before the first command, unless JSON cannot hold it."""
+        try:
+            made = _Example(self._app, self._version, state=self._empty, empty=True)
+            example = JsonDecoder(_Example).decode(msgspec.json.encode(made))
+            self.read(example)
+        except (Misfit, TypeError, ValueError):
+            return []
+        return [example] if self._kind else []
 
     def read(self, example: _Example) -> None:
         """:raises Misfit: a member could not read this, or would read something else"""
@@ -119,9 +135,14 @@ class _Reader:
             decoder = StateDecoder(self._kind, self._version)
             fields = decoder.fit(msgspec.to_builtins(example.state), example.state_version)
             try:
-                _decode(example, fields, self._kind)
+                state = _decode(example, fields, self._kind)
             except (DecodeError, TypeError) as error:
                 raise decoder.misfit(str(error), example.state_version) from error
+            if example.empty and (found := difference(self._empty, state, self._kind.__name__)):
+                raise Misfit(
+                    f"a new State has changed: {found} earlier. Members apply the old commands to "
+                    "it: undo the change, and set the value in a command"
+                )
 
     def _read_command(self, example: _Example) -> None:
         self._commands.check(example.command)
