@@ -119,6 +119,31 @@ def test_a_form_that_is_refused_gets_its_text_back(page: Page) -> None:
     expect(page.get_by_label("Text")).to_have_value("milk")
 
 
+def test_a_form_that_replaces_another_shows_what_the_view_says(page: Page) -> None:
+    page.get_by_label("Name").fill("Ann")
+    page.keyboard.press("Enter")
+    expect(page.get_by_label("For all")).to_be_checked()
+    page.get_by_label("Amount").fill("12")
+    change(page, joined=False)
+    expect(page.get_by_label("Name")).to_have_value("")
+
+
+def test_a_form_gives_types_and_lists_and_keeps_its_entries(page: Page) -> None:
+    change(page, joined=True)
+    amount = page.get_by_label("Amount")
+    page.get_by_label("For off").uncheck()
+    amount.fill("x")
+    page.get_by_role("button", name="Share").click()
+    assert amount.evaluate("field => field.validationMessage") == "Enter a whole number."
+    expect(amount).to_be_focused()
+    amount.fill("12")
+    page.get_by_role("button", name="Share").click()
+    page.wait_for_function("python.runPython('len(calls)') === 2")
+    assert calls(page)[0] == {"amount": 12, "people": ["on", "all"], "how": "other"}
+    expect(amount).to_have_value("12")
+    expect(page.get_by_label("For off")).not_to_be_checked()
+
+
 def test_an_input_method_is_not_disturbed(page: Page, browser_name: str) -> None:
     if browser_name != "chromium":
         pytest.skip("Only Chromium lets a test compose text")

@@ -1,7 +1,7 @@
 """A view with each kind of handler. `test_view.py` changes its state as another person would."""
 
 import asyncio
-from functools import cache
+from functools import cache, partial
 from types import SimpleNamespace
 from typing import Any
 
@@ -11,6 +11,7 @@ from wraft.web import App
 from wraft.web import html as h
 
 state = SimpleNamespace(rows=["a", "b", "c"], title="Plan", done=False, editing=False, echo="")
+state.joined = False
 calls: list[object] = []
 
 
@@ -34,6 +35,26 @@ def submit(**fields: object) -> object:
     refused = asyncio.get_running_loop().create_future()
     refused.set_exception(LookupError("no"))
     return refused
+
+
+def share(amount: int, people: list[str]) -> object:
+    return submit(amount=amount, people=people, how="other")
+
+
+def second_form(*, joined: bool) -> h.Element:
+    """Preact makes one of these forms of the other."""
+    if not joined:
+        return h.form(
+            h.input(name="name", aria_label="Name"),
+            on_submit=lambda name: change(joined=bool(name)),
+        )
+    box = partial(h.input, name="people", type="checkbox", checked=True)
+    return h.form(
+        h.input(name="amount", aria_label="Amount"),
+        [box(value=one, aria_label=f"For {one}") for one in ("on", "off", "all")],
+        h.button("Share"),
+        on_submit=share,
+    )
 
 
 async def later() -> None:
@@ -63,6 +84,7 @@ def view(state: Any, _room: Any) -> h.Element:
             h.button("Other", name="how", value="other"),
             on_submit=submit,
         ),
+        second_form(joined=state.joined),
         h.button("Edit", on_click=lambda: change(editing=True)),
         h.button("Later", on_click=later),
         h.button("Fail", on_click=lambda: 1 / 0),

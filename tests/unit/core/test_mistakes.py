@@ -64,6 +64,18 @@ class Game:
         self.number = datetime.now(UTC).year
 
     @command
+    def hour(self, context: Context) -> None:
+        self.number = datetime.fromtimestamp(context.now).hour  # noqa: DTZ006  (the mistake)
+
+    @command
+    def local(self, context: Context) -> None:
+        self.number = datetime.fromtimestamp(context.now, UTC).astimezone().hour
+
+    @command
+    def stamp(self, context: Context) -> str:
+        return time.strftime("%Y")
+
+    @command
     def new_id(self, context: Context) -> str:
         return uuid.uuid4().hex
 
@@ -169,8 +181,9 @@ def mistake_of(name: str) -> str:
     "names, problem",
     [
         ("dice own_dice new_id token noise", " uses random numbers"),
-        ("clock year", " reads the clock"),
         ("colour", " calls hash()"),
+        ("clock year stamp", " reads the clock"),
+        ("hour local", " uses this device's time zone"),
         ("pop", " takes any item with set.pop()"),
         ("loop unique winner keys refuse", " depends on the order of a set"),
         ("log", ": the global variable `LOG` has changed"),
@@ -271,6 +284,9 @@ class Careful(Struct, dict=True):
         logging.getLogger("game").warning("the rules are: %s", self.rules)
         self.join(names)
         self.total += len({Seat(name) for name in names})
+        self.total += datetime.fromtimestamp(context.now, UTC).astimezone(UTC).hour
+        self.total += datetime.fromtimestamp(context.now, tz=UTC).hour
+        self.total += int(time.strftime("%H", time.gmtime(context.now)))
         self.order = sorted(self.players, key=lambda name: (len(name), name))
         for name in self.players:
             self.total += length(name)
@@ -339,3 +355,18 @@ def test_without_time_left_only_the_first_command_of_a_type_is_checked() -> None
     game.propose(Game.sit())
     with pytest.raises(StateMistake):
         game.propose(Game.clock())
+
+
+class Till(Struct):
+    prices: dict[int, int] = {}
+
+    @command
+    def sell(self, context: Context, item: int) -> None:
+        del self.prices[item]
+
+
+def test_a_wrong_argument_and_a_command_that_only_fails_are_named() -> None:
+    with pytest.raises(TypeError, match=r"an argument of sell has the wrong type.*\$.item"):
+        Replica(Till()).propose(Till.sell("1"))  # type: ignore[arg-type]  # the mistake
+    with pytest.raises(AssertionError, match="no effect; one raised KeyError: 1"):
+        check_state(Till, Till.sell(1))

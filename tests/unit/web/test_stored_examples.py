@@ -31,6 +31,7 @@ class Shop(Struct):
 STATE = Shop()
 """
 NEXT = "state_version: ClassVar[int] = 1"
+CLOSE = "\n    def close(self, context: Context) -> None: ..."
 MIGRATE = """
     @staticmethod
     def migrate(data, version):
@@ -66,6 +67,10 @@ def shop(changes: dict[str, str]) -> Any:
             {"= {}": "= field(default_factory=lambda: {1: []})"},
             "Shop.items has the keys [1], but []",
         ),
+        ({"title:": "name:"}, 'msgspec.field(name="title")'),
+        ({"# more": "@command" + CLOSE}, "the command close is new"),
+        ({"# more": f"{NEXT}\n    @command{CLOSE}"}, "@command(since=1)"),
+        ({"int = 1": "int = 1, to: str = ''"}, '@command(since={"to": 1})'),
         ({"Shop": "Store"}, 'app_name: ClassVar[str] = "Shop"'),
     ],
 )
@@ -77,7 +82,13 @@ def test_a_change_that_would_lose_data_is_named(changes: dict[str, str], problem
     "changes",
     [
         {},
-        {"Item": "Article", '"L"': '"L", "XL"', "count: int = 1": "count: int = 1, to: str = ''"},
+        {"Item": "Article", '"L"': '"L", "XL"'},
+        {
+            "int = 1": "int = 1, to: str = ''",
+            "@command": "@command(since={'to': 1})",
+            "# more": NEXT,
+        },
+        {"# more": f"{NEXT}\n    @command(since=1){CLOSE}"},
         {"# more": f"tax: int = 0; {NEXT}"},
         {"items:": "things:", "# more": NEXT + MIGRATE},
         {"items:": "things:", "= {}": '= field(default_factory=dict, name="items")'},

@@ -5,6 +5,7 @@ import os
 from pathlib import Path
 
 import pytest
+from filelock import FileLock
 
 from tests.unit.web.builder.conftest import REPOSITORY
 from wraft.web.builder import BuildError
@@ -77,4 +78,13 @@ def test_a_folder_that_is_not_pyodide_is_reported(tmp_path: Path) -> None:
     (tmp_path / "node_modules/pyodide").mkdir(parents=True)
     (tmp_path / "node_modules/pyodide/pyodide.mjs").touch()
     with pytest.raises(BuildError, match="npm ci"), open_pyodide(tmp_path, tmp_path, print):
+        pass
+
+
+def test_a_build_says_that_it_waits_for_another(tmp_path: Path) -> None:
+    def give_up(text: str) -> None:
+        raise InterruptedError(text)
+
+    waits = pytest.raises(InterruptedError, match="waiting for another build")
+    with FileLock(tmp_path / "lock"), waits, open_pyodide(tmp_path, tmp_path, give_up):
         pass

@@ -299,7 +299,12 @@ class Commands:
         make: Any = getattr(self.__state, name, None)
         if not hasattr(make, "call_type"):
             raise AttributeError(f"{self.__state.__name__} has no @command {name}")
-        return lambda *arguments, **keywords: self.__propose(make(*arguments, **keywords))
+
+        def propose(*arguments: object, **keywords: object) -> object:
+            return self.__propose(make(*arguments, **keywords))
+
+        vars(propose)["__wrapped__"] = make  # A form reads the annotations.
+        return propose
 
 
 class Page(Protocol):

@@ -28,8 +28,9 @@ Keyword arguments are attributes. An underscore stands for a dash, and one at th
 `on_input`, `on_change`
     Gets the field's value: a text, a bool for a checkbox, a number or None for a number or range.
 `on_submit`
-    Gets the values of the form's named fields as keyword arguments. The form is then reset. It
-    gets its texts back if the handler fails, or returns a proposal that is refused.
+    Gets the values of the form's named fields as keyword arguments, converted to the types that
+    its parameters name. Checkboxes with a `value` give the list of those that are checked. The form
+    is then reset. It gets its entries back if the handler fails, or returns a refused proposal.
 `on_key`
     A dict of functions without arguments by `KeyboardEvent.key`, such as "Enter" or "Escape".
     Modifiers stand before it, in this order: "Control+Alt+Shift+Meta+ArrowUp".
@@ -40,10 +41,11 @@ Keyword arguments are attributes. An underscore stands for a dash, and one at th
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
+from decimal import Decimal
 from functools import cache
 from typing import Any, Final, NamedTuple, Protocol, TypeAlias
 
-Child: TypeAlias = "Element | str | float | bool | Iterable[Child] | None"
+Child: TypeAlias = "Element | str | float | Decimal | bool | Iterable[Child] | None"
 """What an element can contain, and what a view can return."""
 
 Node: TypeAlias = "Element | str | list[Node] | None"
@@ -78,6 +80,8 @@ class Element:
                 self.handlers[name[3:]] = _checked_handler(keyword, value)
             elif isinstance(value, (str, int, float)):
                 self.attributes[name] = value
+            elif isinstance(value, Decimal):
+                self.attributes[name] = str(value)
             elif name == "class":
                 self.attributes[name] = " ".join(filter(None, value))
             else:
@@ -98,7 +102,7 @@ def nodes(children: Iterable[Child]) -> list[Node]:
 def _node(child: Child) -> Node:
     if child is None or isinstance(child, bool):
         return None
-    if isinstance(child, (str, int, float)):
+    if isinstance(child, (str, int, float, Decimal)):
         return str(child)
     if isinstance(child, Iterable) and not isinstance(child, (bytes, Mapping)):
         return nodes(child)

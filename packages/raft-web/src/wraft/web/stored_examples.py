@@ -60,8 +60,10 @@ def find_misfit(text: str, state: Any) -> str | None:
     """
     reader = _Reader(state)
     try:
-        for example in JsonDecoder(list[_Example]).decode(text):
+        examples = JsonDecoder(list[_Example]).decode(text)
+        for example in examples:
             reader.read(example)
+        reader.check_new_commands(examples)
     except Misfit as error:
         return (
             f"The State no longer fits what an earlier build stored: {error}.\n"
@@ -133,7 +135,13 @@ class _Reader:
             self._read_command(example)
         elif self._kind is not None:
             decoder = StateDecoder(self._kind, self._version)
-            fields = decoder.fit(msgspec.to_builtins(example.state), example.state_version)
+            try:
+                fields = decoder.fit(msgspec.to_builtins(example.state), example.state_version)
+            except Misfit as error:
+                if renamed := re.search(r"has no field `(\w+)`.* is not stored", str(error)):
+                    keep = f'`= msgspec.field(name="{renamed[1]}")`'
+                    raise Misfit(f"{error}. A renamed field needs only {keep}") from error
+                raise
             try:
                 state = _decode(example, fields, self._kind)
             except (DecodeError, TypeError) as error:
@@ -142,6 +150,29 @@ class _Reader:
                 raise Misfit(
                     f"a new State has changed: {found} earlier. Members apply the old commands to "
                     "it: undo the change, and set the value in a command"
+                )
+
+    def check_new_commands(self, earlier: list[_Example]) -> None:
+        """:raises Misfit: a window that still runs an earlier build would stop at a command"""
+        known = [one.command for one in earlier if isinstance(one.command, dict)]
+        version = max((one.state_version for one in earlier), default=0)
+        for example in self.examples() if known else ():
+            if not isinstance(example.command, dict) or "type" not in example.command:
+                continue
+            try:
+                command = _decode(example, example.command, self._command_type)
+            except (DecodeError, TypeError):
+                continue  # The app refuses these made-up values.
+            name = example.command["type"]
+            had = {field for one in known if one.get("type") == name for field in one}
+            new = sorted(msgspec.to_builtins(command).keys() - had)
+            if new and getattr(command, "state_version", 0) <= version:
+                what = f"the parameter {new[0]} of {name}" if had else f"the command {name}"
+                since = f'{{"{new[0]}": {version + 1}}}' if had else version + 1
+                raise Misfit(
+                    f"{what} is new, and a window of that build would stop at it. Write "
+                    f"`@command(since={since})`, and give the State "
+                    f"`state_version: ClassVar[int] = {version + 1}`"
                 )
 
     def _read_command(self, example: _Example) -> None:

@@ -29,6 +29,7 @@ from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
 from wraft.core import RaftError, Refused
 from wraft.testing import Replica
 from wraft.web.app import Commands, L, Person
+from wraft.web.forms import InvalidField
 from wraft.web.html import Element, Node, nodes
 from wraft.web.view import App, call_handler
 
@@ -40,6 +41,7 @@ T = TypeVar("T")
 _Path = tuple[Element, ...]
 """An element, and then those around it."""
 
+_LINK: Final = "#key"
 _FIELDS: Final = frozenset({"input", "select", "textarea"})
 _INLINE: Final = frozenset({"a", "abbr", "b", "code", "em", "i", "mark", "s", "span", "strong"})
 
@@ -93,7 +95,7 @@ class Window(Generic[T]):
         self._room = _Room(visit, self, name, has_name=has_name)
         self._typed: dict[str, object] = {}  # by label: what no handler has got yet
         self.refusals: list[str] = []
-        """The texts of this person's commands that were refused."""
+        """The texts of this person's commands that were refused, and of fields that did not fit."""
         self.questions: list[str] = []
         """What `Room.confirm` has asked."""
         self.agrees = True
@@ -124,8 +126,10 @@ class Window(Generic[T]):
             self._enter(path, kind == "radio" or not self._content(path))
         elif element.tag == "button" and kind in {None, "submit"}:
             self._submit(path)
-        elif (href := str(element.attributes.get("href", ""))).startswith("#"):
-            self._room.route = href[1:]
+        elif (href := str(element.attributes.get("href", ""))).startswith(_LINK):
+            self._room.route = href.removeprefix(_LINK)
+        elif href.startswith(("/", "#/")):
+            raise LookupError(f"{href!r} leaves this room: write room.link({href.lstrip('#')!r})")
 
     def fill(self, label: str, value: str | float, *, near: str = "") -> None:
         """Type into a field or choose an option by its value, and leave the field."""
@@ -163,6 +167,7 @@ class Window(Generic[T]):
         replica.check_unchanged()  # by a handler
         page = nodes([self._visit.app.view(self._room.optimistic_state, self.room)])
         replica.check_unchanged()
+        _check_keys(page)
         return page
 
     def _find(self, label: str, near: str, *, fields: bool = False) -> _Path:
@@ -207,6 +212,9 @@ class Window(Generic[T]):
         if field.attributes.get("type") in {"checkbox", "radio"}:
             return bool(field.attributes.get("checked"))
         options = (one[0] for one in _paths(field.children, ()) if one[0].tag == "option")
+        if field.attributes.get("multiple"):
+            chosen = (one for one in options if one.attributes.get("selected"))
+            return [str(one.attributes.get("value", _text(one))) for one in chosen]
         first = next((one.attributes.get("value", _text(one)) for one in options), "")
         return field.attributes.get("value", first)
 
@@ -227,7 +235,7 @@ class Window(Generic[T]):
         fields = [
             one for one in _paths(path[place].children, path[place:]) if one[0].tag in _FIELDS
         ]
-        values = {}
+        values: dict[str | float, Any] = {}
         for field in sorted(fields, key=lambda one: order.get(_identity(one), 0)):
             attributes, content = field[0].attributes, self._content(field)
             is_radio = attributes.get("type") == "radio"
@@ -235,10 +243,19 @@ class Window(Generic[T]):
                 return  # as a browser does
             if "name" in attributes and (content or not is_radio):
                 values[attributes["name"]] = _value(field[0], content)
+        groups: dict[str | float, list[str]] = {}
+        for field in fields:  # in the order of the page
+            attributes = field[0].attributes
+            if attributes.get("type") == "checkbox" and attributes.keys() >= {"name", "value"}:
+                group = values[attributes["name"]] = groups.setdefault(attributes["name"], [])
+                group += [str(attributes["value"])] if self._content(field) else []
         if path[0].tag == "button" and "name" in path[0].attributes:
             values[path[0].attributes["name"]] = str(path[0].attributes.get("value", ""))
         refused = len(self.refusals)
-        self._fire(path[place : place + 1], "submit", values)
+        try:
+            self._fire(path[place : place + 1], "submit", values)
+        except InvalidField as error:
+            self.refusals.append(error.args[1])
         for field in fields if len(self.refusals) == refused else ():
             self._typed.pop(_identity(field), None)
 
@@ -254,6 +271,29 @@ def _run(handler: Callable[[], object]) -> None:
             pass  # A refusal is in `Window.refusals`.
 
     asyncio.run(call())
+
+
+def _check_keys(children: list[Node], *, is_list: bool = False) -> None:
+    """:raises ValueError: in a browser, typed text could move to another row"""
+    keys = set()
+    for child in children:
+        if isinstance(child, list):
+            _check_keys(child, is_list=True)
+        elif isinstance(child, Element):
+            if child.key in keys:
+                raise ValueError(f"Two <{child.tag}> have the key {child.key!r}: give each its own")
+            if child.key is not None:
+                keys.add(child.key)
+            elif is_list and child.tag in {"li", "tr"} and _has_field(child):
+                raise ValueError(
+                    f"The <{child.tag}> {_text(child)!r} has a field, but no key=. What somebody "
+                    "types would be lost or move to another row when the list changes"
+                )
+            _check_keys(child.children)
+
+
+def _has_field(element: Element) -> bool:
+    return any(path[0].tag in _FIELDS for path in _paths(element, ()))
 
 
 def _paths(node: Node, outer: _Path) -> Iterator[_Path]:
@@ -300,6 +340,8 @@ def _is_control(element: Element) -> bool:
 
 def _value(field: Element, content: object) -> object:
     """Return what handlers get from a field, as `valueOf` in `view.mjs`."""
+    if field.tag == "select" and field.attributes.get("multiple"):
+        return content if isinstance(content, list) else [str(content)]
     match field.attributes.get("type"):
         case "checkbox":
             return bool(content)
@@ -405,7 +447,7 @@ class _Room:
         self.changes = tuple(one for one in self.changes if one is not change)
 
     def link(self, route: str) -> str:
-        return f"#{route}"
+        return f"{_LINK}{route}"
 
     def set_title(self, title: str, contents: Iterable[str] = ()) -> None:
         self._window.title = title or ", ".join(islice(contents, 3))

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 
 import msgspec
 
+from wraft.web.forms import InvalidField, typed_fields
 from wraft.web.html import Child, Element, Node, nodes, with_event
 
 if TYPE_CHECKING:
@@ -53,15 +54,23 @@ def call_handler(element: Element, kind: str, value: Any, event: Any) -> object:
 
     :param value: the field's value, the form's fields or the key
     :param event: the browser's event, or the DOM node for "mount"
+    :raises InvalidField: the person must correct a field of the form
     """
-    handler = element.handlers[kind]
+    result = _call(element.handlers[kind], kind, value, event)
+    if hasattr(type(result), "__command__"):
+        name = type(result).__name__
+        raise TypeError(f"on_{kind} makes the command {name}, but sends none: use room.do.{name}")
+    return result
+
+
+def _call(handler: Any, kind: str, value: Any, event: Any) -> object:
     if isinstance(handler, with_event):
         return handler.handler(event)
     match kind:
         case "input" | "change":
             return handler(value)
         case "submit":
-            return handler(**value)
+            return handler(**typed_fields(handler, value))
         case "key":
             return handler[value]()
         case "mount":
@@ -156,10 +165,10 @@ class _ViewPage:
     def refresh(self) -> None:
         self._show(self._encoder.encode(self._app.view(self._room.optimistic_state, self._room)))
 
-    def _on_event(self, number: int, kind: str, value: str, event: Any, undo: Any = None) -> bool:
+    def _on_event(self, number: int, kind: str, value: str, event: Any, form: Any = None) -> bool:
         """Call a handler, and draw. Return whether that failed.
 
-        :param undo: gives a form its texts back
+        :param form: see `submission` in `view.mjs`
         """
         element = self._encoder.element(number)
         if element is None:
@@ -170,20 +179,24 @@ class _ViewPage:
             if inspect.isawaitable(result):
                 task = asyncio.ensure_future(result)
                 self._tasks.add(task)
-                task.add_done_callback(partial(self._on_done, undo))
+                task.add_done_callback(partial(self._on_done, form))
             if kind == "mount" or inspect.iscoroutine(result):
                 self._room.refresh()  # after the task has begun
             else:
                 self.refresh()  # At once: the next key must find the field that this click opens.
+        except InvalidField as error:
+            if not form.complain(*error.args):
+                self._room.report(error)
+            return True
         except Exception as error:  # noqa: BLE001  (the app's code)
             self._room.report(error)
             return True
         return False
 
-    def _on_done(self, undo: Any, task: asyncio.Future[Any]) -> None:
+    def _on_done(self, form: Any, task: asyncio.Future[Any]) -> None:
         self._tasks.discard(task)
         if not task.cancelled() and isinstance(error := task.exception(), Exception):
             self._room.report(error)
-            if undo:
-                undo()
+            if form:
+                form.undo()
         self._room.refresh()

@@ -34,6 +34,19 @@ _FORBIDDEN: Final = {
 }
 """Functions in C. ``uuid`` and ``secrets`` end in ``urandom``."""
 
+_ZONE: Final = (
+    "uses this device's time zone, which differs between members. Store context.now and convert "
+    "it in the view, or name a zone: datetime.fromtimestamp(context.now, UTC)"
+)
+_FORBIDDEN_WITH: Final = {
+    **dict.fromkeys(("time.localtime", "time.ctime", "time.mktime"), (1, _ZONE)),
+    **dict.fromkeys(("datetime.fromtimestamp", "date.fromtimestamp"), (1, _ZONE)),
+    **dict.fromkeys(("time.gmtime", "time.asctime"), (0, _CLOCK)),
+    "datetime.astimezone": (0, _ZONE),
+    "time.strftime": (1, _CLOCK),
+}
+"""Functions in C that ask the device, if they get at most this many arguments."""
+
 _SHARED_RANDOM: Final = getattr(random.random, "__self__", None)
 _SEED: Final = random.Random.seed.__code__
 _HARMLESS: Final = frozenset({"logging", "importlib", "_frozen_importlib", "warnings"})
@@ -91,7 +104,7 @@ class Watch:
             elif isinstance(owner, set):
                 if called.__name__ == "pop" and len(owner) > 1:
                     self._found(frame, _POP)
-            elif problem := _FORBIDDEN.get(_name_of(called)):
+            elif problem := _problem_of(_name_of(called), frame):
                 self._found(frame, problem)
         elif event == "call":
             code = frame.f_code
@@ -153,6 +166,18 @@ class Watch:
 
 def _module_of(frame: FrameType) -> str:
     return str(frame.f_globals.get("__name__", ""))
+
+
+def _problem_of(function: str, caller: FrameType) -> str | None:
+    if (rule := _FORBIDDEN_WITH.get(function)) and _gives_at_most(caller, rule[0]):
+        return rule[1]
+    return _FORBIDDEN.get(function)
+
+
+def _gives_at_most(frame: FrameType, arguments: int) -> bool:
+    """Look at the call that `frame` makes now. A profile function does not get its arguments."""
+    operation, number = frame.f_code.co_code[frame.f_lasti : frame.f_lasti + 2]
+    return dis.opname[operation] in {"PRECALL", "CALL"} and number <= arguments
 
 
 def _name_of(function: Any) -> str:

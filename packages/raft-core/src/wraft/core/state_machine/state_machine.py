@@ -19,6 +19,7 @@ from wraft.core.errors import (
     command_failure,
 )
 from wraft.core.interfaces import ApplyState, Command, ForcedState, Result, SizedState, State
+from wraft.core.state_machine.commands import Call, commands_of
 from wraft.core.state_machine.digest import Digest, digest_of
 from wraft.core.state_machine.introspection import (
     app_name_of,
@@ -135,6 +136,8 @@ class StateMachine(Generic[Command, Result]):
                 self._commands.decode_all((data,))
         except (TypeError, ValueError, OverflowError, RecursionError) as error:
             name = type(command).__name__
+            if isinstance(command, Call) and name in commands_of(type(self.state)):
+                raise TypeError(f"an argument of {name} has the wrong type: {error}") from error
             raise TypeError(f"this {name} is not a command of this state: {error}") from error
         return data
 

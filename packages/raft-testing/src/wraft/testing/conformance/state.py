@@ -143,8 +143,12 @@ class StateConformance:
 
     def test_the_commands_change_the_state(self) -> None:
         """Otherwise the other tests would prove nothing."""
-        state = self._replay(self._decoded())
-        assert self.encode(state) != self.encode(self.make()), "the commands have no effect"
+        state = self.make()
+        outcomes = [self._apply(state, one, number) for number, one in enumerate(self._decoded())]
+        errors = "".join(f"; one raised {what}" for how, what in outcomes if how == "raised")
+        assert self.encode(state) != self.encode(self.make()), (
+            f"the commands have no effect{errors}"
+        )
 
     # --- snapshots --------------------------------------------------------------------------------
 

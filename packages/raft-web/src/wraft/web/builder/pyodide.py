@@ -15,7 +15,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from filelock import FileLock
+from filelock import FileLock, Timeout
 
 from wraft.web.builder import BuildError, Say
 
@@ -73,7 +73,13 @@ def open_pyodide(root: Path, cache: Path, say: Say) -> Iterator[Pyodide]:
     :raises BuildError: npm is missing, or cannot install it
     """
     cache.mkdir(parents=True, exist_ok=True)
-    with FileLock(cache / "lock"):
+    lock = FileLock(cache / "lock")
+    try:
+        held = lock.acquire(blocking=False)
+    except Timeout:
+        say(f"waiting for another build that uses {cache}")
+        held = lock.acquire()
+    with held:
         folder = npm_package("pyodide", root, cache, say)
         try:
             info = json.loads((folder / "pyodide-lock.json").read_bytes())["info"]

@@ -11,9 +11,12 @@ class Keyed extends Component {
   }
 }
 
+const isBox = ({ type }) => type === "checkbox" || type === "radio";
+
 function valueOf(field) {
   if (field.type === "checkbox") return field.checked;
   if (field.type === "number" || field.type === "range") return field.valueAsNumber; // NaN: null
+  if (field.type === "select-multiple") return [...field.selectedOptions].map((one) => one.value);
   return field.value?.toWellFormed?.() ?? field.value ?? null;
 }
 
@@ -45,8 +48,13 @@ function fieldsOf(form, submitter) {
     field.matches("button, [type=submit]")
       ? field === submitter
       : field.matches("input, select, textarea") && (field.type !== "radio" || field.checked);
-  const fields = [...form.elements].filter((field) => field.name && counts(field));
-  return Object.fromEntries(fields.map((field) => [field.name, valueOf(field)]));
+  const values = new Map();
+  for (const field of [...form.elements].filter((one) => one.name && counts(one))) {
+    if (field.type === "checkbox" && field.hasAttribute("value")) {
+      values.set(field.name, [values.get(field.name) ?? [], field.checked ? field.value : []].flat());
+    } else values.set(field.name, valueOf(field));
+  }
+  return Object.fromEntries(values);
 }
 
 // Preact would overwrite what the user types. So `value` and `checked` of fields are set here.
@@ -66,6 +74,34 @@ function fill(dom, force) {
     }
   }
   field.unedited = dom[name];
+}
+
+// What can become of a form that is submitted now.
+function submission(form) {
+  const parts = [...form.querySelectorAll("input:not([type=file]), textarea, option")].map((dom) => {
+    const name = dom.matches("option") ? "selected" : isBox(dom) ? "checked" : "value";
+    return { dom, name, sent: dom[name] };
+  });
+  return {
+    reset() {
+      HTMLFormElement.prototype.reset.call(form);
+      for (const field of form.elements) fill(field, true); // also those that the handler has drawn
+      for (const part of parts) part.fresh = part.dom[part.name];
+    },
+    undo() {
+      const unedited = parts.filter(({ dom, name, fresh }) => dom[name] === fresh);
+      for (const { dom, name, sent } of unedited) dom[name] = sent;
+    },
+    // Returns false if nobody can edit the field.
+    complain(name, text) {
+      const field = [...form.elements].find((one) => one.name === name);
+      field.setCustomValidity(text);
+      for (const kind of ["input", "focusout"]) {
+        field.addEventListener(kind, () => field.setCustomValidity(""), { once: true });
+      }
+      return !field.reportValidity();
+    },
+  };
 }
 
 // Returns the function that takes the JSON of `wraft.web.view.Encoder`.
@@ -97,10 +133,13 @@ export function mount(root, onEvent) {
       if (kind === "mount") continue;
       props[kind === "key" ? "onKeyDown" : `on${kind}`] = (event) => handle(node, kind, how, event);
     }
-    const name = /^(checkbox|radio)$/.test(props.type) ? "checked" : "value";
+    const name = isBox(props) ? "checked" : "value";
     const isField = /^(input|select|textarea)$/.test(node.tag);
     const given = name === "checked" ? props.checked : props.value;
     if (isField) delete props[name];
+    if (isBox(props) && "value" in props) props.defaultValue = props.value; // Preact omits "on"
+    // Otherwise Preact makes one field of another, with what the user has typed.
+    if (isField && props.name) props.key = `${props.name} ${props.defaultValue}`;
     if (isField || autofocus !== undefined || "mount" in events) {
       props.ref = (dom) => {
         if (!dom) return;
@@ -131,7 +170,7 @@ export function mount(root, onEvent) {
     if (afterDrawing) return; // "blur" or "change" of a field that is being removed or moved
     const { target, currentTarget } = event;
     let value = null;
-    let undo;
+    let form;
     let delivered = []; // the fields whose edits the app gets now
     if (kind === "key") {
       value = [modifiersOf(event) + event.key, event.key].find((key) => how.includes(key));
@@ -141,19 +180,17 @@ export function mount(root, onEvent) {
     } else if (kind === "submit") {
       event.preventDefault();
       value = fieldsOf(currentTarget, event.submitter);
-      delivered = [...currentTarget.elements];
-      const texts = delivered.filter((f) => f.value && !f.files).map((f) => [f, f.value]);
-      undo = () => texts.forEach(([field, text]) => (field.value ||= text));
+      form = submission(currentTarget);
     } else if (kind === "change" || kind === "input") {
       value = valueOf(target);
       const group = target.type === "radio" ? document.getElementsByName(target.name) : [];
       if (kind === "change") delivered = [target, ...group];
     }
     typedIn = target;
-    const failed = onEvent(node.id, kind, JSON.stringify(value), event, undo);
+    const failed = onEvent(node.id, kind, JSON.stringify(value), event, form);
     typedIn = undefined;
     if (failed) return; // what the user has typed stays
-    if (kind === "submit") HTMLFormElement.prototype.reset.call(currentTarget);
+    form?.reset();
     for (const field of delivered) fill(field, true);
   }
 
