@@ -95,16 +95,16 @@ def test_a_survivor_takes_no_write_until_others_vote(
         assert "Writes wait until two more members vote" in capsys.readouterr().err
     network = MemoryNetwork()
 
-    def make(directory: Path | None = None) -> Member[Any, Any]:
+    def make(directory: Path) -> Member[Any, Any]:
         transport = network.transport()
         return Member(KeyValue(), KEY, transport=transport, data_directory=directory, config=FAST)
 
     async def write() -> None:
-        async with make(survivor) as member, make():
+        async with make(survivor) as member, make(survivor.with_name("second")):
             assert await member.node.read(lambda state: state.items) == {"k": "v"}
             with pytest.raises(NoLeader):
                 await member.node.propose(Put("k", "refused"), timeout=0.1)
-            async with make():
+            async with make(survivor.with_name("third")):
                 assert await member.node.propose(Put("k", "w"), timeout=60) == "v"
 
     asyncio.run(write())

@@ -60,7 +60,9 @@ async def test_a_keeper_learns_neither_nonces_nor_who_lags() -> None:
 async def test_a_keeper_neither_sees_nor_changes_the_time_of_an_entry() -> None:
     reply = await honest_reply()
     assert reply.entries[-1].time == 0
-    assert (await open_reply(CIPHER, "ours", with_entry(reply, time=5))).entries == LOG
+    opened = await open_reply(CIPHER, "ours", with_entry(reply, time=5))
+    assert isinstance(opened, FetchReply)
+    assert opened.entries == LOG
 
 
 CHANGES: dict[str, Change] = {
