@@ -16,6 +16,7 @@ PURE = frozenset(
     {"__future__", "abc", "array", "base64", "binascii", "bisect", "collections", "copy"}
     | {"dataclasses", "enum", "functools", "hashlib", "heapq", "inspect", "itertools", "math"}
     | {"operator", "random", "re", "string", "struct", "types", "typing", "weakref", "zlib"}
+    | {"typing_extensions"}  # for type checkers, which have it like a module of Python
 )
 """Modules of the standard library for pure modules. Of `random` they may use only `Random`."""
 
@@ -35,7 +36,7 @@ IMPURE = (
 )
 """The modules that are not pure. No pure module imports them."""
 
-WITH_LOGGING = ("driver.", "observability.")
+WITH_LOGGING = ("driver.", "observability.", "state_machine.state_machine")
 """Pure modules that may log: they call code of users, and report its errors."""
 
 WITH_AWAIT = ("interfaces",)

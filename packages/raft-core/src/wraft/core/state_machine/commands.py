@@ -7,7 +7,6 @@ has ``{"type": "play", "card": 7}``, as for a State that defines such types and 
 from __future__ import annotations
 
 import inspect
-import sys
 from collections.abc import Awaitable, Callable, Mapping
 from copy import deepcopy
 from functools import cached_property, partial, update_wrapper
@@ -35,7 +34,9 @@ R = TypeVar("R")
 R_co = TypeVar("R_co", covariant=True)
 
 _FORWARD_REFERENCES: dict[str, Any] = (
-    {"annotation_format": 3} if sys.version_info >= (3, 14) else {}
+    {"annotation_format": 3}
+    if "annotation_format" in inspect.signature(inspect.signature).parameters
+    else {}
 )
 """``annotationlib.Format.FORWARDREF``: an annotation may name a class that is not defined yet."""
 
