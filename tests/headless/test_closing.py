@@ -52,19 +52,19 @@ def open_files() -> list[str]:
     return sorted(str(link.readlink()) for link in links if link.exists())
 
 
-async def write_until_it_fails(member: One) -> type[RaftError]:
+async def write_until_it_fails(member: One, seconds: float) -> type[RaftError]:
     while True:
         try:
-            await member.node.propose(Put("k", "task"), timeout=0.5)
+            await member.node.propose(Put("k", "task"), timeout=seconds)
         except RaftError as error:
             return type(error)
 
 
-def write_in_a_thread(member: One) -> type[RaftError]:
+def write_in_a_thread(member: One, seconds: float) -> type[RaftError]:
     blocking = member.node.blocking()
     while True:
         try:
-            blocking.propose(Put("k", "thread"), timeout=0.5)
+            blocking.propose(Put("k", "thread"), timeout=seconds)
         except RaftError as error:
             return type(error)
 
@@ -95,8 +95,11 @@ async def test_all_calls_end_and_the_other_members_continue(
     errors: set[type[RaftError]],
 ) -> None:
     closed, other, _ = members
-    calls = [asyncio.ensure_future(write_until_it_fails(closed)) for _ in range(16)]
-    calls += [asyncio.ensure_future(run_sync(write_in_a_thread, closed)) for _ in range(16)]
+    seconds = 0.5 if OutcomeUnknown in errors else 60  # Otherwise a slow write is no failure.
+    calls = [asyncio.ensure_future(write_until_it_fails(closed, seconds)) for _ in range(16)]
+    calls += [
+        asyncio.ensure_future(run_sync(write_in_a_thread, closed, seconds)) for _ in range(16)
+    ]
     await other.node.propose(Put("k", "meanwhile"), timeout=60)
     await close_first(closed)
     assert {*await asyncio.gather(*calls)} <= errors
