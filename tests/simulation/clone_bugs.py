@@ -132,7 +132,7 @@ CLONE_BUGS = (
         "on_clone_detected",
         "amnesia.memory_epoch = min(epoch, MAX_COUNT)",
         "pass",
-        ("progress", "vote stability"),
+        ("progress", "vote stability", "recovering members"),
         "clones",
     ),
     Bug(

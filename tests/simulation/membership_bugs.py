@@ -140,7 +140,7 @@ MEMBERSHIP_BUGS = (
         "        election._request_votes(raft, pre=False, transfer=True)\n"
         "        return False\n"
         "    if not is_credible(message.term, raft.term):",
-        HANDED_OVER,
+        (*HANDED_OVER, "progress"),
         "churn",
     ),
     Bug(

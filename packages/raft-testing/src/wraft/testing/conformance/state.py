@@ -105,7 +105,8 @@ class StateConformance:
         replica = Replica(self.make(), check_seconds=inf)
         for number, command in enumerate(self._decoded()):
             with suppress(CommandFailed, OutcomeUnknown):  # Results, as in the other tests.
-                replica.propose(command, sender=self.sender(number))
+                if sender := self.sender(number):  # Here the timers themselves run.
+                    replica.propose(command, sender=sender)
             with suppress(CommandFailed):
                 replica.advance(1)
         with suppress(CommandFailed):
