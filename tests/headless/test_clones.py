@@ -63,7 +63,8 @@ def test_of_two_equal_clones_one_stops_for_good(cluster: Cluster) -> None:
     wait_until(lambda: not (c.is_running and copy.is_running))
     loser, winner = (copy, c) if c.is_running else (c, copy)
     assert loser.wait() == ExitCode.SUPERSEDED, loser.log
-    wait_until(lambda: winner.events("OlderIncarnationSeen") != [])
+    if loser is c:  # The copy can stop before it has any link on which it could say that it yields.
+        wait_until(lambda: winner.events("OlderIncarnationSeen") != [])
     winner.run("wait")
     wait_until(lambda: all(node_id in member.status["connected"] for member in (a, b)))
     assert b.run("put", "colour", "red") == ""
