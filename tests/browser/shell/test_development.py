@@ -8,12 +8,16 @@ import shutil
 import signal
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 
 import pytest
 from playwright.sync_api import BrowserContext, FrameLocator, Locator, Page, expect
+from playwright.sync_api import TimeoutError as TimedOut
 
+from tests.browser.browsers import TIMEOUT
 from tests.docs.follow import SAVE, blocks_of
 from tools.harness.repository import ROOT
 from wraft.web.stored_examples import FILE, with_examples
@@ -145,7 +149,14 @@ def test_the_apps_of_the_tutorial_work(context: BrowserContext, app: App) -> Non
     add(first, "milk")
     expect(last.get_by_role("listitem").filter(has_text="milk")).to_be_visible()
     save(shopping, "shopping")
-    last.get_by_role("button", name="Got it").click()
+    end = time.monotonic() + TIMEOUT / 1000
+    button = last.get_by_role("button", name="Got it")
+    expect(button).to_be_visible()
+    while not first.get_by_text("has it").count():  # It is refused until all have the new code.
+        with suppress(TimedOut):
+            button.click(timeout=1000)
+        page.wait_for_timeout(500)
+        assert time.monotonic() < end, last.locator("body").inner_text()
     expect(first.get_by_role("listitem").filter(has_text="milk")).to_contain_text("has it")
 
     save(cards, "cards")
