@@ -152,12 +152,12 @@ def test_the_apps_of_the_tutorial_work(context: BrowserContext, app: App) -> Non
     end = time.monotonic() + TIMEOUT / 1000
     button = last.get_by_role("button", name="Got it")
     expect(button).to_be_visible()
-    while not first.get_by_text("has it").count():  # It is refused until all have the new code.
+    row = first.get_by_role("listitem").filter(has_text="milk")
+    while not row.filter(has_text="has it").count():  # It is refused until all have the new code.
         with suppress(TimedOut):
             button.click(timeout=1000)
         page.wait_for_timeout(500)
         assert time.monotonic() < end, last.locator("body").inner_text()
-    expect(first.get_by_role("listitem").filter(has_text="milk")).to_contain_text("has it")
 
     save(cards, "cards")
     first.get_by_role("button", name="Start with empty data").click()
