@@ -59,7 +59,7 @@ def measure(context: BrowserContext, hosts: list[str]) -> None:
 
 def main() -> None:
     """Run the benchmark."""
-    site, files = build_site(ROOT / "build/startup-site", "apps/todo"), dict[str, bytes]()
+    site, files = build_site(ROOT / "build/list-site", "apps/todo"), dict[str, bytes]()
     with (
         tempfile.TemporaryDirectory() as folder,
         serve_folder(site, files) as port,

@@ -21,10 +21,11 @@ from visualization.lessons.catalogue import LESSONS
 from visualization.lessons.lesson import Course
 from visualization.story.words import KINDS
 from wraft.web.builder import BuildError, Say
+from wraft.web.builder.archives import Program
 from wraft.web.builder.pages import preload, static_part
 from wraft.web.builder.project import sources
 from wraft.web.builder.pyodide import open_pyodide
-from wraft.web.builder.site import write_python
+from wraft.web.builder.site import app_program, python_preloads, write_python
 from wraft.web.builder.site_folder import SiteFolder
 from wraft.web.builder.wheels import LOCK, Wheelhouse
 
@@ -43,20 +44,17 @@ def build(folder: Path, say: Say, root: Path = ROOT) -> None:
         house = Wheelhouse(pyodide, sources(root))
         wheels = house.collect({root / "apps/visualization" / LOCK: ["wraft-visualization"]})
         out = SiteFolder(folder.resolve())
-        # A cache of its own: the other one has the snapshot of the apps.
-        own = pyodide._replace(cache=cache / "visualization")
-        own.cache.mkdir(exist_ok=True)
-        files = write_python(out, own, wheels, wheels, "visualization.preloaded")
+        # All wheels stay whole: the page shows sources of the core.
+        app = app_program(house, "wraft-visualization", wheels)
+        (config,) = write_python(out, pyodide, Program([], []), [app], is_local=True).configs
     static = write_static(out)
-    python = {"abi": pyodide.abi, "script": f"{static}python.mjs", **files.places}
-    preloads = [preload(one) for one in (python["script"], *files.sizes)]
+    python = {"script": f"{static}python.mjs", **config}
+    files = [python["script"], *python_preloads(config)]
     html = page(
         static=static,
-        preloads="\n".join(preloads),
+        preloads="\n".join(map(preload, files)),
         python=json.dumps(python),
-        scripts=" ".join(
-            write_scripts(out, [f"{static}start.mjs", python["script"], *files.sizes])
-        ),
+        scripts=" ".join(write_scripts(out, [f"{static}start.mjs", *files])),
     )
     out.write("index.html", html)
     out.finish()

@@ -15,7 +15,7 @@ from tempfile import TemporaryDirectory
 import msgspec
 from playwright.sync_api import BrowserType, sync_playwright
 
-from benchmarks.startup.report import REFERENCE, Figure, Machine, Report, table
+from benchmarks.startup.report import NOTES, REFERENCE, Figure, Machine, Report, table
 from benchmarks.startup.visits import (
     Served,
     Visit,
@@ -35,16 +35,18 @@ HOME = "todo, a new list"
 LINK = "todo, by a link"
 AGAIN = "todo, stored session"
 KEY = "0123456789abcdef0123456789abcdef"
+DEVICES = ((None, 1), (10, 4), (1.6, 4))
+"""Mbit/s, and how many times slower the processor is: this machine, and a phone in two networks."""
 
 Taken = dict[tuple[str, str], list[Visit]]
 
 
-def run(folder: Path, rounds: int, megabits: float | None) -> Report:
+def run(folder: Path, rounds: int, megabits: float | None, slowdown: float = 1) -> Report:
     """Measure the pages of a built site."""
     before = os.getloadavg()[0]
     taken: Taken = {}
     with (
-        serve(folder, megabits) as served,
+        serve(folder, megabits, slowdown) as served,
         sync_playwright() as playwright,
         TemporaryDirectory() as scratch,
     ):
@@ -66,7 +68,7 @@ def run(folder: Path, rounds: int, megabits: float | None) -> Report:
                 taken.setdefault(("warm", AGAIN), []).append(
                     visit(context, served, path, "running")[0]
                 )
-    machine = Machine(name, os.cpu_count() or 1, (before, os.getloadavg()[0]), megabits)
+    machine = Machine(name, os.cpu_count() or 1, (before, os.getloadavg()[0]), megabits, slowdown)
     ordered = sorted(taken.items(), key=lambda item: item[0][0])
     return Report(machine, [Figure(*key, visits) for key, visits in ordered])
 
@@ -87,16 +89,21 @@ def main(arguments: Sequence[str]) -> None:
     """Measure and print."""
     parser = argparse.ArgumentParser(prog="benchmarks.startup", description=__doc__)
     add = parser.add_argument
-    add("--rounds", type=whole_number(1), default=5, help="visits of each kind (%(default)s)")
-    add("--megabits", type=number(0.01), help="emulate a network with this rate, in Mbit/s")
+    add("--rounds", type=whole_number(1), default=3, help="visits of each kind (%(default)s)")
+    add("--megabits", type=number(0.01), help="only a network with this rate, in Mbit/s")
+    add("--slowdown", type=number(1), help="only a processor that is this many times slower")
     add("--site", type=Path, help="a built site with the todo app (default: build one)")
-    add("--json", type=Path, metavar="FILE", help="write the report to this file")
+    add("--json", type=Path, metavar="FILE", help="write the reports to this file")
     options = parser.parse_args(arguments)
-    folder = options.site or build_site(ROOT / "build/startup-site", "apps/todo")
-    report = run(folder, options.rounds, options.megabits)
-    print(table(report))
+    folder = options.site or build_site(ROOT / "build/startup-site", "apps/todo", is_local=False)
+    chosen = options.megabits or options.slowdown
+    reports = []
+    for megabits, slowdown in [(options.megabits, options.slowdown or 1)] if chosen else DEVICES:
+        reports.append(run(folder, options.rounds, megabits, slowdown))
+        print(table(reports[-1]), end="\n\n", flush=True)
+    print(NOTES)
     if options.json is not None:
-        options.json.write_bytes(msgspec.json.format(msgspec.json.encode(report)))
+        options.json.write_bytes(msgspec.json.format(msgspec.json.encode(reports)))
 
 
 if __name__ == "__main__":

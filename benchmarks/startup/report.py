@@ -20,6 +20,7 @@ class Machine(Struct, frozen=True):
     cores: int
     load: tuple[float, float]
     megabits: float | None
+    slowdown: float = 1
 
 
 class Figure(Struct, frozen=True):
@@ -42,7 +43,8 @@ def table(report: Report) -> str:
     machine = report.machine
     rate = "without a limit" if machine.megabits is None else f"{machine.megabits:g} Mbit/s, 20 ms"
     lines = [
-        f"{machine.browser}, {machine.cores} cores, network {rate}",
+        f"{machine.browser}, {machine.cores} cores, {machine.slowdown:g} times slower",
+        f"network {rate}",
         f"load {machine.load[0]:.1f} before, {machine.load[1]:.1f} after",
         f"medians of {len(report.figures[0].visits)} rounds, in turn",
     ]
@@ -55,7 +57,7 @@ def table(report: Report) -> str:
     for figure in report.figures:
         if marks := _marks(figure.visits):
             lines.append(f"  {figure.temperature}, {figure.what}: {marks}")
-    return "\n".join([*lines, "", NOTES])
+    return "\n".join(lines)
 
 
 def _line(figure: Figure, reference: Figure) -> str:
@@ -81,5 +83,5 @@ def _marks(visits: Sequence[Visit]) -> str:
 
 NOTES = """\
 "CPU s" is the processor time of the page's process with all its threads. "ratio" compares with bare
-Pyodide, which is `loadPyodide` and `1 + 1` from the same server. Cold is the first visit with a new
-profile; warm is the second one, after a restart of the browser."""
+Pyodide, which is `loadPyodide` and `1 + 1` from the same server, with brotli. Cold is the first
+visit with a new profile; warm is the second one, after a restart of the browser."""

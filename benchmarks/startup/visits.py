@@ -12,17 +12,18 @@ from msgspec import Struct
 from playwright.sync_api import Browser, BrowserContext, BrowserType, Page
 
 from tools.harness.browsers import launch_options
+from tools.harness.repository import ROOT
 from tools.harness.site import serve_folder
 from wraft.web.development.local_cluster import member_hosts
 
-TIMEOUT = 120_000  # milliseconds
+TIMEOUT = 240_000  # milliseconds
 CACHE_TIME = 3_000  # milliseconds until a browser has cached the machine code of a page
 
 BARE = """<!doctype html><html><head><meta charset="utf-8"><title>bare</title></head><body>
 <script type="module">
 import { loadPyodide } from "/pyodide/VERSION/pyodide.mjs";
 const lockFileURL = location.origin + "/bare-lock.json";
-const stdLibURL = location.origin + "/LIBRARY";
+const stdLibURL = location.origin + "/python_stdlib.zip";
 const python = await loadPyodide({ lockFileURL, stdLibURL, packages: [] });
 if (python.runPython("1 + 1") === 2) document.documentElement.dataset.raft = "ready";
 </script></body></html>
@@ -47,6 +48,9 @@ new PerformanceObserver((list) => {
 
 KEPT = "document.documentElement.dataset.version && navigator.serviceWorker.ready.then(() => 0)"
 """Resolves when the browser has the site; a page without the shell does not keep it."""
+
+HAS_SNAPSHOT = """!document.documentElement.dataset.version ||
+  performance.getEntriesByType("mark").some(({ name }) => name.startsWith("raft-snapshot"))"""
 
 TAKE = """() => [window.reached[0], window.reached[1], {
     ...Object.fromEntries(performance.getEntriesByType("mark").map(e => [e.name, e.startTime])),
@@ -74,22 +78,24 @@ class Served:
 
     origin: str
     megabits: float | None
+    slowdown: float = 1
+    """How many times slower the emulated processor is."""
 
 
 @contextmanager
-def serve(folder: Path, megabits: float | None) -> Iterator[Served]:
+def serve(folder: Path, megabits: float | None, slowdown: float = 1) -> Iterator[Served]:
     """Serve a built site and the page with bare Pyodide during the block."""
     (pyodide,) = (folder / "pyodide").iterdir()
-    (library,) = folder.glob("packages/*/python_stdlib.zip")
     bare = BARE.replace("VERSION", pyodide.name)
     files = {
-        "/bare.html": bare.replace("LIBRARY", str(library.relative_to(folder))).encode(),
+        "/bare.html": bare.encode(),
+        "/python_stdlib.zip": (ROOT / "node_modules/pyodide/python_stdlib.zip").read_bytes(),
         "/bare-lock.json": BARE_LOCK.replace("VERSION", pyodide.name).encode(),
         # A cluster of one starts without an introducer.
         "/site.json": b'{"introducer": "/v1", "hosts": [], "target_size": 1}',
     }
     with serve_folder(folder, files) as port:
-        yield Served(f"http://{member_hosts(port)[0]}", megabits)
+        yield Served(f"http://{member_hosts(port)[0]}", megabits, slowdown)
 
 
 @contextmanager
@@ -121,6 +127,7 @@ def visit(context: BrowserContext, served: Served, path: str, state: str) -> tup
             "Network.emulateNetworkConditions",
             {**conditions, "downloadThroughput": rate, "uploadThroughput": rate},
         )
+    network.send("Emulation.setCPUThrottlingRate", {"rate": served.slowdown})
     before = _processor(context)
     page.goto(served.origin + path, wait_until="commit")
     page.wait_for_function("window.reached")
@@ -150,6 +157,7 @@ def wait_for_cache(page: Page) -> None:
     """Wait until the browser has cached what a second visit needs."""
     page.wait_for_timeout(CACHE_TIME)
     page.evaluate(KEPT)
+    page.wait_for_function(HAS_SNAPSHOT)
 
 
 def delete_profile(profile: Path) -> None:

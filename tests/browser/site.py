@@ -19,13 +19,10 @@ APPS = (
 )
 
 START_PYTHON = """// Starts the site's Python in a page without the shell, and runs a file in it.
-import { startPython as start } from "SCRIPT";
-
-const { abi, ...paths } = CONFIG;
-for (const name in paths) paths[name] = new URL(paths[name], location.origin + "/app/").href;
+import { resolve, startPython as start } from "SCRIPT";
 
 export async function startPython(file, zip) {
-  const python = await start({ abi, ...paths });
+  const python = await start(resolve(CONFIG, location.origin));
   if (zip) {
     python.unpackArchive(await (await fetch(zip)).arrayBuffer(), "zip", { extractDir: "/more" });
     python.runPython("import sys; sys.path.append('/more')");
@@ -37,12 +34,12 @@ export async function startPython(file, zip) {
 """
 
 
-def python_config(folder: Path) -> dict[str, str]:
-    """Return what the pages of a built site pass to `startPython` in its `python.mjs`."""
-    page = next(folder.glob("*/index.html")).read_text(encoding="utf-8")
-    config = json.loads(page.partition('id="raft-config">')[2].partition("</script>")[0])
-    names = ("abi", "pyodide", "snapshot", "library", "modules", "files")
-    return {name: config[name] for name in names}
+def python_config(folder: Path) -> dict[str, Any]:
+    """Return a configuration for `python.mjs` of a built site, with the code of all its apps."""
+    pages = (page.read_text(encoding="utf-8") for page in sorted(folder.glob("*/index.html")))
+    texts = (page.partition('id="raft-config">')[2].partition("</script>")[0] for page in pages)
+    configs = [json.loads(text)["python"] for text in texts if text]
+    return {**configs[0], "own": [one for config in configs for one in config["own"]]}
 
 
 def start_python(folder: Path) -> str:

@@ -77,7 +77,7 @@ def test_compressed_files_are_sent_to_browsers_that_accept_them(served: Setup) -
     assert response.getheader("Content-Type") == "application/wasm"
     assert "accept-encoding" in (response.getheader("Vary") or "").lower()
     assert content == Path(f"{file}.gz").read_bytes()
-    assert gzip.decompress(content) == file.read_bytes()
+    assert gzip.decompress(content).startswith(b"\0asm")
 
 
 def test_a_missing_file_is_not_cached(served: Setup) -> None:

@@ -26,7 +26,7 @@ def open_page(context: BrowserContext, site: Site) -> Iterator[OpenPage]:
 
     def on_request(request: Request) -> None:
         # Only host names: Firefox reports the handshake with the introducer, at another port.
-        if urlsplit(request.url).hostname not in own_hosts:
+        if urlsplit(request.url.removeprefix("blob:")).hostname not in own_hosts:
             foreign.append(request.url)
 
     def open_one(

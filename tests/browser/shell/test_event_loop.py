@@ -14,6 +14,7 @@ from playwright.sync_api import BrowserContext, Page
 
 from tests.browser.browsers import TIMEOUT
 from tests.browser.site import Site, python_config
+from tools.harness.repository import ROOT
 
 pytestmark = pytest.mark.slow
 
@@ -56,9 +57,12 @@ def test_under_node(site: Site) -> None:
     assert node is not None, "Node.js is missing, which builds the site"
     names = [name for name in NAMES if name not in NOT_IN_NODE]
     (script,) = site.folder.glob("static/*/python.mjs")
-    app = site.folder / "counter"
-    given = python_config(site.folder)
-    config = {name: given[name] if name == "abi" else f"{app}/{given[name]}" for name in given}
+    config = python_config(site.folder)
+    # Pyodide reads its own files here, and those of the site are compressed.
+    config["pyodide"] = f"{ROOT}/node_modules/pyodide/"
+    config["snapshot"] = str(site.folder / config["snapshot"])
+    for name in ("shared", "own"):
+        config[name] = [str(site.folder / path) for path in config[name]]
     command = [node, HERE / "event_loop_checks.mjs", script, json.dumps(config), CHECKS, *names]
     done = subprocess.run(
         list(map(str, command)), capture_output=True, text=True, check=False, timeout=TIMEOUT / 100

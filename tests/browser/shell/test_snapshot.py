@@ -1,21 +1,20 @@
-"""Pages start from a snapshot of Python's memory."""
+"""Pages start from a snapshot of Python's memory, and with only the modules that they import."""
 
 from __future__ import annotations
 
+import gzip
 import json
-import zlib
 from collections.abc import Iterator
-from contextlib import nullcontext
 
 import pytest
-from playwright.sync_api import BrowserContext, ConsoleMessage, Page, Request, Route
+from playwright.sync_api import BrowserContext, ConsoleMessage, Page, Route
 
 from tests.browser.shell.conftest import OpenPage, wait_for
 from tests.browser.site import Site
 
 pytestmark = pytest.mark.slow
 
-LIBRARY = "**/python_stdlib.zip"
+ZIPS = "**/packages/*/*.zip"
 PAGE = """<!doctype html><title>python</title><script type="module">
 import { startPython } from "/python.mjs";
 window.python = await startPython("/nothing.py");
@@ -31,20 +30,20 @@ json.dumps([
 ])
 """
 NOT_PRELOADED = r"""
-import json, re, sys
+import dis, json, sys
 ahead = set(sys.modules)
 import wraft.web.shell.shell
 
-sources = {
-    name: sys.modules[name].__loader__.get_source(name)
-    for name in sys.modules if name.startswith("wraft.") and name not in ahead
-}
-found = {"js", "pyodide"}
+def imports(name):
+    code = sys.modules[name].__loader__.get_code(name)
+    return {one.argval for one in dis.get_instructions(code) if one.opname == "IMPORT_NAME"}
+
+late = {name: imports(name) for name in sys.modules if name[:6] == "wraft." and name not in ahead}
+found = {"js", "pyodide.code", "pyodide.ffi", "pyodide.ffi.wrappers", "pyodide.webloop"}
 while found:  # modules that import JavaScript, and those that import them
-    need = re.compile(rf"^(from|import) ({'|'.join(map(re.escape, found))})\b", re.MULTILINE)
-    found = {name for name in sources if need.search(sources[name])}
-    sources = {name: sources[name] for name in sources if name not in found}
-json.dumps(sorted(sources))
+    found = {name for name in late if late[name] & found}
+    late = {name: late[name] for name in late if name not in found}
+json.dumps(sorted(late))
 """
 
 
@@ -69,7 +68,7 @@ def from_snapshot(page: Page) -> bool:
 
 
 @pytest.mark.both
-def test_the_first_visit_and_a_reload_use_the_snapshot(open_page: OpenPage, site: Site) -> None:
+def test_a_site_for_a_fast_network_brings_its_snapshot(open_page: OpenPage, site: Site) -> None:
     site.settings(target_size=1)
     page = open_page()
     wait_for(page, "running")
@@ -93,52 +92,33 @@ def test_all_modules_that_need_no_javascript_are_in_the_snapshot(python_page: Pa
     assert json.loads(run(python_page, NOT_PRELOADED)) == [], "missing in wraft.web.preloaded"
 
 
-def test_a_member_runs_without_the_standard_library(
-    context: BrowserContext, open_page: OpenPage, site: Site
-) -> None:
-    site.settings(target_size=1)
-    context.route(LIBRARY, lambda route: route.abort())
-    page = open_page(allow_errors=True)
-    wait_for(page, "running")
-    context.unroute(LIBRARY)
-
-
-def test_an_import_waits_for_the_standard_library(python_page: Page) -> None:
-    assert run(python_page, "import csv; csv.__name__") == "csv"
+@pytest.mark.both
+def test_a_module_that_was_left_out_is_downloaded(python_page: Page) -> None:
     assert run(python_page, "import tomllib; tomllib.loads('a = 1')['a']") == "1"
+    assert run(python_page, "b'\\x80'.decode('cp1252')") == "€"
+    assert run(python_page, "import idna; idna.encode('ö').decode()") == "xn--nda"
 
 
-def test_an_import_during_the_download_of_the_library_downloads_it_again(
-    context: BrowserContext, browser_name: str, site: Site
+def test_without_a_network_tracebacks_work_and_an_import_says_how_to_include_its_module(
+    python_page: Page,
 ) -> None:
-    """A browser may not answer the second request for a file before the first has ended."""
-    held: list[Route] = []
-
-    def hold_the_first(route: Route) -> None:
-        if held:
-            route.continue_()
-        else:
-            held.append(route)
-
-    def is_library(request: Request) -> bool:
-        return request.url.endswith(LIBRARY.removeprefix("**"))
-
-    site.add("/python.html", PAGE)
-    site.add("/nothing.py", "")
-    context.route(LIBRARY, hold_the_first)
-    page = context.new_page()
-    with page.expect_event("request", is_library):
-        page.goto(f"{site.origins[0]}/python.html")
-    page.wait_for_function("window.python")
-    # Firefox does not report an aborted request that the test had held.
-    in_firefox = browser_name == "firefox"
-    with nullcontext() if in_firefox else page.expect_event("requestfailed", is_library):
-        assert run(page, "import csv; csv.__name__") == "csv"
-    page.close()
-    context.unroute(LIBRARY)
+    python_page.route(ZIPS, lambda route: route.abort())
+    code = """
+import traceback
+try:
+    import tomllib
+except ImportError:
+    text = traceback.format_exc()
+text
+"""
+    assert "write `import tomllib` anywhere in the app" in run(python_page, code)
+    python_page.unroute(ZIPS)
+    assert run(python_page, "import tomllib; tomllib.__name__") == "tomllib"
 
 
-@pytest.mark.parametrize("content", [b"garbage", zlib.compress(b"garbage " * 100)])
+@pytest.mark.parametrize(
+    "content", [b"garbage", gzip.compress(b"garbage " * 100)], ids=["plain", "gzip"]
+)
 def test_python_starts_without_a_damaged_snapshot(
     context: BrowserContext, open_page: OpenPage, site: Site, content: bytes
 ) -> None:

@@ -38,7 +38,7 @@ def test_loading_shows_its_progress(context: BrowserContext, open_page: OpenPage
     with context.expect_event("request", lambda request: request.url.endswith(".wasm")):
         page = open_page()
     expect(page.get_by_role("heading", name="counter")).to_be_visible()
-    expect(page.locator("[data-field=amount]")).to_have_text(re.compile(r"^[\d.]+ of \d\d\.\d MB$"))
+    expect(page.locator("[data-field=amount]")).to_have_text(re.compile(r"^[1-9]\d %$"))
     held[0].continue_()
     wait_for(page, "running")
     assert page.locator("progress").evaluate("element => element.value") == 1

@@ -50,7 +50,7 @@ def not_found(route: Route) -> None:
 
 
 @pytest.mark.parametrize("fail", [abort, not_found])
-@pytest.mark.parametrize("name", ["pyodide.asm.wasm", "pyodide.mjs", "modules.zip", "ticker.js"])
+@pytest.mark.parametrize("name", ["pyodide.asm.wasm", "pyodide.mjs", "wraft.bin", "ticker.js"])
 def test_after_a_failed_download_the_user_can_try_again(
     context: BrowserContext, open_page: OpenPage, name: str, fail: Callable[[Route], None]
 ) -> None:

@@ -1,114 +1,53 @@
-"""Bytecode, archives and the snapshot. tests/browser/shell/test_snapshot.py loads it in a page."""
+"""What the archives have. tests/browser/shell/test_snapshot.py loads them in a page."""
 
 import io
-import json
 import zipfile
-import zlib
-from collections.abc import Iterable
 from pathlib import Path
 
 import pytest
 
 from tests.unit.web.builder.conftest import REPOSITORY
-from wraft.web.builder.archives import STDLIB, compiled_stdlib, make_snapshot, pack
-from wraft.web.builder.project import sources
+from wraft.web.builder.archives import MODULES, Program, imports_of, pack, split_files
 from wraft.web.builder.pyodide import Pyodide, open_pyodide
-from wraft.web.builder.wheels import Wheelhouse
-
-UNCHECKED_HASH = (1).to_bytes(4, "little")
-BUILDER = "wraft/web/builder/site.py"
 
 
-def make_wheel(folder: Path, name: str, *files: str) -> Path:
+def make_wheel(folder: Path, name: str, files: dict[str, str]) -> Path:
     path = folder / f"{name}-0.1.0-py3-none-any.whl"
     with zipfile.ZipFile(path, "w") as archive:
-        for file in (*files, f"{name}-0.1.0.dist-info/METADATA"):
-            archive.writestr(file, "")
+        for file, text in files.items():
+            archive.writestr(zipfile.ZipInfo(file), text)
     return path
 
 
+def test_the_imports_of_an_app_are_found_without_running_it(tmp_path: Path) -> None:
+    source = "import csv, app.b\nfrom . import b\ndef late():\n    from email import utils"
+    wheel = make_wheel(tmp_path, "app", {"app/a.py": source, "app/b.py": "print 'old'"})
+    assert imports_of(wheel) == ["from email import utils", "import csv"]
+
+
 @pytest.mark.slow
-def test_wheels_of_modules_are_zipped_and_the_others_go_into_site_packages(
+def test_pages_get_what_they_import_and_each_app_gets_its_own(
     pyodide: Pyodide, tmp_path: Path
 ) -> None:
-    shell = [
-        make_wheel(tmp_path, "plain", "plain/__init__.py", "plain/py.typed"),
-        make_wheel(tmp_path, "native", "native/__init__.py", "native/_core.so"),
-        make_wheel(tmp_path, "wraft.web", "wraft/web/app.py", "wraft/web/static/boot.mjs", BUILDER),
-    ]
-    apps = [make_wheel(tmp_path, "drawn", "drawn/__init__.py", "drawn/picture.svg")]
-    pyodide = pyodide._replace(cache=tmp_path / "cache")
-    packed = pack(pyodide, shell, apps)
-    modules = {"plain/__init__.py", "plain/py.typed", "wraft/web/app.py", "wraft/web/app.pyc"}
-    assert zipped(packed.modules) == modules
-    assert zipped(packed.ahead) == modules | {"plain/__init__.pyc"}
-    shared = {"native/__init__.py", "native/_core.so"}
-    compiled = {"native/__pycache__/__init__.cpython-314.pyc"}
-    assert concatenated(packed.shared) == (shared | compiled, ["native/_core.so"])
-    drawn = {"drawn/__init__.py", "drawn/__pycache__/__init__.cpython-314.pyc"}
-    drawn |= {"drawn/picture.svg"}
-    assert concatenated(packed.files) == (shared | drawn, ["native/_core.so"])
-    assert pack(pyodide, shell, apps) == packed, "equal wheels make equal bytes"
-
-
-def zipped(archive: bytes) -> set[str]:
-    with zipfile.ZipFile(io.BytesIO(archive)) as opened:
-        return packages(opened.namelist())
-
-
-def concatenated(files: bytes) -> tuple[set[str], list[str]]:
-    head, _, contents = zlib.decompress(files).partition(b"\n")
-    described = json.loads(head)
-    assert sum(described["sizes"].values()) == len(contents)
-    return packages(described["sizes"]), described["linked"]
-
-
-def packages(names: Iterable[str]) -> set[str]:
-    return {name for name in names if ".dist-info/" not in name and not name.endswith("/")}
-
-
-@pytest.mark.slow
-def test_the_standard_library_is_compiled_for_its_path_in_the_page(
-    pyodide: Pyodide,
-) -> None:
+    used = '"""A docstring."""\nimport colorsys\ndef check(): assert 0 > 1, "a check"'
+    files = {"wraft/used.py": used, "wraft/fake.py": "", "wraft/web/builder/site.py": ""}
+    shell = Program([make_wheel(tmp_path, "shell", files)], ["import wraft.used"])
+    drawn = {"drawn/__init__.py": "", "drawn/picture.svg": "", "drawn/old.py": "print 'old'"}
+    one = Program([make_wheel(tmp_path, "drawn", drawn)], ["import missing", "import sched"])
+    two = Program([], ["import sched, colorsys"])
     with open_pyodide(REPOSITORY, pyodide.cache, print):
-        path = compiled_stdlib(pyodide)
-        assert compiled_stdlib(pyodide._replace(say=pytest.fail)) == path, "it is cached"
-    with zipfile.ZipFile(pyodide.folder / STDLIB) as library:
-        names = {f"{name}c" if name.endswith(".py") else name for name in library.namelist()}
-    with zipfile.ZipFile(path) as library:
-        assert set(library.namelist()) == names
-        modules = {name: library.read(name) for name in names if name.endswith(".pyc")}
-    assert {data[4:8] for data in modules.values()} == {UNCHECKED_HASH}
-    assert len({data[:4] for data in modules.values()}) == 1, "one Python made them"
-    for name, data in modules.items():
-        place = f"/lib/python314.zip/{name.removesuffix('c')}"
-        assert place.encode() in data
-
-
-@pytest.mark.slow
-def test_a_module_that_cannot_be_compiled_stays_as_it_is(pyodide: Pyodide, tmp_path: Path) -> None:
-    pyodide = pyodide._replace(cache=tmp_path / "cache")
-    wheel = make_wheel(tmp_path, "tiny", "alone.py")
-    pack(pyodide, [], [wheel])
-    with zipfile.ZipFile(wheel, "a") as archive:
-        archive.writestr("old.py", "print 'of another Python'")
-    files, _ = concatenated(pack(pyodide, [], [wheel]).files)
-    assert files == {"alone.py", "__pycache__/alone.cpython-314.pyc", "old.py"}
-    assert len([*pyodide.cache.rglob("tiny-*.zip")]) == 1, "earlier results are removed"
-
-
-@pytest.mark.slow
-def test_a_snapshot_has_the_imported_modules_and_is_made_once(
-    pyodide: Pyodide, tmp_path: Path
-) -> None:
-    with open_pyodide(REPOSITORY, pyodide.cache, print):
-        lock = tmp_path / "shell.lock"
-        lock.write_text((REPOSITORY / "apps/todo/wraft.lock").read_text())
-        wheels = Wheelhouse(pyodide, sources(REPOSITORY)).collect({lock: ["wraft-web"]})
-        made_of = (compiled_stdlib(pyodide), pack(pyodide, wheels, []), "wraft.web.preloaded")
-        path = make_snapshot(pyodide, *made_of)
-        assert make_snapshot(pyodide._replace(say=pytest.fail), *made_of) == path
-        memory = zlib.decompress(path.read_bytes())
-    assert len(memory) > 20_000_000
-    assert b"/lib/site-modules.zip/wraft/core/consensus/raft.py" in memory
+        packed = pack(pyodide, shell, [one, two])
+        assert pack(pyodide._replace(say=pytest.fail), shell, [one, two]) == packed
+        assert pack(pyodide, shell, [two]).shared == packed.shared, "apps do not change these"
+    library, ours = map(split_files, packed.shared.values())
+    assert {"colorsys.pyc", "traceback.pyc"} <= library.keys()
+    assert not {"sched.pyc", "unittest/__init__.pyc"} & library.keys()
+    assert ours.keys() == {"site-packages/wraft/used.pyc", f"left-out/{MODULES}.txt"}
+    assert b"A docstring" not in ours["site-packages/wraft/used.pyc"]
+    assert b"a check" in ours["site-packages/wraft/used.pyc"]
+    whole = (*drawn, "drawn/__pycache__/__init__.cpython-314.pyc")
+    first, second = map(split_files, packed.apps)
+    assert first.keys() == {"sched.pyc", *(f"site-packages/{name}" for name in whole)}
+    assert second.keys() == {"sched.pyc"}
+    with zipfile.ZipFile(io.BytesIO(packed.left_out[MODULES])) as left_out:
+        assert left_out.namelist() == ["wraft/", "wraft/fake.pyc", "wraft/used.pyc"]

@@ -7,7 +7,6 @@ import io
 import json
 import re
 import zipfile
-import zlib
 from pathlib import Path
 from typing import Any
 
@@ -17,6 +16,7 @@ from tests.unit.web.builder.conftest import REPOSITORY, TABLE, MakeApp
 from tests.unit.web.builder.test_pages import Reader
 from wraft.web import __version__
 from wraft.web.builder import BuildError
+from wraft.web.builder.archives import split_files
 from wraft.web.builder.pages import front_page
 from wraft.web.builder.site import Options, build
 from wraft.web.builder.site_folder import MANIFEST
@@ -49,7 +49,7 @@ def test_a_site_is_complete_and_a_second_build_changes_nothing(
     (app / "src/tiny/tiny.js").write_text("var tiny = 1\n")
     what = options(app, out, introducer="ws://{hostname}:1/v1", hosts=("a.localhost:2",))
     sizes = build(what, said.append)
-    assert re.fullmatch(r" *1\d\.\d MB  in all, .*", sizes[-1]), sizes
+    assert re.fullmatch(r" *4\.\d MB  in all, .*", sizes[-1]), sizes
     site = files(out)
     check_packages(site)
     check_compressed(site)
@@ -87,20 +87,21 @@ def test_a_site_is_complete_and_a_second_build_changes_nothing(
     assert site.keys() - after.keys() == {
         name
         for name in site
-        if name.endswith(("tiny-tiny.css", "tiny-tiny.css.gz", "/packages.bin"))
+        if name.endswith(
+            ("tiny-tiny.css", "tiny-tiny.css.gz", "/app.bin", "/app.bin.gz", "/app.bin.br")
+        )
     }, "changed files have another path, and unused ones are removed"
 
 
 def check_packages(site: dict[str, bytes]) -> None:
     """The archives have exactly the needed packages, with their metadata."""
     (modules,) = (name for name in site if name.endswith("/modules.zip"))
-    (rest,) = (name for name in site if name.endswith("/packages.bin"))
-    (library,) = (name for name in site if name.endswith("/python_stdlib.zip"))
-    for archive in (modules, rest, library):
-        assert hashlib.sha256(site[archive]).hexdigest().startswith(archive.split("/")[1])
+    (rest,) = (name for name in site if name.endswith("/app.bin"))
+    assert hashlib.sha256(site[modules]).hexdigest().startswith(modules.split("/")[1])
     with zipfile.ZipFile(io.BytesIO(site[modules])) as opened:
         files = opened.namelist()
-    files += json.loads(zlib.decompress(site[rest]).partition(b"\n")[0])["sizes"]
+    own = split_files(gzip.decompress(site[rest]))
+    files += [name.removeprefix("site-packages/") for name in own]
     names = {name.partition("/")[0] for name in files}
     distributions = {name.partition("-")[0] for name in names if name.endswith(".dist-info")}
     ours = {"cli", "core", "web", "transport_common", "transport_keeper", "transport_webrtc"}
@@ -108,18 +109,18 @@ def check_packages(site: dict[str, bytes]) -> None:
     others = {"tiny", "msgspec", "anyio", "idna", "segno"}
     assert distributions == {*(f"wraft_{name}" for name in ours), *others, "typing_extensions"}
     assert others <= names
-    assert {f"wraft/{name.replace('_', '/')}/__init__.py" for name in ours} <= set(files)
+    assert {f"wraft/{name.replace('_', '/')}/__init__.pyc" for name in ours} <= set(files)
 
 
 def check_compressed(site: dict[str, bytes]) -> None:
     """Each compressed file has the content of the plain one. `site.json` has none."""
     compressed = {name.removesuffix(".gz") for name in site if name.endswith(".gz")}
     assert {name.rpartition(".")[2] for name in compressed} == {
-        *("css", "html", "js", "mjs", "svg", "txt", "wasm")
+        *("bin", "css", "html", "js", "mjs", "svg", "txt", "wasm")
     }
     assert "site.json" in site.keys() - compressed
     for name in compressed:
-        assert gzip.decompress(site[f"{name}.gz"]) == site[name]
+        assert site[name] in {site[f"{name}.gz"], gzip.decompress(site[f"{name}.gz"])}
 
 
 def check_pages(site: dict[str, bytes], out: Path) -> None:
@@ -135,10 +136,9 @@ def check_pages(site: dict[str, bytes], out: Path) -> None:
         site["tiny/index.html"].decode().partition('id="raft-config">')[2].partition("<")[0]
     )
     assert config["entry"] == "tiny.page:TinyPage"
-    for name, size in config["sizes"]:
-        assert (out / "tiny" / name).resolve().stat().st_size == size
-    for name in ("pyodide", "snapshot", "library", "modules", "files"):
-        assert (out / "tiny" / config[name]).resolve().exists()
+    for name, sizes in config["python"]["sizes"].items():
+        assert (len(site[name]), len(gzip.decompress(site[name]))) == tuple(sizes)
+    left_out = config["python"]["left_out"]
     imports = json.loads(
         site["tiny/index.html"].decode().partition('"importmap">')[2].partition("<")[0]
     )
@@ -147,7 +147,8 @@ def check_pages(site: dict[str, bytes], out: Path) -> None:
     worker = site["sw.js"].decode()
     kept = json.loads(worker.partition("const FILES = ")[2].partition(";")[0])
     versioned = {name for name in site if name.startswith(("packages/", "pyodide/", "static/"))}
-    assert {name for name in versioned if not name.endswith(".gz")} - set(kept) == {mqtt}
+    plain = {name for name in versioned if not name.endswith((".br", ".gz"))}
+    assert plain - set(kept) == {mqtt, *left_out}
     assert str(tiny.elements[0][1]["data-version"]) in worker
     ours = [name for name in site if name.startswith(("static/", "tiny/")) or "/" not in name]
     for name in ours:
@@ -175,7 +176,7 @@ def test_a_folder_of_another_program_is_not_changed(
 def test_an_interrupted_build_can_be_repeated(
     tmp_path: Path, make_app: MakeApp, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    what = options(make_app(), tmp_path / "site")
+    what = options(make_app(), tmp_path / "site", is_local=True)
 
     def broken(*_: object) -> str:
         raise KeyboardInterrupt
@@ -193,7 +194,7 @@ def test_an_interrupted_build_can_be_repeated(
 def test_the_cache_is_locked_during_the_whole_build(
     tmp_path: Path, make_app: MakeApp, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    what = options(make_app(), tmp_path / "site")
+    what = options(make_app(), tmp_path / "site", is_local=True)
     refused = []
 
     def front_page_while_another_asks(*arguments: Any) -> str:

@@ -1,11 +1,9 @@
 // Starts Python and hands the page over to visualization.page.
-const { script, ...places } = JSON.parse(document.querySelector("#python").textContent);
-const absolute = (place) => (place.includes("/") ? new URL(place, document.baseURI).href : place);
-const urls = Object.fromEntries(Object.entries(places).map(([name, place]) => [name, absolute(place)]));
+const { script, ...config } = JSON.parse(document.querySelector("#python").textContent);
 
 try {
-  const { startPython } = await import(absolute(script));
-  const python = await startPython(urls);
+  const { resolve, startPython } = await import(new URL(script, document.baseURI).href);
+  const python = await startPython(resolve(config, document.baseURI));
   python.pyimport("visualization.page.start").start();
 } catch (error) {
   console.error(error);

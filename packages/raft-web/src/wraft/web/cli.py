@@ -69,6 +69,7 @@ def _build(options: argparse.Namespace) -> None:
         keepers=tuple(options.keepers),
         always_keep=options.always_keep,
         is_release=True,
+        is_local=options.local,
     )
     sizes = build(what, _say)
     print("\nThe first visit downloads:\n", *sizes, sep="\n")
@@ -188,6 +189,12 @@ def _add_site_options(build: argparse.ArgumentParser) -> None:
         "--always-keep",
         action="store_true",
         help="give people no such choice: an invitation stores the data at the keepers",
+    )
+    build.add_argument(
+        "--local",
+        action="store_true",
+        help="for tests and fast networks: the build is quicker, and so is the first start of a "
+        "page, but that downloads twice as much",
     )
     build.add_argument(
         "--hosts",

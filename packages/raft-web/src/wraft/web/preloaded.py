@@ -1,7 +1,7 @@
 """Imports all modules that a page needs and that need no JavaScript.
 
-The builder imports this module in Node.js and saves the memory of that Python, see
-`builder.archives`. Pages start from there. So no module imported here may use JavaScript's
+After the first visit, a worker imports this module and saves the memory of its Python, see
+`static/python.mjs`. Later visits start from there. So no module imported here may use JavaScript's
 objects, draw a random number, read the clock or open a file at import time. A page imports all
 other modules as it starts.
 """

@@ -1,34 +1,35 @@
-"""Makes the files from which a page starts Python: bytecode, two archives and a snapshot.
+"""Makes the files from which a page starts Python. `static/python.mjs` reads them.
 
-A page compiles nothing. Only Pyodide's own Python can make its bytecode, so Node.js runs it.
+A page compiles nothing and installs no wheels. Only Pyodide's own Python can make its bytecode, so
+Node.js runs it.
 
-A page installs no wheels. The shell's wheels that have only Python modules go into a zip from which
-Python imports directly. The files of all other wheels go into site-packages before Python starts.
-
-A page does not even start Python: it loads the memory of one that has imported the shell
-(`static/python.mjs`). Pyodide's options for such a snapshot are private.
+Of the standard library and of the shell's wheels, a page gets only the modules that it imports, as
+bytecode without sources and docstrings. To find them, Pyodide runs the import statements of the
+app. All other modules are in two zips, which a page downloads if it needs one (`sitecustomize.py`).
+The app's own wheels, and those that only it needs, stay whole.
 """
 
 from __future__ import annotations
 
+import ast
+import gzip
 import hashlib
 import io
 import json
-import shutil
 import tempfile
 import zipfile
-import zlib
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path, PurePosixPath
-from typing import Final, Literal, NamedTuple
+from typing import Final, NamedTuple
 
 from wraft.web.builder.pages import static_part
 from wraft.web.builder.pyodide import Pyodide
 
 STDLIB: Final = "python_stdlib.zip"
+MODULES: Final = "modules.zip"
 
-MODULES_PLACE: Final = "/lib/site-modules.zip"
-"""The path of the zip in the page's file system; `static/python.mjs` puts it there."""
+PACKAGES: Final = "site-packages/"
+"""Names in an archive are relative to the folder of the standard library. Wheels go here."""
 
 _HOST_ONLY: Final = (
     *("wraft/web/builder/", "wraft/web/development/", "wraft/web/static/", "wraft/web/template/"),
@@ -36,67 +37,89 @@ _HOST_ONLY: Final = (
 )
 """Files that no page can use."""
 
-_LATE: Final = ("wraft/web/", "wraft/transport/webrtc/")
-"""Packages whose modules pages import after the snapshot, because they need JavaScript. Only these
-have their bytecode in the page's zip: the snapshot has the other modules already
-(`wraft.web.preloaded`)."""
+_ALWAYS: Final = (
+    "import pyodide.code, pyodide.ffi.wrappers, importlib.machinery, zipimport, random",
+    "import encodings.ascii, encodings.cp437, encodings.latin_1, encodings.unicode_escape",
+    "import encodings.utf_8_sig, encodings.utf_16, encodings.utf_16_le, _strptime",
+    "import traceback\ntry: import os; os.pth\nexcept Exception: traceback.format_exc()",
+    "import ast, linecache, tokenize, unicodedata, warnings",
+)
+"""What Python imports late without being told: for tracebacks, warnings, dates and codecs."""
 
-_MODULE: Final = (".py", ".pyc", ".pyi", "/py.typed")
+_KEPT: Final = 24
+"""How many results of one kind the cache keeps. Several sites may share it."""
+
+
+class Program(NamedTuple):
+    """The shell, or an app."""
+
+    wheels: Sequence[Path]
+    imports: Sequence[str]  # statements that import all that it needs
 
 
 class Archives(NamedTuple):
-    """The two archives that pages fetch, and two for making the snapshot."""
+    """What pages fetch. Each part changes only if its code does."""
 
-    modules: bytes  # the zip of modules
-    files: bytes  # the files of site-packages, deflated
-    ahead: bytes  # the zip of modules with the bytecode of all
-    shared: bytes  # the files of site-packages that are the same for all sites, with bytecode
+    shared: dict[str, bytes]  # by file name: what the shell imports, of others and of ours
+    apps: list[bytes]  # for each app: its wheels, and the other modules that it imports
+    left_out: dict[str, bytes]  # by file name: the zips with all modules
 
 
-def compiled_stdlib(pyodide: Pyodide) -> Path:
-    """Return the standard library as bytecode without sources. Made once for each Pyodide.
+def pack(pyodide: Pyodide, shell: Program, apps: Sequence[Program]) -> Archives:
+    """Compile and pack the standard library and wheels.
 
     :raises BuildError: there is no Node.js, or Pyodide does not run in it
     """
-    major, minor = pyodide.python.split(".")[:2]
-    place = _compiled(pyodide) / STDLIB
-    base = f"/lib/python{major}{minor}.zip"
-    _compile(pyodide, [_Job(pyodide.folder / STDLIB, place, base, "beside", keep=False)])
-    return place
-
-
-def pack(pyodide: Pyodide, shell: Sequence[Path], apps: Sequence[Path]) -> Archives:
-    """Compile and pack wheels. Each wheel is compiled once.
-
-    The sources stay, for tracebacks and for packages that read them, as anyio does.
-
-    :param shell: the wheels of the shell and its dependencies
-    :param apps: all other wheels
-    :raises BuildError: there is no Node.js, or Pyodide does not run in it
-    """
-    major, minor = pyodide.python.split(".")[:2]
-    folder = f"/lib/python{major}.{minor}/site-packages"
-    plain = [wheel for wheel in shell if _is_plain(wheel)]
-    groups = (
-        [_wheel_job(pyodide, wheel, MODULES_PLACE, "beside") for wheel in plain],
-        [_wheel_job(pyodide, wheel, folder, "pycache") for wheel in shell if wheel not in plain],
-        [_wheel_job(pyodide, wheel, folder, "pycache") for wheel in apps],
+    library = "/lib/python{}.{}".format(*pyodide.python.split("."))
+    folder = f"{library}/{PACKAGES}".rstrip("/")
+    stdlib = _Job(pyodide.folder / STDLIB, _compiled(pyodide) / STDLIB, library, lean=True)
+    common = [_wheel_job(pyodide, wheel, folder, lean=True) for wheel in shell.wheels]
+    own = [[_wheel_job(pyodide, wheel, folder) for wheel in app.wheels] for app in apps]
+    wheels = list(dict.fromkeys([*common, *(job for jobs in own for job in jobs)]))
+    _compile(pyodide, [stdlib, *wheels])
+    standard, packages = _contents([stdlib]), _contents(common)
+    available = standard | _in_packages(packages)
+    programs = [[*_ALWAYS, *shell.imports], *(app.imports for app in apps)]
+    shared, *imported = (
+        {file: available[file] for file in available if _module_of(file) in names}
+        for names in _trace(pyodide, stdlib, wheels, programs)
     )
-    _compile(pyodide, [job for group in groups for job in group])
-    ahead, shared, own = (_contents([job.target for job in group]) for group in groups)
-    modules = {
-        name: content
-        for name, content in ahead.items()
-        if name.startswith(_LATE) or not name.endswith(".pyc")
-    }
-    linked = [name for name in shared if name.endswith(".so")]
-    files = {name: shared[name] for name in shared if not name.endswith(".pyc")} | own
+    ours = {file: shared[file] for file in shared if file.startswith(f"{PACKAGES}wraft/")}
+    others = {file: shared[file] for file in shared if file not in ours}
+    others["sitecustomize.py"] = Path(__file__).with_name("sitecustomize.py").read_bytes()
+    others[f"left-out/{STDLIB}.txt"] = _module_list(standard)
+    ours[f"left-out/{MODULES}.txt"] = _module_list(packages)
+    archives = [
+        join_files({file: more[file] for file in more if file not in shared} | whole)
+        for more, whole in zip(imported, map(_in_packages, map(_contents, own)), strict=True)
+    ]
     return Archives(
-        modules=_zip(modules),
-        files=join_files(files, linked),
-        ahead=_zip(ahead),
-        shared=join_files(shared, linked),
+        shared={"library.bin": join_files(others), "wraft.bin": join_files(ours)},
+        apps=archives,
+        left_out={STDLIB: stdlib.target.read_bytes(), MODULES: _zip(packages)},
     )
+
+
+def imports_of(wheel: Path) -> list[str]:
+    """Return the import statements of a wheel, also those in functions, but not of itself.
+
+    So the builder runs no code of an app.
+    """
+    with zipfile.ZipFile(wheel) as archive:
+        sources = {name: archive.read(name) for name in archive.namelist() if name.endswith(".py")}
+    own = {_module_of(name) for name in sources}
+    found: set[str] = set()
+    for source in sources.values():
+        try:
+            nodes = list(ast.walk(ast.parse(source)))
+        except (SyntaxError, ValueError):
+            continue  # for a newer Python: the page downloads what it lacks
+        for node in nodes:
+            if isinstance(node, ast.Import):
+                found |= {f"import {one.name}" for one in node.names if one.name not in own}
+            elif isinstance(node, ast.ImportFrom) and not node.level and node.module not in own:
+                found |= {f"from {node.module} import {one.name}" for one in node.names}
+    return sorted(found)
 
 
 def unpackable(pyodide: Pyodide, wheels: Sequence[Path], more: Mapping[str, bytes]) -> bytes:
@@ -104,44 +127,72 @@ def unpackable(pyodide: Pyodide, wheels: Sequence[Path], more: Mapping[str, byte
 
     :raises BuildError: there is no Node.js, or Pyodide does not run in it
     """
-    # With another name in the cache: `_compile` deletes earlier results for the same wheel.
-    jobs = [_wheel_job(pyodide, wheel, "", "pycache") for wheel in wheels]
-    jobs = [job._replace(target=job.target.with_stem(f"zip-{job.target.stem}")) for job in jobs]
+    jobs = [_wheel_job(pyodide, wheel, "") for wheel in wheels]
     _compile(pyodide, jobs)
-    return _zip({**_contents([job.target for job in jobs]), **more})
+    return _zip({**_contents(jobs), **more})
 
 
-def make_snapshot(pyodide: Pyodide, stdlib: Path, packed: Archives, preloaded: str) -> Path:
-    """Return the snapshot. Made once for each standard library and shell; it has nothing of an app.
+def snapshot_name(pyodide: Pyodide, shared: Iterable[bytes], preloaded: str) -> str:
+    """Return a digest of all that a snapshot of Python's memory depends on."""
+    return digest(pyodide.version.encode(), static_part("python.mjs"), preloaded.encode(), *shared)
 
-    It fits only these, because Python remembers positions in their zips.
 
-    :param preloaded: the module to import; the cache has the snapshot of one
+def make_snapshot(pyodide: Pyodide, name: str, shared: Sequence[Path], preloaded: str) -> bytes:
+    """Return the snapshot that a browser would make of these archives.
+
+    :param name: from `snapshot_name`
+    :param preloaded: the module to import
     :raises BuildError: there is no Node.js, or Pyodide does not run in it
     """
-    scripts = Path(__file__).with_name("snapshot.mjs").read_bytes() + static_part("python.mjs")
-    archives = {"modules": packed.modules, "ahead": packed.ahead, "shared": packed.shared}
-    made_of = b"".join([scripts, preloaded.encode(), stdlib.read_bytes(), *archives.values()])
-    digest = hashlib.sha256(made_of).hexdigest()[:16]
-    place = pyodide.cache / f"snapshot-{pyodide.version}-{digest}" / "python.snapshot"
-    if not place.is_file():
+
+    def make(target: Path) -> None:
         pyodide.say("making a snapshot of Python's memory")
-        for earlier in pyodide.cache.glob(f"snapshot-{pyodide.version}-{'?' * 16}"):
-            shutil.rmtree(earlier)
-        place.parent.mkdir(parents=True)
-        with tempfile.TemporaryDirectory(dir=pyodide.cache) as scratch:
-            for name, content in archives.items():
-                Path(scratch, name).write_bytes(content)
-            given = {"abi": pyodide.abi, "stdlib": str(stdlib.resolve()), "folder": scratch}
-            pyodide.run("snapshot.mjs", {**given, "preloaded": preloaded})
-            Path(scratch, "snapshot").rename(place)
+        config = {"abi": pyodide.abi, "shared": list(map(str, shared)), "preloaded": preloaded}
+        pyodide.run("snapshot.mjs", {"config": config, "target": str(target)})
+
+    return _cached(pyodide.cache / "snapshots" / name, make, kept=2).read_bytes()
+
+
+def gzipped(pyodide: Pyodide, content: bytes) -> bytes:
+    """Compress with gzip, or take that from the cache."""
+    place = pyodide.cache / "gzip" / digest(content)
+    made = _cached(place, lambda target: target.write_bytes(gzip.compress(content, 9, mtime=0)))
+    return made.read_bytes()
+
+
+def brotli(pyodide: Pyodide, name: str, compressed: bytes) -> bytes:
+    """Compress the content of a gzip file with brotli, or take that from the cache.
+
+    :raises BuildError: there is no Node.js
+    """
+
+    def make(target: Path) -> None:
+        pyodide.say(f"compressing {name} with brotli")
+        target.write_bytes(compressed)
+        pyodide.run("brotli.mjs", str(target))
+
+    return _cached(pyodide.cache / "brotli" / digest(compressed), make).read_bytes()
+
+
+def digest(*contents: bytes) -> str:
+    """Return a short name for contents."""
+    return hashlib.sha256(b"".join(contents)).hexdigest()[:12]
+
+
+def _cached(place: Path, make: Callable[[Path], object], kept: int = _KEPT) -> Path:
+    """Make a file unless it exists. Remove those in its folder that were unused for longest."""
+    if not place.is_file():
+        place.parent.mkdir(parents=True, exist_ok=True)
+        for earlier in sorted(place.parent.iterdir(), key=lambda one: one.stat().st_mtime)[:-kept]:
+            earlier.unlink()
+        partial = place.with_suffix(".partial").resolve()
+        make(partial)
+        partial.rename(place)
+    place.touch()
     return place
 
 
 # --- bytecode -----------------------------------------------------------------------------------
-
-_Layout = Literal["beside", "pycache"]
-"""Where the bytecode is: beside the source, for an import from a zip, or in `__pycache__`."""
 
 
 class _Job(NamedTuple):
@@ -150,18 +201,17 @@ class _Job(NamedTuple):
     source: Path
     target: Path
     base: str  # the path that its content will have in the page
-    layout: _Layout
-    keep: bool  # keep the sources
+    lean: bool  # bytecode without docstrings in place of each source; else also in `__pycache__`
 
 
-def _wheel_job(pyodide: Pyodide, wheel: Path, base: str, layout: _Layout) -> _Job:
-    digest = hashlib.sha256(f"{base}\0".encode() + wheel.read_bytes()).hexdigest()[:16]
-    return _Job(wheel, _compiled(pyodide) / f"{wheel.stem}-{digest}.zip", base, layout, keep=True)
+def _wheel_job(pyodide: Pyodide, wheel: Path, base: str, *, lean: bool = False) -> _Job:
+    name = f"{wheel.stem}-{digest(f'{base} {lean}'.encode())}-{digest(wheel.read_bytes())}.zip"
+    return _Job(wheel, _compiled(pyodide) / name, base, lean)
 
 
 def _compiled(pyodide: Pyodide) -> Path:
     """The cache of compiled zips."""
-    by = hashlib.sha256(Path(__file__).with_name("compile.mjs").read_bytes()).hexdigest()[:8]
+    by = digest(Path(__file__).with_name("compile.mjs").read_bytes())
     return pyodide.cache / f"compiled-{pyodide.version}-{by}"
 
 
@@ -181,28 +231,54 @@ def _compile(pyodide: Pyodide, jobs: Sequence[_Job]) -> None:
         ]
         pyodide.run("compile.mjs", given)
         for job, result in partial.items():
-            for earlier in cache.glob(f"{job.target.stem[:-16]}{'?' * 16}.zip"):
+            for earlier in cache.glob(f"{job.target.stem.rpartition('-')[0]}-*.zip"):
                 earlier.unlink()
             result.rename(job.target)
+
+
+def _trace(
+    pyodide: Pyodide, stdlib: _Job, jobs: Sequence[_Job], programs: Sequence[Sequence[str]]
+) -> list[set[str]]:
+    """Return the modules that the statements of the shell import, then those that each app adds."""
+
+    def make(target: Path) -> None:
+        with tempfile.TemporaryDirectory() as packages:
+            for job in jobs:
+                with zipfile.ZipFile(job.target) as archive:
+                    archive.extractall(packages)
+            given = {"stdlib": str(stdlib.target.resolve()), "packages": packages}
+            pyodide.run("trace.mjs", {**given, "programs": programs, "target": str(target)})
+
+    script = Path(__file__).with_name("trace.mjs").read_bytes()
+    made_of = json.dumps([stdlib.target.parent.name, *(job.target.name for job in jobs), programs])
+    place = pyodide.cache / "imports" / digest(script, made_of.encode())
+    return [set(names) for names in json.loads(_cached(place, make).read_bytes())]
 
 
 # --- archives -----------------------------------------------------------------------------------
 
 
-def _is_plain(wheel: Path) -> bool:
-    """Whether the wheel has only modules."""
-    with zipfile.ZipFile(wheel) as archive:
-        return all(
-            name.endswith(_MODULE) or ".dist-info/" in name or name.startswith(_HOST_ONLY)
-            for name in archive.namelist()
-        )
+def _module_of(file: str) -> str | None:
+    """The name of the module that a file is."""
+    if not file.endswith((".py", ".pyc", ".so")):
+        return None
+    path = file.removeprefix(PACKAGES).partition(".")[0]
+    return path.removesuffix("/__init__").replace("/", ".")
 
 
-def _contents(archives: Sequence[Path]) -> dict[str, bytes]:
-    """The files of several zips that a page can use."""
+def _module_list(files: Iterable[str]) -> bytes:
+    return "\n".join(filter(None, map(_module_of, files))).encode()
+
+
+def _in_packages(contents: Mapping[str, bytes]) -> dict[str, bytes]:
+    return {PACKAGES + name: content for name, content in contents.items()}
+
+
+def _contents(jobs: Sequence[_Job]) -> dict[str, bytes]:
+    """The files of several compiled zips that a page can use."""
     contents = {}
-    for path in archives:
-        with zipfile.ZipFile(path) as source:
+    for job in jobs:
+        with zipfile.ZipFile(job.target) as source:
             for name in source.namelist():
                 if not name.startswith(_HOST_ONLY) and not name.endswith("/"):
                     contents[name] = source.read(name)
@@ -218,21 +294,17 @@ def _zip(contents: dict[str, bytes]) -> bytes:
         for folder in sorted(folders):
             target.writestr(zipfile.ZipInfo(folder), b"")
         for name, content in contents.items():
-            target.writestr(zipfile.ZipInfo(name), content, zipfile.ZIP_DEFLATED, 9)
+            target.writestr(zipfile.ZipInfo(name), content, zipfile.ZIP_DEFLATED)
     return zipped.getvalue()
 
 
-def join_files(contents: Mapping[str, bytes], linked: Sequence[str], level: int = 9) -> bytes:
-    """A line of JSON and all contents, deflated; `static/python.mjs` reads it."""
-    head = {"sizes": {name: len(content) for name, content in contents.items()}, "linked": linked}
-    parts = [json.dumps(head).encode(), b"\n", *contents.values()]
-    return zlib.compress(b"".join(parts), level)
+def join_files(contents: Mapping[str, bytes]) -> bytes:
+    """Return an archive: a line of JSON with the names and sizes, then all contents."""
+    sizes = {name: len(content) for name, content in contents.items()}
+    return b"".join([json.dumps(sizes).encode(), b"\n", *contents.values()])
 
 
-def split_files(archive: bytes) -> tuple[dict[str, bytes], list[str]]:
+def split_files(archive: bytes) -> dict[str, bytes]:
     """Return what was given to `join_files`."""
-    head, _, data = zlib.decompress(archive).partition(b"\n")
-    described = json.loads(head)
-    source = io.BytesIO(data)
-    contents = {name: source.read(size) for name, size in described["sizes"].items()}
-    return contents, described["linked"]
+    source = io.BytesIO(archive)
+    return {name: source.read(size) for name, size in json.loads(source.readline()).items()}

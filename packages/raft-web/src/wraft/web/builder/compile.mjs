@@ -4,52 +4,52 @@ import { readFile, writeFile } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 
 const COMPILE = `
-import py_compile, sys, tempfile, zipfile
-from pathlib import Path
+import ast, importlib.util, marshal, re, sys, zipfile
 
-def compiled_name(name, layout):
-    folder, _, file = name.rpartition("/")
-    if layout == "pycache":
-        return f"{folder}/__pycache__/{file[:-3]}.{sys.implementation.cache_tag}.pyc".lstrip("/")
-    return f"{name}c"
+UNCHECKED_HASH = importlib.util.MAGIC_NUMBER + (1).to_bytes(4, "little") + bytes(8)
 
-def compile_all(base, layout, keep):
+def bytecode(source, path, lean):
+    optimize = 2 if lean else 0
+    if lean and "/site-packages/" in path and re.search(rb"(?m)^\\s*assert\\b", source):
+        # The level that drops docstrings would drop these checks too.
+        source, optimize = ast.parse(source), 0
+        for node in ast.walk(source):
+            if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant):
+                node.value.value = None
+    code = compile(source, path, "exec", dont_inherit=True, optimize=optimize)
+    return UNCHECKED_HASH + marshal.dumps(code)
+
+def compile_all(base, lean):
     with zipfile.ZipFile("/source.zip") as source, zipfile.ZipFile("/target.zip", "w") as target:
         def put(name, data):
-            target.writestr(zipfile.ZipInfo(name), data, zipfile.ZIP_DEFLATED, 9)
+            target.writestr(zipfile.ZipInfo(name), data, zipfile.ZIP_DEFLATED)
 
-        with tempfile.TemporaryDirectory() as scratch:
-            file, compiled = Path(scratch, "source.py"), Path(scratch, "compiled.pyc")
-            for name in sorted(source.namelist()):
-                data = source.read(name)
-                compiles = name.endswith(".py")
-                if compiles:
-                    file.write_bytes(data)
-                    try:
-                        py_compile.compile(
-                            str(file),
-                            str(compiled),
-                            f"{base}/{name}",
-                            doraise=True,
-                            invalidation_mode=py_compile.PycInvalidationMode.UNCHECKED_HASH,
-                        )
-                    except py_compile.PyCompileError:
-                        compiles = False  # for another Python; an import will raise the error
-                if keep or not compiles:
-                    put(name, data)
-                if compiles:
-                    put(compiled_name(name, layout), compiled.read_bytes())
+        for name in sorted(source.namelist()):
+            data = source.read(name)
+            # These modules of anyio read their own sources.
+            stays = lean and name in ("anyio/__init__.py", "anyio/abc/__init__.py")
+            try:
+                code = name.endswith(".py") and not stays and bytecode(data, f"{base}/{name}", lean)
+            except (SyntaxError, ValueError):
+                code = None  # for another Python; an import will raise the error
+            if not (code and lean):
+                put(name, data)
+            if code:
+                folder, _, file = name.rpartition("/")
+                cached = f"{folder}/__pycache__/{file[:-3]}.{sys.implementation.cache_tag}.pyc"
+                put(f"{name}c" if lean else cached.lstrip("/"), code)
 
 compile_all
 `;
 
 const [pyodide] = process.argv.slice(2);
 const { loadPyodide } = await import(`${pyodide}/pyodide.mjs`);
-const python = await loadPyodide();
+// Without the columns of each instruction. Tracebacks still have the lines.
+const python = await loadPyodide({ env: { PYTHONNODEBUGRANGES: "1" } });
 const compileAll = python.runPython(COMPILE);
-for (const { source, target, base, layout, keep } of JSON.parse(await text(process.stdin))) {
+for (const { source, target, base, lean } of JSON.parse(await text(process.stdin))) {
   python.FS.writeFile("/source.zip", await readFile(source));
-  compileAll(base, layout, keep);
+  compileAll(base, lean);
   await writeFile(target, python.FS.readFile("/target.zip"));
 }
 process.exit(0); // the timers of Pyodide would keep the process alive

@@ -26,6 +26,7 @@ PARTS = (
     "python.mjs",
     "scan_code.mjs",
     "shell.css",
+    "snapshot_worker.mjs",
     "ticker.js",
     "view.mjs",
 )
@@ -149,7 +150,8 @@ def service_worker(version: str, pages: Mapping[str, str], files: Sequence[str])
 
 def preload(url: str) -> str:
     """Let the browser fetch a file before a script needs it."""
-    kind = "modulepreload" if url.endswith(".mjs") else "preload"
+    is_module = url.endswith(".mjs") and not url.endswith(".asm.mjs")  # `python.mjs` fetches that
+    kind = "modulepreload" if is_module else "preload"
     how = "" if kind == "modulepreload" else ' as="fetch" crossorigin'
     return f'<link rel="{kind}" href="{html.escape(url)}"{how}>'
 
@@ -157,13 +159,14 @@ def preload(url: str) -> str:
 def _policy(imports: Mapping[str, str], trusted_origins: Sequence[str] = ()) -> str:
     """Return the Content-Security-Policy: text that gets into a page's HTML cannot run or load.
 
-    Pyodide needs `eval`. Connections may go anywhere, because `site.json` can name any introducer
-    without a new build.
+    Pyodide needs `eval`, and its script comes from a blob, which only a script can make.
+    Connections may go anywhere, because `site.json` can name any introducer without a new build.
     """
     own = " ".join(["'self'", *trusted_origins])
     return (
         f"default-src {own} data: blob:; "
-        f"script-src {own} 'unsafe-eval' 'wasm-unsafe-eval' '{_integrity(_import_map(imports))}'; "
+        f"script-src {own} blob: 'unsafe-eval' 'wasm-unsafe-eval' "
+        f"'{_integrity(_import_map(imports))}'; "
         f"style-src {own} 'unsafe-inline'; worker-src 'self' blob:; frame-src {own}; "
         f"connect-src * ws: wss: data: blob:; form-action {own}; object-src 'none'; base-uri 'none'"
     )

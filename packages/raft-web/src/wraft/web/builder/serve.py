@@ -1,7 +1,8 @@
 """Serves a built site on this machine. In production any web server can do it.
 
 A server must send `.mjs` as text/javascript and `.wasm` as application/wasm. It should let browsers
-cache files in folders that are named by a version or hash, and send compressed files (`.gz`).
+cache files in folders that are named by a version or hash, and send compressed files (`.br`,
+`.gz`).
 """
 
 from __future__ import annotations
@@ -41,7 +42,7 @@ class SiteHandler(SimpleHTTPRequestHandler):
 
     def __init__(self, *arguments: Any, extra: Mapping[str, bytes], **named: Any) -> None:
         self._extra = extra
-        self._compressed = False
+        self._encoding = ""
         super().__init__(*arguments, **named)
 
     def send_head(self) -> Any:
@@ -62,19 +63,21 @@ class SiteHandler(SimpleHTTPRequestHandler):
     def _prefer_compressed(self, path: str) -> None:
         """Switch to the compressed file if there is one and the browser accepts it."""
         accepted = self.headers.get("Accept-Encoding", "")
-        if not re.search(r"\bgzip\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))", accepted):
-            return
         name = f"{path}index.html" if path.endswith("/") else path
-        file, compressed = (Path(self.translate_path(one)) for one in (name, f"{name}.gz"))
-        if not (file.is_file() and compressed.is_file()):
-            return
-        if compressed.stat().st_mtime >= file.stat().st_mtime:  # else the file was edited later
-            self.path = f"{name}.gz"
-            self._compressed = True
+        for encoding, suffix in (("br", ".br"), ("gzip", ".gz")):
+            file, compressed = (Path(self.translate_path(one)) for one in (name, name + suffix))
+            if (
+                re.search(rf"\b{encoding}\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))", accepted)
+                and file.is_file()
+                and compressed.is_file()
+                and compressed.stat().st_mtime >= file.stat().st_mtime  # else it was edited later
+            ):
+                self.path, self._encoding = name + suffix, encoding
+                return
 
     def guess_type(self, path: Any) -> str:
         """Return the type of the file, without its compression."""
-        return super().guess_type(str(path).removesuffix(".gz") if self._compressed else path)
+        return super().guess_type(Path(path).stem if self._encoding else path)
 
     def end_headers(self) -> None:
         """Add the headers for caching and compression."""
@@ -82,9 +85,9 @@ class SiteHandler(SimpleHTTPRequestHandler):
         self.send_header("Cache-Control", IMMUTABLE if versioned else REVALIDATE)
         self.send_header("X-Content-Type-Options", "nosniff")
         self.send_header("Vary", "Accept-Encoding")
-        if self._compressed:
-            self.send_header("Content-Encoding", "gzip")
-            self._compressed = False  # this object handles the next request as well
+        if self._encoding:
+            self.send_header("Content-Encoding", self._encoding)
+            self._encoding = ""  # this object handles the next request as well
         super().end_headers()
 
     def list_directory(self, path: Any) -> None:  # noqa: ARG002  (the base class's signature)

@@ -2,17 +2,27 @@
 
 from __future__ import annotations
 
-import hashlib
 import time
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Final, NamedTuple
+from typing import Any, Final, NamedTuple
 
 import msgspec
+from packaging.utils import canonicalize_name as canonical
+from packaging.utils import parse_wheel_filename
 
 from wraft.transport.webrtc.signalling import is_broker_address
 from wraft.web.builder import BuildError, Say
-from wraft.web.builder.archives import compiled_stdlib, make_snapshot, pack
+from wraft.web.builder.archives import (
+    Program,
+    brotli,
+    digest,
+    gzipped,
+    imports_of,
+    make_snapshot,
+    pack,
+    snapshot_name,
+)
 from wraft.web.builder.licences import licences_text, npm_package_of, npm_part, wheel_part
 from wraft.web.builder.pages import (
     PARTS,
@@ -30,16 +40,24 @@ from wraft.web.builder.stored import check_stored, record_stored
 from wraft.web.builder.wheels import LOCK, Wheelhouse
 from wraft.web.page.settings import site_json
 
-_PYODIDE_FILES: Final = ("pyodide.asm.wasm", "pyodide.mjs", "pyodide.asm.mjs")
+_PRELOADED: Final = "wraft.web.preloaded"
+_SHELL_IMPORTS: Final = (
+    f"import {_PRELOADED}, wraft.web.shell.shell",
+    # Functions import these.
+    "import segno, wraft.transport.webrtc.browser.mqtt",
+    # anyio imports each of its parts at the first use.
+    "import anyio.abc\nfor name in dir(anyio.abc): getattr(anyio.abc, name)",
+    "import anyio\nfor name in dir(anyio): name.startswith('to_') or getattr(anyio, name)",
+)
 _QR_FILES: Final = ("decode.js", "index.js")
 """What reads QR codes where the browser cannot. `scan_code.mjs` loads it when it is needed."""
 
 _SIZES: Final = (
     ("Python for browsers (Pyodide)", lambda name: name.startswith("pyodide/")),
-    ("its standard library, after the page has opened", lambda name: "_stdlib" in name),
-    ("Python's memory, from which pages start quickly", lambda name: name.endswith(".snapshot")),
-    ("wraft-web, and what it needs", lambda name: name.endswith("/modules.zip")),
-    ("your code, and other packages", lambda name: name.endswith("/packages.bin")),
+    ("Python's modules that pages import", lambda name: name.endswith("/library.bin")),
+    ("Python's memory, because of --local", lambda name: name.endswith(".snapshot")),
+    ("WRaft", lambda name: name.endswith("/wraft.bin")),
+    ("your code, and what only it imports", lambda name: name.endswith("/app.bin")),
     ("pages, styles, scripts and pictures", lambda _name: True),
 )
 """What a part has, and whether a file belongs to it. The first part that fits gets the file."""
@@ -61,13 +79,15 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     always_keep: bool = False
     is_release: bool = False
     """People may store data with it, so it must read what earlier releases have stored."""
+    is_local: bool = False
+    """For a fast network: the site has the snapshot that browsers would make, and no brotli."""
 
 
 class PythonFiles(NamedTuple):
     """The files that pages need to start Python."""
 
-    places: dict[str, str]  # by the names that `static/python.mjs` uses
-    sizes: dict[str, int]  # of those that a page fetches at once, by place
+    configs: list[dict[str, Any]]  # for each app: what `static/python.mjs` needs
+    left_out: list[str]  # pages fetch them only if they need them
 
 
 def build(options: Options, say: Say) -> list[str]:
@@ -94,17 +114,18 @@ def build(options: Options, say: Say) -> list[str]:
         house = Wheelhouse(pyodide, projects, _given_wheels(options.wheels))
         wheels = house.collect({app.folder / LOCK: [app.distribution, "wraft-web"] for app in apps})
         say(f"Pyodide {pyodide.version} (Python {pyodide.python}), {len(wheels)} wheels")
-        python = write_python(out, pyodide, house.select(["wraft-web"], wheels), wheels)
+        shell = Program(house.select(["wraft-web"], wheels), _SHELL_IMPORTS)
+        programs = [app_program(house, app.distribution, wheels, shell.wheels) for app in apps]
+        python = write_python(out, pyodide, shell, programs, _PRELOADED, is_local=options.is_local)
         client = npm_package("mqtt", root, cache, say) / "dist/mqtt.esm.js"
         script = client.read_bytes()
-        mqtt = f"packages/{_digest(script)}/mqtt.mjs"
+        mqtt = f"packages/{digest(script)}/mqtt.mjs"
         if _uses_broker(options):
             out.write(mqtt, script)
         qr_reader = npm_package("qr", root, cache, say)
         preact = npm_package("preact", root, cache, say)
         static = _write_static(out, qr_reader, preact)
-        _write_pages(out, apps, pyodide.abi, python, mqtt=mqtt, static=static)
-        visited = [*out.versioned_files(), "index.html"]
+        visited = [*_write_pages(out, apps, python, mqtt=mqtt, static=static), "index.html"]
         # Pages do not keep what is written after them. But `site.json` may name a broker later.
         out.write(mqtt, script)
         npm_files = [pyodide.folder, client, qr_reader, preact]
@@ -137,56 +158,86 @@ def _site_json(options: Options) -> str:
         raise BuildError(f"--{name.replace('_', '-')}{colon}{problem}") from None
 
 
+def app_program(
+    house: Wheelhouse, distribution: str, wheels: Sequence[Path], shell: Sequence[Path] = ()
+) -> Program:
+    """Return the wheels that an app needs beside those of the shell, and what it imports."""
+    needed = [wheel for wheel in house.select([distribution], wheels) if wheel not in shell]
+    own = (one for one in needed if parse_wheel_filename(one.name)[0] == canonical(distribution))
+    return Program(needed, [statement for wheel in own for statement in imports_of(wheel)])
+
+
 def write_python(
     out: SiteFolder,
     pyodide: Pyodide,
-    shell: Sequence[Path],
-    wheels: Sequence[Path],
-    preloaded: str = "wraft.web.preloaded",
+    shell: Program,
+    apps: Sequence[Program],
+    preloaded: str = "",
+    *,
+    is_local: bool = False,
 ) -> PythonFiles:
-    """Write Pyodide, the standard library, the snapshot and all wheels.
+    """Write Pyodide and the archives. Each path in the result is relative to the site.
 
-    :param shell: the wheels that the snapshot needs
-    :param wheels: all wheels
-    :param preloaded: the module that the snapshot has imported
+    :param preloaded: the module that the snapshot has imported; without one there is no snapshot
+    :param is_local: see `Options`
     """
-    version = pyodide.version
-    places = {"pyodide": f"pyodide/{version}/"}
-    sizes: dict[str, int] = {}
-    for file in _PYODIDE_FILES:
-        name = places["pyodide"] + file
-        compressed = pyodide.cache / f"compressed-{version}" / f"{file}.gz"
-        sizes[name] = out.copy(name, pyodide.folder / file, compressed)
-    # The compiled library is not beside Pyodide's own files, which have the version in their path:
-    # the snapshot fits only this one. Pages fetch it later, so it is not in `sizes`.
-    stdlib = compiled_stdlib(pyodide)
-    places["library"] = f"packages/{_digest(stdlib.read_bytes())}/{stdlib.name}"
-    out.copy(places["library"], stdlib)
-    packed = pack(pyodide, shell, [wheel for wheel in wheels if wheel not in shell])
-    snapshot = make_snapshot(pyodide, stdlib, packed, preloaded)
-    places["snapshot"] = f"packages/{_digest(snapshot.read_bytes())}/{snapshot.name}"
-    sizes[places["snapshot"]] = out.copy(places["snapshot"], snapshot)
-    for kind, file, content in (
-        ("modules", "modules.zip", packed.modules),
-        ("files", "packages.bin", packed.files),
-    ):
-        places[kind] = f"packages/{_digest(content)}/{file}"
-        out.write(places[kind], content)
-        sizes[places[kind]] = len(content)
-    return PythonFiles(places, sizes)
+    sizes: dict[str, tuple[int, int]] = {}
+
+    def write(name: str, content: bytes) -> str:
+        # The file itself has gzip, for web servers that compress nothing.
+        compressed = gzipped(pyodide, content)
+        out.write(name, compressed, compressed=False)
+        out.write(f"{name}.gz", compressed)
+        if not is_local:
+            out.write(f"{name}.br", brotli(pyodide, name.rpartition("/")[2], compressed))
+        sizes[name] = (len(compressed), len(content))
+        return name
+
+    def place(name: str, content: bytes) -> str:
+        return f"packages/{digest(content)}/{name}"
+
+    folder = f"pyodide/{pyodide.version}/"
+    out.write(f"{folder}pyodide.mjs", (pyodide.folder / "pyodide.mjs").read_bytes())
+    large = ("pyodide.asm.wasm", "pyodide.asm.mjs")
+    fetched = [write(folder + name, (pyodide.folder / name).read_bytes()) for name in large]
+    packed = pack(pyodide, shell, apps)
+    shared = [write(place(*archive), archive[1]) for archive in packed.shared.items()]
+    left_out = [place(*archive) for archive in packed.left_out.items()]
+    for name, content in zip(left_out, packed.left_out.values(), strict=True):
+        out.write(name, content)
+    config: dict[str, Any] = {"abi": pyodide.abi, "pyodide": folder, "shared": shared}
+    fetched += shared
+    if preloaded:
+        name = snapshot_name(pyodide, packed.shared.values(), preloaded)
+        snapshot = f"packages/{name}/python.snapshot"
+        config |= {"snapshot": snapshot, "preloaded": preloaded, "has_snapshot": is_local}
+        if is_local:
+            made = make_snapshot(pyodide, name, [out.folder / one for one in shared], preloaded)
+            out.write(snapshot, made)
+            sizes[snapshot] = (len(made), len(made))
+            fetched.append(snapshot)
+    configs = []
+    for archive in packed.apps:
+        own = write(place("app.bin", archive), archive)
+        loaded = {name: sizes[name] for name in (*fetched, own)}
+        configs.append({**config, "own": [own], "left_out": left_out, "sizes": loaded})
+    return PythonFiles(configs, left_out)
+
+
+def python_preloads(config: Mapping[str, Any]) -> list[str]:
+    """Return the files that a page fetches to start Python."""
+    return [f"{config['pyodide']}pyodide.mjs", *config["sizes"]]
 
 
 def _write_pages(
-    out: SiteFolder, apps: Sequence[App], abi: str, python: PythonFiles, *, mqtt: str, static: str
-) -> None:
-    # In the order in which the page needs them, then in which it takes longest to use them.
-    names = ("keep_site.mjs", "python.mjs", "view.mjs", "preact.mjs")
-    modules = (f"{static}{name}" for name in names)
-    preloads = [f"../{name}" for name in (*modules, *python.sizes)]
+    out: SiteFolder, apps: Sequence[App], python: PythonFiles, *, mqtt: str, static: str
+) -> list[str]:
+    """Write the pages and the service worker; return the files that it keeps."""
+    modules = [static + one for one in ("keep_site.mjs", "python.mjs", "view.mjs", "preact.mjs")]
     beside = f"../{static.removeprefix('static/')}"
     pages: dict[str, str] = {}
     imports = {"mqtt": f"../{mqtt}"}
-    for app in apps:
+    for app, files in zip(apps, python.configs, strict=True):
         config = {
             "name": app.name,
             "entry": app.entry,
@@ -195,9 +246,7 @@ def _write_pages(
             "state": app.state,
             "durability": app.durability,
             "may_keep": app.may_keep,
-            "abi": abi,
-            **{name: f"../{place}" for name, place in python.places.items()},
-            "sizes": [[f"../{name}", size] for name, size in python.sizes.items()],
+            "python": files,
         }
         manifest = _write_versioned(out, f"{app.name}.json", app_manifest(app, beside).encode())
         pages[f"{app.name}/"] = app_page(
@@ -208,24 +257,26 @@ def _write_pages(
             manifest=f"../{manifest}",
             styles=[f"../{_write_file(out, app, style)}" for style in app.styles],
             scripts=[f"../{_write_file(out, app, script)}" for script in app.scripts],
-            preloads=preloads,
+            preloads=[f"../{name}" for name in (*modules, *python_preloads(files))],
         )
     pages["check/"] = check_page(f"../{static}", imports)
     pictures = {app.name: _write_file(out, app, app.picture) for app in apps if app.picture}
     pages[""] = front_page(apps, static, pictures)
-    _write_versions(out, pages)
+    kept = [name for name in out.versioned_files() if name not in python.left_out]
+    _write_versions(out, pages, kept)
+    return kept
 
 
-def _write_versions(out: SiteFolder, pages: Mapping[str, str]) -> None:
+def _write_versions(out: SiteFolder, pages: Mapping[str, str], kept: Sequence[str]) -> None:
     """Write the pages, with the version of the site in them, and the service worker.
 
     :param pages: the HTML by URL
     """
-    version = _digest(*(page.encode() for page in pages.values()))
+    version = digest(*(page.encode() for page in pages.values()))
     pages = {path: page.replace("{{version}}", version) for path, page in pages.items()}
     for path, page in pages.items():
         out.write(f"{path}index.html", page)
-    out.write("sw.js", service_worker(version, pages, out.versioned_files()))
+    out.write("sw.js", service_worker(version, pages, kept))
 
 
 def _write_static(out: SiteFolder, qr_reader: Path, preact: Path) -> str:
@@ -236,7 +287,7 @@ def _write_static(out: SiteFolder, qr_reader: Path, preact: Path) -> str:
     parts = {name: static_part(name) for name in PARTS}
     parts |= {f"qr/{name}": (qr_reader / name).read_bytes() for name in _QR_FILES}
     parts["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
-    folder = f"static/{_digest(*parts.values())}/"
+    folder = f"static/{digest(*parts.values())}/"
     for name, content in parts.items():
         out.write(folder + name, content)
     return folder
@@ -249,7 +300,7 @@ def _write_file(out: SiteFolder, app: App, file: Path) -> str:
 
 def _write_versioned(out: SiteFolder, name: str, content: bytes) -> str:
     """Write a file into a folder that is named by its content; return its path."""
-    path = f"static/{_digest(content)}/{name}"
+    path = f"static/{digest(content)}/{name}"
     out.write(path, content)
     return path
 
@@ -286,18 +337,11 @@ def size_report(folder: Path, names: Iterable[str]) -> list[str]:
     for name in names:
         title = next(title for title, fits in _SIZES if fits(name))
         sizes[title] += _transferred(folder / name)
-    lines = [f"{size / 1e6:6.1f} MB  {title}" for title, size in sizes.items()]
+    lines = [f"{size / 1e6:6.1f} MB  {title}" for title, size in sizes.items() if size]
     return [*lines, f"{sum(sizes.values()) / 1e6:6.1f} MB  in all, compressed; later visits: none"]
 
 
 def _transferred(file: Path) -> int:
-    """The size of the compressed copy, if there is one."""
-    compressed = file.with_name(f"{file.name}.gz")
-    return (compressed if compressed.is_file() else file).stat().st_size
-
-
-def _digest(*contents: bytes) -> str:
-    digest = hashlib.sha256()
-    for content in contents:
-        digest.update(content)
-    return digest.hexdigest()[:12]
+    """The size of the best compressed copy, if there is one."""
+    copies = (file.with_name(file.name + suffix) for suffix in (".br", ".gz", ""))
+    return next(copy for copy in copies if copy.is_file()).stat().st_size

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import gzip
 import json
-import shutil
 from pathlib import Path
 from typing import Final
 
@@ -47,31 +46,10 @@ class SiteFolder:
         if compressed and name.endswith(_COMPRESSED):
             self._write(f"{name}.gz", _gzip(data))
 
-    def copy(self, name: str, source: Path, compressed: Path | None = None) -> int:
-        """Copy a file unless its size and time are equal; return its size.
-
-        :param compressed: where to cache a compressed copy, because compression takes long
-        """
-        if compressed is not None:
-            if not compressed.is_file():
-                compressed.parent.mkdir(parents=True, exist_ok=True)
-                partial = compressed.with_suffix(".partial")
-                partial.write_bytes(_gzip(source.read_bytes()))
-                partial.rename(compressed)
-            # A source that was installed again is newer, and servers ignore older compressed files.
-            shutil.copystat(source, compressed)
-            self.copy(f"{name}.gz", compressed)
-        path = self._path(name)
-        new, old = source.stat(), path.stat() if path.is_file() else None
-        if old is None or (old.st_size, old.st_mtime_ns) != (new.st_size, new.st_mtime_ns):
-            shutil.copy2(source, path)
-            self.changed += 1
-        return new.st_size
-
     def versioned_files(self) -> list[str]:
         """Return the files written so far whose path has a version or hash, sorted."""
         names = (name for name in self._written if name.startswith(VERSIONED))
-        return sorted(name for name in names if not name.endswith(".gz"))
+        return sorted(name for name in names if not name.endswith((".br", ".gz")))
 
     def finish(self) -> None:
         """Remove the files of earlier builds that this one did not write."""

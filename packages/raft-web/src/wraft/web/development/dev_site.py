@@ -6,6 +6,7 @@ sources as they are, and compile them.
 
 from __future__ import annotations
 
+import gzip
 import hashlib
 import html
 import json
@@ -17,12 +18,12 @@ from typing import Final
 
 import msgspec
 
-from wraft.web.builder.archives import join_files, split_files
+from wraft.web.builder.archives import PACKAGES, join_files, split_files
 from wraft.web.builder.project import App, default_cache, files_of, find_root, read_app
 from wraft.web.builder.site import Options, build
 from wraft.web.stored_examples import FILE as STORED
 
-_PACKAGES: Final = re.compile(r"\.\./(packages/[0-9a-f]+/packages\.bin)")
+_ARCHIVE: Final = re.compile(r"packages/[0-9a-f]+/app\.bin")
 _IN_PAGE: Final = "raft_web_errors"
 """The name of `errors_in_page.py` in the page."""
 
@@ -72,7 +73,7 @@ class DevSite:
         self.app = read_app(self._path)
         digest = hashlib.sha256(str(self._path).encode()).hexdigest()[:8]
         self.folder = self._cache / "dev" / f"{self.app.name}-{digest}"
-        build(Options(apps=(str(self._path),), out=self.folder), self._say)
+        build(Options(apps=(str(self._path),), out=self.folder, is_local=True), self._say)
         self._update()
 
     def refresh(self) -> bool:
@@ -109,7 +110,7 @@ class DevSite:
             return
         page = (self.folder / self.app.name / "index.html").read_text(encoding="utf-8")
         packages = self._packages(page, sources)
-        self.files["/dev/packages.bin"] = packages
+        self.files["/dev/app.bin"] = packages
         styles = [path.read_bytes() for path in self.app.styles]
         scripts = [path.read_bytes() for path in self.app.scripts]
         names = [path.name for path in (*self.app.styles, *self.app.scripts)]
@@ -135,9 +136,9 @@ class DevSite:
 
     def _packages(self, page: str, sources: dict[Path, bytes]) -> bytes:
         """The archive of the built site, with the sources of the app as they are now."""
-        built = _PACKAGES.search(page)
+        built = _ARCHIVE.search(page)
         assert built is not None  # noqa: S101  (the builder has just written it)
-        files, linked = split_files((self.folder / built[1]).read_bytes())
+        files = split_files(gzip.decompress((self.folder / built[0]).read_bytes()))
         folder = self._path / "src"
         own = {
             path.relative_to(folder).as_posix(): content
@@ -145,15 +146,19 @@ class DevSite:
             if folder in path.parents and path not in self.app.styles
         }
         tops = {name.partition("/")[0] for name in own}
-        others = {name: files[name] for name in files if name.partition("/")[0] not in tops}
-        others[f"{_IN_PAGE}.py"] = _part("errors_in_page.py")
-        others[STORED] = sources.get(self._path / STORED, b"[]")
-        return join_files(others | own, linked, level=1)
+        others = {
+            name: content
+            for name, content in files.items()
+            if not (name.startswith(PACKAGES) and name.split("/")[1] in tops)
+        }
+        own[f"{_IN_PAGE}.py"] = _part("errors_in_page.py")
+        own[STORED] = sources.get(self._path / STORED, b"[]")
+        return join_files(others | {PACKAGES + name: content for name, content in own.items()})
 
     def _write_pages(self, page: str) -> None:
         """Write the app's page with a script that reloads it, and the page with three windows."""
         name, entry = re.escape(self.app.name), json.dumps(self.app.entry)
-        page = _PACKAGES.sub("../dev/packages.bin", page)
+        page = _ARCHIVE.sub("dev/app.bin", page)
         page = re.sub(rf"static/[0-9a-f]+/({name}-[^\"]+\.(?:css|js))", r"dev/\1", page)
         page = page.replace(f'"entry": {entry}', f'"entry": "{_IN_PAGE}:{self.app.entry}"')
         modules = sorted({path.name for path in (self._path / "src").iterdir()})

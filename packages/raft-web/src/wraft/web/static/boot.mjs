@@ -1,10 +1,12 @@
 // Starts Python and the shell (wraft.web.shell.shell), or says why it cannot.
 import { keepSite } from "./keep_site.mjs";
-import { startPython } from "./python.mjs";
+import { download, isGzip, resolve, startPython } from "./python.mjs";
 import { mount } from "./view.mjs";
 
 const root = document.documentElement;
 const config = JSON.parse(document.getElementById("raft-config").textContent);
+const site = new URL("..", location.href);
+const files = resolve(config.python, site);
 const field = (name) => document.querySelector(`[data-field="${name}"]`);
 
 class CannotRun extends Error {
@@ -55,40 +57,41 @@ const missing = (what) =>
     "Check your connection, then try again.",
   );
 
-// Requests a file again that seems to have failed: not every browser reports the status.
-async function makeSure(url, fail) {
-  try {
-    const { ok, status } = await fetch(url, { method: "HEAD", cache: "no-store" });
-    if (!ok) fail(missing(`${url} (${status})`));
-  } catch (error) {
-    fail(missing(`${url} (${error.message})`));
-  }
-}
-
-// Counts the loaded files by the sizes that the builder wrote. Reading the streams here would keep
-// the browser from caching the compiled WebAssembly.
-function showProgress(served, fail) {
-  const sizes = new Map(served.map(([path, size]) => [new URL(path, location.href).href, size]));
-  const total = [...sizes.values()].reduce((sum, size) => sum + size, 0);
+// Downloads the large files at once, and shows how much of them has arrived. Each counts by its
+// compressed size. Returns what `startPython` reads them with.
+function downloadAll(sizes, fail) {
+  const total = Object.values(sizes).reduce((sum, [compressed]) => sum + compressed, 0);
   let loaded = 0;
-  const count = (entries) => {
-    for (const { name, responseStatus } of entries) {
-      if (sizes.has(name) && !(responseStatus > 0 && responseStatus < 400)) makeSure(name, fail);
-      loaded += sizes.get(name) ?? 0;
-      sizes.delete(name);
-    }
-    field("progress").value = loaded / total;
+  let left = Object.keys(sizes).length;
+  const show = () => {
+    field("progress").value = left ? loaded / total : 1;
     // Python takes seconds to start. A full count would look as if the download were stuck.
-    field("amount").textContent = sizes.size
-      ? `${(loaded / 1e6).toFixed(1)} of ${(total / 1e6).toFixed(1)} MB`
-      : "Starting…";
+    field("amount").textContent = left ? `${Math.floor((100 * loaded) / total)} %` : "Starting…";
   };
-  const observer = new PerformanceObserver((list) => count(list.getEntries()));
-  observer.observe({ type: "resource", buffered: true });
+  const count = async (response, [compressed, plain]) => {
+    const share = (await isGzip(response)) ? 1 : compressed / plain;
+    const reader = response.body.getReader();
+    for (let part; (part = (await reader.read()).value); show()) loaded += part.length * share;
+    left -= 1;
+    show();
+  };
+  const responses = new Map();
+  for (const [path, size] of Object.entries(sizes)) {
+    const url = new URL(path, site).href;
+    const response = download(url);
+    responses.set(url, response);
+    const counted = response.then((original) => count(original.clone(), size));
+    counted.catch((error) => url === files.snapshot || fail(missing(error.message)));
+  }
+  return (url) => {
+    const response = responses.get(url) ?? download(url);
+    responses.delete(url); // it can be read once
+    return response;
+  };
 }
 
 async function loadSite() {
-  const response = await fetch(new URL("../site.json", location.href), { cache: "no-cache" });
+  const response = await fetch(new URL("site.json", site), { cache: "no-cache" });
   if (!response.ok) {
     throw new CannotRun(
       `The web server has no site.json (status ${response.status}).`,
@@ -98,12 +101,15 @@ async function loadSite() {
   return response.json();
 }
 
-const absolute = (path) => new URL(path, location.href).href;
-
-function loadPython() {
-  const paths = ["pyodide", "snapshot", "library", "modules", "files"];
-  const urls = Object.fromEntries(paths.map((name) => [name, absolute(config[name])]));
-  return startPython({ abi: config.abi, ...urls });
+// Lets later visits start in a third of the time.
+function storeSnapshot() {
+  if (files.has_snapshot || performance.getEntriesByName("raft-snapshot").length) return;
+  const worker = new Worker(new URL("snapshot_worker.mjs", import.meta.url), { type: "module" });
+  worker.onmessage = () => {
+    worker.terminate();
+    performance.mark("raft-snapshot-stored");
+  };
+  worker.postMessage(files);
 }
 
 // Resolves at the first tick. If the script cannot be loaded, only an event tells it.
@@ -151,7 +157,7 @@ new ResizeObserver(([{ target }]) => {
   root.style.setProperty("--raft-foot", `${target.offsetHeight}px`);
 }).observe(document.querySelector("#raft-shell .foot"));
 
-// If Pyodide's WebAssembly cannot be loaded, it waits forever: only this event tells it.
+// If Pyodide cannot load a file, it may wait forever.
 let stopLoading;
 const failure = new Promise((_, reject) => {
   stopLoading = reject;
@@ -162,15 +168,16 @@ try {
   checkBrowser();
   if (root.dataset.lastView) await painted();
   addEventListener("unhandledrejection", onRejection);
-  showProgress(config.sizes, stopLoading);
-  const parts = Promise.all([loadSite(), loadPython(), startTicker()]);
-  const [site, python, ticker] = await Promise.race([failure, parts]);
+  const read = downloadAll(files.sizes, stopLoading);
+  const parts = Promise.all([loadSite(), startPython(files, read), startTicker()]);
+  const [settings, python, ticker] = await Promise.race([failure, parts]);
   removeEventListener("unhandledrejection", onRejection);
   python.registerJsModule("wraft_view", { mount });
   const shell = python.pyimport("wraft.web.shell.shell");
   performance.mark("raft-imports");
-  shell.start(JSON.stringify({ ...config, ...site }), ticker);
-  setTimeout(keepSite, 3000); // later, because it reads all files again
+  shell.start(JSON.stringify({ ...config, ...settings }), ticker);
+  // Later, because both read all files again, from the browser's cache.
+  setTimeout(() => keepSite().then(storeSnapshot), 3000);
 } catch (error) {
   console.error(error);
   if (error instanceof CannotRun) {

@@ -1,100 +1,62 @@
-// Starts Python with the files that the builder packed. All URLs are absolute.
-// Only this file and the builder's snapshot.mjs use undocumented parts of Pyodide.
+// Starts Python with the files that the builder packed (builder/archives.py).
+// Only this file uses undocumented parts of Pyodide. It runs in pages, workers and Node.js.
 
-const MODULES = "/lib/site-modules.zip";
 const TABLE_STEP = 64;
 
-async function download(url, signal) {
-  const response = await fetch(url, { signal });
+// Makes the URLs of a configuration absolute.
+export function resolve(config, base) {
+  const absolute = (path) => new URL(path, base).href;
+  const { pyodide, snapshot, shared, own, left_out } = config;
+  return {
+    ...config,
+    pyodide: absolute(pyodide),
+    snapshot: snapshot && absolute(snapshot),
+    shared: shared.map(absolute),
+    own: own.map(absolute),
+    left_out: left_out.map(absolute),
+  };
+}
+
+// --- downloads ----------------------------------------------------------------------------------
+
+export async function download(url) {
+  const response = await fetch(url).catch((error) => ({ status: error.message }));
   if (!response.ok) throw new Error(`${url} (${response.status})`);
   return response;
 }
 
-const inflate = ({ body }) => new Response(body.pipeThrough(new DecompressionStream("deflate")));
+// The large files are stored with gzip, so they are small on any web server. One that knows the
+// .br and .gz files beside them lets the browser decompress them.
+export async function isGzip(response) {
+  const reader = response.clone().body.getReader();
+  const { value } = await reader.read();
+  reader.cancel().catch(() => {}); // the reader of the response gets the error too
+  return value?.[0] === 0x1f;
+}
+
+async function plain(response) {
+  // Browsers cache the machine code of WebAssembly only for the original response.
+  if (!(await isGzip(response))) return response;
+  const headers = { "Content-Type": "application/wasm" };
+  return new Response(response.body.pipeThrough(new DecompressionStream("gzip")), { headers });
+}
+
+const bytesOf = async (response) => new Uint8Array(await (await plain(response)).arrayBuffer());
+
+async function importFrom(response) {
+  const url = URL.createObjectURL(new Blob([await bytesOf(response)], { type: "text/javascript" }));
+  return import(url).finally(() => URL.revokeObjectURL(url));
+}
 
 // Splits an archive: a line of JSON with names and sizes, then the contents.
-export function split(buffer) {
-  const bytes = new Uint8Array(buffer);
+function split(bytes) {
   let at = bytes.indexOf(10) + 1;
-  const { sizes, linked } = JSON.parse(new TextDecoder().decode(bytes.subarray(0, at)));
-  const contents = Object.entries(sizes).map(([name, size]) => [name, bytes.slice(at, (at += size))]);
-  return {
-    linked: contents.filter(([name]) => linked.includes(name)),
-    others: contents.filter(([name]) => !linked.includes(name)),
-  };
+  const sizes = JSON.parse(new TextDecoder().decode(bytes.subarray(0, at)));
+  return Object.entries(sizes).map(([name, size]) => [name, bytes.subarray(at, (at += size))]);
 }
 
-// Loads Pyodide's WebAssembly and links extension modules before Python starts, not at their import.
-// So they are at the same addresses as in the snapshot, and another thread compiles them.
-// `seen` gets the module before that.
-export const linking = (asm, linked, seen) => async (settings) => {
-  const { default: create } = await import(asm);
-  settings.preRun.push(async (module) => {
-    module.addRunDependency("linked");
-    seen(module);
-    await link(module, await linked);
-    module.removeRunDependency("linked");
-  });
-  return create(settings);
-};
-
-async function link({ API, FS, wasmTable }, linked) {
-  // In some browsers Pyodide has one more entry in the table than in others.
-  wasmTable.grow(TABLE_STEP - (wasmTable.length % TABLE_STEP));
-  for (const [name, content] of linked) {
-    const [, folder, file] = /^(.*)\/(.*)$/.exec(`${API.sitePackages}/${name}`);
-    FS.mkdirTree(folder);
-    await FS.preloadFile(folder, file, content, true, true);
-  }
-}
-
-// That entry lets Python call functions with a wrong signature; without it, it takes a detour through
-// JavaScript. Each browser needs its own, not the one in the snapshot.
-export const trampoline = {
-  get: (module) => module.HEAP32[trampolinePlace(module)],
-  set: (module, value) => (module.HEAP32[trampolinePlace(module)] = value),
-};
-
-const trampolinePlace = (module) =>
-  (module.__PyRuntime + module.HEAP32[module.__PyEM_EMSCRIPTEN_TRAMPOLINE_OFFSET >> 2]) >> 2;
-
-// Puts the packages where Python finds them.
-export function place({ FS, _api }, modules, others) {
-  FS.writeFile(MODULES, new Uint8Array(modules));
-  for (const [name, content] of others) {
-    const path = `${_api.sitePackages}/${name}`;
-    FS.mkdirTree(path.replace(/\/[^/]*$/, ""));
-    FS.writeFile(path, content);
-  }
-}
-
-// Fetches the standard library after the page has started: the snapshot has the parts that pages
-// need. An import that needs more before that blocks the page until the library is there.
-function libraryComesLater({ FS, _api }, url, read) {
-  const [major, minor] = _api.pyVersionTuple;
-  const { node } = FS.lookupPath(`/lib/python${major}${minor}.zip`);
-  const arrived = (bytes) => {
-    Object.defineProperty(node, "contents", { value: bytes });
-    Object.defineProperty(node, "usedBytes", { value: bytes.length });
-    return node;
-  };
-  const stop = new AbortController();
-  const now = () => {
-    // Browsers answer two requests for a file one after the other. The blocked page could not finish
-    // the first, so the second would wait forever.
-    stop.abort();
-    return arrived(fetchNow(url));
-  };
-  Object.defineProperty(node, "contents", { configurable: true, get: () => now().contents });
-  Object.defineProperty(node, "usedBytes", { configurable: true, get: () => now().usedBytes });
-  const fetchLater = async () => {
-    if (stop.signal.aborted) return;
-    const response = await read(url, stop.signal);
-    arrived(new Uint8Array(await response.arrayBuffer()));
-  };
-  const failed = (error) => stop.signal.aborted || console.warn("The standard library is not loaded yet.", error);
-  setTimeout(() => fetchLater().catch(failed), 1000);
-}
+const unpack = async (urls, read) =>
+  (await Promise.all(urls.map(async (url) => split(await bytesOf(await read(url)))))).flat();
 
 // A blocking request can only return text. This character set preserves all bytes.
 function fetchNow(url) {
@@ -103,62 +65,141 @@ function fetchNow(url) {
   request.overrideMimeType("text/plain; charset=x-user-defined");
   request.send();
   if (request.status !== 200) throw new Error(`${url} (${request.status})`);
-  return Uint8Array.from(request.responseText, (character) => character.charCodeAt(0) & 255);
+  const text = request.responseText;
+  const bytes = new Uint8Array(text.length);
+  for (let at = 0; at < text.length; at++) bytes[at] = text.charCodeAt(at);
+  return bytes;
 }
 
-// Starts from the memory of a Python that has imported most modules.
-async function fromSnapshot(load, memory, library, read) {
+// --- Pyodide ------------------------------------------------------------------------------------
+
+// Puts files where Python finds them. With `link`, extension modules are linked now and not at their
+// import. So they are at the same addresses as in the snapshot, and another thread compiles them.
+async function place({ API, ENV, FS }, files, link) {
+  const library = API.sitePackages.replace(/[^/]*$/, "");
+  ENV.PYTHONPATH = library;
+  const made = new Set();
+  for (const [name, content] of files) {
+    const [, folder, file] = /^(.*)\/(.*)$/.exec(library + name);
+    if (!made.has(folder)) FS.mkdirTree(folder);
+    made.add(folder);
+    if (link && file.endsWith(".so")) await FS.preloadFile(folder, file, content.slice(), true, true);
+    else FS.writeFile(library + name, content, { canOwn: true });
+  }
+}
+
+// An entry of the table lets Python call functions with a wrong signature; without it, it takes a
+// detour through JavaScript. Each browser needs its own, not the one in the snapshot.
+const trampolinePlace = (module) =>
+  (module.__PyRuntime + module.HEAP32[module.__PyEM_EMSCRIPTEN_TRAMPOLINE_OFFSET >> 2]) >> 2;
+
+// Starts Pyodide with the shared files. Those may still be on their way.
+async function load({ pyodide, abi }, shared, read, options) {
+  const url = `${pyodide}pyodide.asm.wasm`;
+  const inNode = globalThis.process?.versions?.node; // there Pyodide reads its own folder
+  const [{ loadPyodide }, { default: create }, wasm] = await Promise.all([
+    import(`${pyodide}pyodide.mjs`),
+    inNode ? import(`${pyodide}pyodide.asm.mjs`) : read(`${pyodide}pyodide.asm.mjs`).then(importFrom),
+    inNode ? undefined : read(url).then(plain),
+  ]);
+  // Pyodide has no option for the WebAssembly. It fetches it before it calls createPyodideModule.
+  const { fetch } = globalThis;
+  globalThis.fetch = (...request) => (`${request[0]}` === url ? Promise.resolve(wasm) : fetch(...request));
+  let trampoline;
+  const prepare = async (module) => {
+    module.addRunDependency("files");
+    trampoline = module.HEAP32[trampolinePlace(module)];
+    // Pyodide copies a snapshot into its first memory, even if that is smaller.
+    const size = options._loadSnapshot?.byteLength ?? 0;
+    if (size > module.HEAP8.length) module.growMemory(size);
+    // In some browsers Pyodide has one more entry in the table than in others.
+    module.wasmTable.grow(TABLE_STEP - (module.wasmTable.length % TABLE_STEP));
+    await place(module, await shared, true);
+    module.removeRunDependency("files");
+  };
+  const python = await loadPyodide({
+    indexURL: pyodide,
+    lockFileContents: { info: { abi_version: abi }, packages: {} }, // no packages of Pyodide
+    stdLibURL: import.meta.url, // Pyodide needs some file here; the library is in the archives
+    createPyodideModule(settings) {
+      globalThis.fetch = fetch;
+      settings.preRun.push(prepare);
+      return create(settings);
+    },
+    ...options,
+  });
+  python._module.HEAP32[trampolinePlace(python._module)] = trampoline;
+  return python;
+}
+
+// --- the snapshot -------------------------------------------------------------------------------
+
+// Returns the memory of a Python that has imported the module `config.preloaded`.
+export async function makeSnapshot(config, read = download) {
+  const python = await load(config, unpack(config.shared, read), read, {
+    env: { _: "python" }, // no path of this machine
+    _sysExecutable: "python",
+    _makeSnapshot: true,
+  });
+  python.runPython(`
+import gc, sys, ${config.preloaded}
+sys.path_importer_cache.clear()  # pages have more files
+gc.collect()`);
+  return python.makeMemorySnapshot();
+}
+
+// The browser keeps one snapshot for each site, under a URL that names what it was made of.
+const snapshots = ({ snapshot }) => caches.open(new URL("../../snapshot/", snapshot).href);
+
+// Makes the snapshot and stores it, unless the browser has it. It takes seconds: call it in a worker.
+export const storeSnapshot = (config) =>
+  navigator.locks.request(config.snapshot, async () => {
+    const cache = await snapshots(config);
+    if (await cache.match(config.snapshot)) return;
+    const { body } = new Response(await makeSnapshot(config));
+    const compressed = await new Response(body.pipeThrough(new CompressionStream("gzip"))).blob();
+    for (const earlier of await cache.keys()) await cache.delete(earlier);
+    await cache.put(config.snapshot, new Response(compressed));
+  });
+
+// Returns undefined if there is no snapshot that works.
+async function fromSnapshot(config, shared, read) {
+  let cache;
   try {
-    // Pyodide needs some file in place of the library: any small one.
-    const python = await load({ _loadSnapshot: await memory, stdLibURL: import.meta.url });
-    libraryComesLater(python, library, read);
+    if (!config.snapshot) return undefined;
+    if (!config.has_snapshot) cache = await snapshots(config);
+    const response = await (cache ? cache.match(config.snapshot) : read(config.snapshot));
+    if (!response) return undefined;
+    const python = await load(config, shared, read, { _loadSnapshot: await bytesOf(response) });
     // Otherwise all pages would draw the same numbers.
     python.runPython("import random; random.seed()");
     performance.mark("raft-snapshot");
     return python;
   } catch (error) {
     console.warn("Python starts without its snapshot.", error);
+    cache?.delete(config.snapshot);
     return undefined;
   }
 }
 
-async function fromNothing(load, library) {
-  const python = await load({ stdLibURL: library });
-  python.runPython(`import sys; sys.path.append("${MODULES}")`);
-  performance.mark("raft-python");
-  return python;
-}
-
-export async function startPython(
-  { pyodide, abi, snapshot, library, modules, files },
-  read = download,
-) {
-  const memory = read(snapshot).then((response) => inflate(response).arrayBuffer());
-  memory.catch(() => {}); // fromSnapshot handles the error
-  const zipped = read(modules).then((response) => response.arrayBuffer());
-  const packages = read(files).then(async (response) => split(await inflate(response).arrayBuffer()));
-  const { loadPyodide } = await import(`${pyodide}pyodide.mjs`);
-  const linked = packages.then((parts) => parts.linked);
-  const load = async (options) => {
-    let fitting;
-    const seen = (module) => {
-      fitting = trampoline.get(module);
-      // Pyodide copies a snapshot into its first memory, even if that is smaller.
-      const size = options._loadSnapshot?.byteLength ?? 0;
-      if (size > module.HEAP8.length) module.growMemory(size);
-    };
-    const python = await loadPyodide({
-      indexURL: pyodide,
-      lockFileContents: { info: { abi_version: abi }, packages: {} }, // no packages of Pyodide
-      createPyodideModule: linking(`${pyodide}pyodide.asm.mjs`, linked, seen),
-      ...options,
-    });
-    trampoline.set(python._module, fitting);
+// `config` is what builder/site.py describes, with absolute URLs.
+export async function startPython(config, read = download) {
+  const shared = unpack(config.shared, read);
+  const start = async () => {
+    const restored = await fromSnapshot(config, shared, read);
+    if (restored) return restored;
+    const python = await load(config, shared, read, {});
+    performance.mark("raft-python");
     return python;
   };
-  const python =
-    (await fromSnapshot(load, memory, library, read)) ?? (await fromNothing(load, library));
-  place(python, await zipped, (await packages).others);
+  const [python, own] = await Promise.all([start(), unpack(config.own, read), shared]);
+  await place(python._module, own, false);
+  // For builder/sitecustomize.py.
+  const fetchTo = (path) => {
+    const url = config.left_out.find((one) => one.endsWith(path.slice(path.lastIndexOf("/"))));
+    python.FS.writeFile(path, fetchNow(url), { canOwn: true });
+  };
+  python.registerJsModule("wraft_left_out", { fetchTo });
   performance.mark("raft-packages");
   return python;
 }

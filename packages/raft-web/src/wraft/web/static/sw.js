@@ -52,6 +52,16 @@ async function settings(request) {
 
 const kept = async (request, from) => (await from.match(request)) ?? fetch(request);
 
+// A file that few pages need is kept once one has needed it.
+async function versioned(request) {
+  const found = await caches.match(request);
+  if (found) return found;
+  const response = await fetch(request);
+  const copy = response.clone();
+  if (response.ok) caches.open(name).then((cache) => cache.put(request, copy));
+  return response;
+}
+
 addEventListener("install", (event) => event.waitUntil(install()));
 addEventListener("activate", (event) => event.waitUntil(tellWindows()));
 addEventListener("fetch", (event) => {
@@ -62,7 +72,7 @@ addEventListener("fetch", (event) => {
     event.respondWith(caches.open(name).then((cache) => kept(scope + path, cache)));
     event.waitUntil(removeUnused());
   } else if (VERSIONED.test(path)) {
-    event.respondWith(kept(request, caches));
+    event.respondWith(versioned(request));
   } else if (path === "site.json") {
     event.respondWith(settings(request));
   }
