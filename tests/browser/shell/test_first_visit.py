@@ -6,12 +6,12 @@ import json
 import shutil
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser, BrowserContext, BrowserType, Page, expect
+from playwright.sync_api import Browser, BrowserContext, BrowserType, Error, Page, Route, expect
 
 from tests.browser.browsers import TIMEOUT
 from tests.browser.console import collect_errors
@@ -123,4 +123,38 @@ def test_a_private_window_loads_6_5_mb_from_a_host_that_compresses_nothing(
         use_todo(private, address, errors)
     print(sum(size for _, size in sent), "bytes")
     assert sum(size for _, size in sent) <= 6_500_000, sent
+    assert errors == []
+
+
+@pytest.mark.both
+def test_what_is_typed_before_python_runs_is_applied(profile: BrowserContext, folder: Path) -> None:
+    errors: list[str] = []
+    held: list[Route] = []
+
+    def hold(route: Route) -> None:
+        held.append(route)
+
+    def visit(address: str, *keys: str) -> None:
+        page.route("**/*.wasm", hold)
+        page.goto(address, wait_until="commit")
+        expect(page.locator("[data-last-view] .new-todo")).to_be_focused()
+        expect(page.locator("h1 button")).to_have_css("filter", "opacity(0.45)")
+        page.keyboard.type("\n".join(keys))
+        expect(page.get_by_test_id("last-view")).to_contain_text(f"Waiting: “{keys[0]}”")
+        page.unroute("**/*.wasm")
+        while held:
+            with suppress(Error):  # `unroute` has let it go on
+                held.pop().continue_()
+        wait_for(page, "running")
+
+    with host(folder) as (address, _), profile.new_page() as page:
+        collect_errors(page, errors)
+        visit(address, "milk", "eggs", "bre")
+        expect(page.locator(".todo-list li")).to_have_text(["milk", "eggs"])
+        page.keyboard.type("ad\n")
+        expect(page.locator(".todo-list li")).to_have_text(["milk", "eggs", "bread"])
+        if page.evaluate("'setHTML' in document.body"):  # or else there is no last view
+            page.goto("about:blank")
+            visit(address, "tea", "")
+            expect(page.locator(".todo-list li")).to_have_text(["milk", "eggs", "bread", "tea"])
     assert errors == []

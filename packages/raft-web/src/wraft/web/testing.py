@@ -111,7 +111,7 @@ class Window(Generic[T]):
     @property
     def text(self) -> str:
         """The text of the page, with single spaces between words and between blocks."""
-        return _text(self._draw())
+        return _text(self.draw())
 
     def find(self, label: str, *, near: str = "") -> Element:
         """Return the element with this label, also a disabled one, to look at its attributes."""
@@ -162,7 +162,8 @@ class Window(Generic[T]):
         """Leave the room."""
         self._visit.windows.remove(self)
 
-    def _draw(self) -> list[Node]:
+    def draw(self) -> list[Node]:
+        """Return the elements of the page."""
         replica = self._visit.replica
         replica.check_unchanged()  # by a handler
         page = nodes([self._visit.app.view(self._room.optimistic_state, self.room)])
@@ -171,7 +172,7 @@ class Window(Generic[T]):
         return page
 
     def _find(self, label: str, near: str, *, fields: bool = False) -> _Path:
-        page = self._draw()
+        page = self.draw()
         paths = [path for path in _paths(page, ()) if not fields or path[0].tag in _FIELDS]
         found = [path for path in paths if _label(path) == label]
         # Of <li><button>Add</button></li>, and of a field and its <label>, the control is meant.

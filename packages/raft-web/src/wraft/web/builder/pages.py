@@ -48,12 +48,14 @@ def app_page(
     styles: Sequence[str] = (),
     scripts: Sequence[str] = (),
     preloads: Sequence[str] = (),
+    empty_view: str = "",
 ) -> str:
     """Return the page of an app.
 
     :param static: the URL of the folder with the static files; all URLs are relative
     :param config: for `static/boot.mjs`, and the page's part of `wraft.web.page.settings.Settings`
     :param imports: the URLs of JavaScript modules that Python code imports by name
+    :param empty_view: the HTML that a first visit shows until Python runs
     """
     links = "\n".join(
         # Off until the app is shown: it may style `body`, and so the shell's own screens.
@@ -75,6 +77,7 @@ def app_page(
         scripts=code,
         imports=_import_map(imports),
         config=_script(config),
+        empty_view=empty_view,
     )
 
 

@@ -23,6 +23,7 @@ from wraft.web.builder.archives import (
     pack,
     snapshot_name,
 )
+from wraft.web.builder.empty_view import empty_view
 from wraft.web.builder.licences import licences_text, npm_package_of, npm_part, wheel_part
 from wraft.web.builder.pages import (
     PARTS,
@@ -80,7 +81,8 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
     is_release: bool = False
     """People may store data with it, so it must read what earlier releases have stored."""
     is_local: bool = False
-    """For a fast network: the site has the snapshot that browsers would make, and no brotli."""
+    """For a fast network: the site has the snapshot that browsers would make, no brotli, and
+    no empty views."""
 
 
 class PythonFiles(NamedTuple):
@@ -125,7 +127,8 @@ def build(options: Options, say: Say) -> list[str]:
         qr_reader = npm_package("qr", root, cache, say)
         preact = npm_package("preact", root, cache, say)
         static = _write_static(out, qr_reader, preact)
-        visited = [*_write_pages(out, apps, python, mqtt=mqtt, static=static), "index.html"]
+        views = {app.name: empty_view(app, say) for app in apps if not options.is_local}
+        visited = [*_write_pages(out, apps, python, views, mqtt=mqtt, static=static), "index.html"]
         # Pages do not keep what is written after them. But `site.json` may name a broker later.
         out.write(mqtt, script)
         npm_files = [pyodide.folder, client, qr_reader, preact]
@@ -230,9 +233,18 @@ def python_preloads(config: Mapping[str, Any]) -> list[str]:
 
 
 def _write_pages(
-    out: SiteFolder, apps: Sequence[App], python: PythonFiles, *, mqtt: str, static: str
+    out: SiteFolder,
+    apps: Sequence[App],
+    python: PythonFiles,
+    views: Mapping[str, str],
+    *,
+    mqtt: str,
+    static: str,
 ) -> list[str]:
-    """Write the pages and the service worker; return the files that it keeps."""
+    """Write the pages and the service worker; return the files that it keeps.
+
+    :param views: the empty views, by the names of the apps
+    """
     modules = [static + one for one in ("keep_site.mjs", "python.mjs", "view.mjs", "preact.mjs")]
     beside = f"../{static.removeprefix('static/')}"
     pages: dict[str, str] = {}
@@ -258,6 +270,7 @@ def _write_pages(
             styles=[f"../{_write_file(out, app, style)}" for style in app.styles],
             scripts=[f"../{_write_file(out, app, script)}" for script in app.scripts],
             preloads=[f"../{name}" for name in (*modules, *python_preloads(files))],
+            empty_view=views.get(app.name, ""),
         )
     pages["check/"] = check_page(f"../{static}", imports)
     pictures = {app.name: _write_file(out, app, app.picture) for app in apps if app.picture}

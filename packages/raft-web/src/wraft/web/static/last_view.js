@@ -1,4 +1,5 @@
 // Shows what the app showed last on this device until Python runs, and keeps it for the next visit.
+// A first visit shows the empty view of the app instead. What is typed into its forms is kept.
 // This is no module, because those run only after the first paint.
 "use strict";
 
@@ -36,23 +37,93 @@
 
   async function show() {
     const found = bookmark();
-    const kept = found && JSON.parse(localStorage.getItem(`${found.place}/view`));
-    if (!kept || !app.setHTML) return;
+    const kept = found && app.setHTML && JSON.parse(localStorage.getItem(`${found.place}/view`));
+    const empty = document.getElementById("raft-empty-view").content;
+    // What a link opens is not empty.
+    const isNew = !found && !location.hash && !location.search && empty.hasChildNodes();
+    if (!kept && !isNew) return;
     const view = document.createElement("div");
-    view.inert = true;
     view.style.display = "contents";
-    view.setHTML(kept.html, { sanitizer: SANITIZER }); // never runs a script
+    if (kept) view.setHTML(kept.html, { sanitizer: SANITIZER }); // never runs a script
+    else view.append(empty);
     await Promise.all(setStyles("all").map(loaded));
     if (root.dataset.raft !== "loading") return;
     app.append(view);
     app.hidden = false;
     part("page").hidden = true;
     const line = part("last-view").firstChild;
-    line.style.minHeight = `${kept.lineHeight}px`;
-    line.textContent = `As of ${timeText(kept.time)}. Opening…`;
+    if (kept) {
+      line.style.minHeight = `${kept.lineHeight}px`;
+      line.textContent = `As of ${timeText(kept.time)}. Opening…`;
+    } else {
+      line.append("Opening…", ...part("page").querySelectorAll("progress, [data-field=amount]"));
+      line.lastChild.ariaHidden = true; // a screen reader would read out each percent
+    }
     part("last-view").hidden = false;
     root.dataset.lastView = "shown";
     replace(view);
+    keepTyping(view, line);
+  }
+
+  // The text fields of forms, by what tells each from all others.
+  function fieldsIn(place) {
+    const fields = new Map();
+    for (const field of place.querySelectorAll("form :is(input, textarea)[name]")) {
+      const key = JSON.stringify([field.name, field.ariaLabel ?? field.placeholder]);
+      fields.set(key, /^text/.test(field.type) && !fields.has(key) ? field : undefined);
+    }
+    return new Map([...fields].filter(([, field]) => field));
+  }
+
+  // Lets only those fields work, and gives their texts to the app once it runs.
+  function keepTyping(view, line) {
+    const fields = [...fieldsIn(view)];
+    const disable = (node) => {
+      if (!fields.some(([, field]) => node.contains(field))) node.inert = true;
+      else for (const child of node.children) disable(child);
+    };
+    disable(view);
+    const typed = (form) =>
+      fields
+        .filter(([, field]) => (!form || field.form === form) && field.value !== field.defaultValue)
+        .map(([key, field]) => [key, field.value]);
+    const submitted = [];
+    const note = document.createElement("span");
+    view.addEventListener("submit", (event) => {
+      event.preventDefault();
+      if (!typed(event.target).length) return;
+      submitted.push(typed(event.target));
+      HTMLFormElement.prototype.reset.call(event.target);
+      note.textContent = ` Waiting: ${submitted.flat().map(([, text]) => `“${text}”`).join(", ")}`;
+      line.append(note);
+    });
+    let focused;
+    for (const [key, field] of fields) field.onfocus = () => (focused = key);
+    fields.find(([, field]) => "autofocus" in field.dataset)?.[1].focus({ preventScroll: true });
+
+    // Returns the form, unless it still had a text: the app has not taken that, and it must stay.
+    const enter = (texts) => {
+      let form;
+      for (const [key, text] of texts) {
+        const field = fieldsIn(app).get(key);
+        if (!field) continue;
+        const rest = entered.has(key) && field.value;
+        field.value = rest ? `${rest} ${text}` : text;
+        field.dispatchEvent(new Event("input", { bubbles: true }));
+        entered.add(key);
+        if (!rest) form = field.form;
+      }
+      return form;
+    };
+    const entered = new Set();
+    const observer = new MutationObserver(() => {
+      if (root.dataset.raft !== "running") return;
+      observer.disconnect();
+      for (const texts of submitted) enter(texts)?.requestSubmit();
+      enter(typed());
+      fieldsIn(app).get(focused)?.focus({ preventScroll: true });
+    });
+    observer.observe(root, { attributeFilter: ["data-raft"] });
   }
 
   // The app's styles are off while the shell shows a screen.

@@ -128,6 +128,7 @@ export function mount(root, onEvent) {
 
   function make(node) {
     const { autofocus, ...props } = node.props;
+    if (autofocus) props["data-autofocus"] = ""; // for last_view.js
     const events = node.events ?? {};
     for (const [kind, how] of Object.entries(events)) {
       if (kind === "mount") continue;
