@@ -10,7 +10,7 @@ UNCHECKED_HASH = importlib.util.MAGIC_NUMBER + (1).to_bytes(4, "little") + bytes
 
 def bytecode(source, path, lean):
     optimize = 2 if lean else 0
-    if lean and "/site-packages/" in path and re.search(rb"(?m)^\\s*assert\\b", source):
+    if lean and "/site-packages/" in path and re.search(rb"\\bassert\\b", source):
         # The level that drops docstrings would drop these checks too.
         source, optimize = ast.parse(source), 0
         for node in ast.walk(source):
