@@ -16,6 +16,7 @@ import gzip
 import hashlib
 import io
 import json
+import re
 import tempfile
 import zipfile
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -45,6 +46,8 @@ _ALWAYS: Final = (
     "import ast, linecache, tokenize, unicodedata, warnings",
 )
 """What Python imports late without being told: for tracebacks, warnings, dates and codecs."""
+
+_NAME_AND_VERSION: Final = re.compile(rb"^(?:Name|Version): .*\n", re.MULTILINE)
 
 _KEPT: Final = 24
 """How many results of one kind the cache keeps. Several sites may share it."""
@@ -89,8 +92,14 @@ def pack(pyodide: Pyodide, shell: Program, apps: Sequence[Program]) -> Archives:
     others["sitecustomize.py"] = Path(__file__).with_name("sitecustomize.py").read_bytes()
     others[f"left-out/{STDLIB}.txt"] = _module_list(standard)
     ours[f"left-out/{MODULES}.txt"] = _module_list(packages)
+    # For `importlib.metadata`. They come with the app: Pyodide would read them as it starts.
+    versions = {
+        PACKAGES + file: b"".join(_NAME_AND_VERSION.findall(content)[:2])
+        for file, content in packages.items()
+        if file.endswith(".dist-info/METADATA")
+    }
     archives = [
-        join_files({file: more[file] for file in more if file not in shared} | whole)
+        join_files({file: more[file] for file in more if file not in shared} | versions | whole)
         for more, whole in zip(imported, map(_in_packages, map(_contents, own)), strict=True)
     ]
     return Archives(
