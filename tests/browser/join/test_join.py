@@ -219,7 +219,6 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
 
     # The member starts again in the same page, and behind the same room.
     ben.get_by_test_id("rejoin").click()
-    ben.get_by_test_id("confirm").click()
     expect(ben.locator("#claps")).to_have_text("3")
     ben.click("#clap")
     expect(ben.locator("#status")).to_contain_text("Saved on a server.")
