@@ -59,7 +59,7 @@
   }
 
   function showTrace(text) {
-    const places = [...text.matchAll(/File "([^"]+)", line (\d+).*\n(?: +(.*))?/g)].map(
+    const places = [...text.matchAll(/File "([^"]+)", line (\d+).*\n(?: {4}(.*))?/g)].map(
       ([, file, line, code]) => ({ file: file.replace(/^.*\/site-packages\//, ""), line, code }),
     );
     // A line of a library would not tell the author what to change: the traceback has those.
