@@ -37,5 +37,6 @@ def test_the_numbers_never_change() -> None:
         "SUPERSEDED": 8,
         "LOCK_LOST": 9,
         "DEGRADED": 10,
+        "PERMISSION_DENIED": 11,
         "LOCK_HELD": 20,
     }

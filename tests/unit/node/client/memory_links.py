@@ -9,6 +9,9 @@ from typing import Any
 
 from wraft.core import Node
 from wraft.node.service.client_server import ClientServer
+from wraft.node.service.rights import ALL_RIGHTS, Caller
+
+OPERATOR = Caller("", "a test", ALL_RIGHTS)
 
 
 class MemoryLink:
@@ -44,7 +47,10 @@ class MemoryLink:
 class MemoryConnector:
     """Connects a client to one node after the other."""
 
-    def __init__(self, nodes: Sequence[Node[Any, Any]], rng: Random) -> None:
+    def __init__(
+        self, nodes: Sequence[Node[Any, Any]], rng: Random, caller: Caller = OPERATOR
+    ) -> None:
+        self._caller = caller
         self.connections = 0
         self._servers = []
         for node in nodes:
@@ -60,7 +66,7 @@ class MemoryConnector:
         client, member = MemoryLink(), MemoryLink()
         client.other, member.other = member, client
         client.on_message, client.on_ended = on_message, on_ended
-        served = self._rng.choice(self._servers).serve(member)
+        served = self._rng.choice(self._servers).serve(member, self._caller)
         member.on_message, member.on_ended = served.on_message, lambda _: served.on_closed()
         self._link = client
         self.connections += 1

@@ -28,7 +28,7 @@ async def test_without_a_response_the_member_is_not_running() -> None:
     async with cluster() as members:
         received = asyncio.Event()
 
-        async def never_respond(_: Request) -> None:
+        async def never_respond(_request: Request, _by: str) -> None:
             received.set()
             await asyncio.Event().wait()
 

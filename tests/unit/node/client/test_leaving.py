@@ -33,7 +33,7 @@ async def test_a_member_that_is_cut_off_from_the_others_is_left(
             tcp = TcpTransport(KEY, listen="127.0.0.1:0", join=addresses)
             member = Member(Coordination(), KEY, transport=PartitionedTransport(tcp, partitions))
             members.append(await stack.enter_async_context(member))
-            tcp.serve_clients(member.client_server.serve)
+            member.client_server.start(member.node, [tcp])
             addresses.append(f"127.0.0.1:{tcp.port}")
         first, cut_off, last = members
         first.node.admin.bootstrap()

@@ -43,7 +43,7 @@ async def test_entries_watches_and_mirrors_take_more_than_a_message_holds() -> N
 async def test_a_command_gets_a_large_result_over_the_network() -> None:
     result = TEXT.encode() * 40
 
-    async def handle(_request: object) -> bytes:
+    async def handle(_request: object, _by: str) -> bytes:
         return result
 
     async with cluster() as members:

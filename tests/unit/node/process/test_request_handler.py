@@ -56,13 +56,13 @@ async def handler(tmp_path: Path) -> AsyncIterator[RequestHandler]:
 
 
 async def result(handler: RequestHandler, request: Request) -> Any:
-    response = await handler.handle(request)
+    response = await handler.handle(request, "a test")
     return json.loads(response) if isinstance(response, bytes) else response
 
 
 async def failure(handler: RequestHandler, request: Request) -> RequestFailed:
     with pytest.raises((RaftError, NodeError)) as caught:
-        await handler.handle(request)
+        await handler.handle(request, "a test")
     error = caught.value
     return RequestFailed(exit_code_of(error), name_of_error(error), str(error))
 

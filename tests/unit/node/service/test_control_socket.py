@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import socket
 import stat
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator
 from pathlib import Path
 from typing import Any
 
@@ -17,7 +17,7 @@ from wraft.node import Client, NotConnected
 from wraft.node.client.command_connection import CommandConnection, call_member
 from wraft.node.data_directory import Identity
 from wraft.node.errors import DataDirectoryRefused, ExitCode, RequestFailed
-from wraft.node.service.client_server import ClientServer
+from wraft.node.service.client_server import ClientServer, Handle
 from wraft.node.service.control_socket import (
     MAX_REQUEST_BYTES,
     ControlServer,
@@ -35,7 +35,7 @@ from wraft.node.service.requests import (
 )
 
 
-def make_server(directory: Path, handle: Callable[[Request], Awaitable[object]]) -> ControlServer:
+def make_server(directory: Path, handle: Handle) -> ControlServer:
     return ControlServer(directory, ClientServer(handle))
 
 
@@ -46,7 +46,7 @@ class Handler:
         self.blocked = asyncio.Event()
         self.go_on = asyncio.Event()
 
-    async def __call__(self, request: Request) -> bytes:
+    async def __call__(self, request: Request, _by: str) -> bytes:
         if isinstance(request, Transfer):
             raise NoLeader("there is no leader")
         if isinstance(request, TakeSnapshot):
@@ -139,7 +139,7 @@ async def test_without_a_response_only_the_outcome_of_a_change_is_unknown(
 ) -> None:
     received = asyncio.Event()
 
-    async def never_respond(_: Request) -> bytes:
+    async def never_respond(_request: Request, _by: str) -> bytes:
         received.set()
         await asyncio.Event().wait()
         raise AssertionError

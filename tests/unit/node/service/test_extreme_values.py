@@ -30,6 +30,7 @@ from wraft.node.process.request_handler import RequestHandler
 from wraft.node.service import messages as client_messages
 from wraft.node.service import requests
 from wraft.node.service.client_server import ClientServer
+from wraft.node.service.rights import ALL_RIGHTS, Caller
 
 CONFIG = Config(heartbeat_interval=0.25, election_timeout=1.0, election_timeout_max=2.0)
 MEMBERS = tuple(letter * 16 for letter in "abc")
@@ -336,7 +337,7 @@ async def send(cluster: Cluster, route: Route, value: Any, changes: dict[Place, 
     case = f"{value[1]!r:.200} with { ({at: f'{new!r:.30}' for at, new in changes.items()}) }"
     if route.sender == "client":
         link: Any = SimpleNamespace(send=lambda _: True, close=lambda _: None)
-        served = receiver.server.serve(link)
+        served = receiver.server.serve(link, Caller("", "a test", ALL_RIGHTS))
         for message in (first, second, second):  # A repetition takes another path.
             served.on_message(message)
             await asyncio.sleep(0.01)

@@ -16,6 +16,7 @@ from wraft.coordination.errors import (
     LeaseLost,
     LockLost,
     MirrorStopped,
+    PermissionDenied,
 )
 from wraft.coordination.named_states import NamedNode, NamedStates
 from wraft.coordination.state.commands import Check, Delete, Holds, Put
@@ -45,6 +46,7 @@ __all__ = [
     "MirrorStopped",
     "NamedNode",
     "NamedStates",
+    "PermissionDenied",
     "Put",
     "Queue",
     "TakenItem",

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from wraft.core import RaftError
+
 
 class CoordinationError(Exception):
     """All errors of this package."""
@@ -9,6 +11,13 @@ class CoordinationError(Exception):
 
 class Conflict(CoordinationError):
     """The condition of a write was false, so nothing was changed. Read again, and repeat it."""
+
+
+class PermissionDenied(CoordinationError, RaftError):
+    """The token of this client lacks a right, so nothing was read or changed.
+
+    The message names the right. Other calls of the client go on.
+    """
 
 
 class LeaseLost(CoordinationError):

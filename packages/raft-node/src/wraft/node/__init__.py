@@ -13,6 +13,7 @@ from wraft.node.errors import (
     DataDirectoryRefused,
     NodeError,
     NotConnected,
+    PermissionDenied,
     UnknownState,
 )
 
@@ -40,6 +41,7 @@ __all__ = [
     "Member",
     "NodeError",
     "NotConnected",
+    "PermissionDenied",
     "UnknownState",
     "load_state",
 ]

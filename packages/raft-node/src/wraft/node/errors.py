@@ -15,6 +15,7 @@ from __future__ import annotations
 
 from enum import IntEnum
 
+from wraft.coordination import PermissionDenied as PermissionDenied  # noqa: PLC0414 - exported
 from wraft.core import errors
 
 
@@ -78,6 +79,8 @@ class ExitCode(IntEnum):
     """The lock was lost, so the command was terminated."""
     DEGRADED = 10
     """`status`: writes succeed, but a voter is missing or does not keep up."""
+    PERMISSION_DENIED = 11
+    """The token lacks a right. Nothing was read or changed."""
     LOCK_HELD = 20
     """Another program has the lock, so the command was not run."""
 
@@ -88,6 +91,7 @@ _OF_ERRORS = (
     (errors.NoLeader, ExitCode.NO_LEADER),
     (errors.Removed, ExitCode.REMOVED),
     (errors.Superseded, ExitCode.SUPERSEDED),
+    (PermissionDenied, ExitCode.PERMISSION_DENIED),
     (ClientRefused, ExitCode.FAILED),
     (NotConnected, ExitCode.NOT_RUNNING),
 )

@@ -228,10 +228,10 @@ class Member(Generic[Command, Result]):
         check_number("timeout", timeout)
         return await found_cluster(self.node, self.transport, alone=alone, seconds=timeout)
 
-    async def _handle(self, request: Request) -> object:
+    async def _handle(self, request: Request, by: str) -> object:
         if isinstance(request, Init):
             return await self.init(alone=request.alone, timeout=request.timeout)
-        return await refuse_request(request)
+        return await refuse_request(request, by)
 
     @property
     def introducer_transport(self) -> IntroducerTransport | None:

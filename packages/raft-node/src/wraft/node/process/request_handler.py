@@ -62,10 +62,10 @@ class RequestHandler:
         self._directory = directory
         self._started = time.monotonic()
 
-    async def handle(self, request: Request) -> Any:  # noqa: C901, PLR0911, PLR0912  one case each
+    async def handle(self, request: Request, by: str) -> Any:  # noqa: C901, PLR0911, PLR0912  one case each
         """Carry out a request. Returns its result, or raises why it failed."""
         name = type(request).__name__
-        fields = {"event": "RequestReceived", "request": name}
+        fields = {"event": "RequestReceived", "request": name, "by": by}
         _log.debug("request: %s", name, extra={"fields": fields})
         match request:
             case Init(timeout, alone):

@@ -38,7 +38,7 @@ async def wait_until_writable(directory: Path) -> None:
         await control.close(grace=0)
 
 
-async def _refuse(_: Request) -> object:
+async def _refuse(_request: Request, _by: str) -> object:
     raise RequestFailed(
         ExitCode.NOT_RUNNING,
         WAITS_FOR_DISK,

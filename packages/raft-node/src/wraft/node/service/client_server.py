@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
-from typing import Any, Final, Protocol, runtime_checkable
+from typing import Any, Final, Protocol, TypeAlias, runtime_checkable
 
 import msgspec
 
@@ -35,12 +35,17 @@ from wraft.node.service.messages import (
     encode,
 )
 from wraft.node.service.requests import Request
+from wraft.node.service.rights import ALL_RIGHTS, Caller
 
 _MAX_QUERIES: Final = 4096
 """How many queries of one client can wait."""
 _SECONDS_UNTIL_SENT_AGAIN: Final = 0.05
 _decode_request = MsgpackDecoder(Request).decode
 _decode_query = MsgpackDecoder(AnyQuery).decode
+_KEY_HOLDER: Final = Caller("", "a client with the cluster key", ALL_RIGHTS)
+
+Handle: TypeAlias = Callable[[Request, str], Awaitable[object]]
+"""Carries out the request of a command, and returns its result. It also gets `Caller.by`."""
 
 
 @runtime_checkable
@@ -51,19 +56,16 @@ class ServingTransport(Protocol):
         """Call `serve` with each client that connects."""
 
 
-async def refuse_request(_request: Request) -> object:
+async def refuse_request(_request: Request, _by: str) -> object:
     """What a member in a program answers to a command."""
     text = "this member runs in a program, which takes no requests of the command line but init"
     raise RequestFailed(ExitCode.FAILED, "Refused", text)
 
 
 class ClientServer:
-    """Serves all clients of a member, in the event loop of its node.
+    """Serves all clients of a member, in the event loop of its node."""
 
-    :param handle: carries out the request of a command, and returns its result
-    """
-
-    def __init__(self, handle: Callable[[Request], Awaitable[object]] = refuse_request) -> None:
+    def __init__(self, handle: Handle = refuse_request) -> None:
         self.handle = handle
         self._node: Node[Any, Any] | None = None
         self._served: set[ServedClient] = set()
@@ -76,11 +78,11 @@ class ClientServer:
         node.observe_status(self._on_status)
         for transport in transports:
             if isinstance(transport, ServingTransport):
-                transport.serve_clients(self.serve)
+                transport.serve_clients(lambda link: self.serve(link, _KEY_HOLDER))
 
-    def serve(self, link: Link) -> ServedClient:
+    def serve(self, link: Link, caller: Caller) -> ServedClient:
         """Serve a client that has connected. Before `start`, only commands are served."""
-        served = ServedClient(self._node, link, self.handle, self._served.discard)
+        served = ServedClient(self._node, link, caller, self.handle, self._served.discard)
         self._served.add(served)
         return served
 
@@ -115,9 +117,11 @@ class ServedClient:
         self,
         node: Node[Any, Any] | None,
         link: Link,
-        handle: Callable[[Request], Awaitable[object]],
+        caller: Caller,
+        handle: Handle,
         forget: Callable[[ServedClient], None],
     ) -> None:
+        self.caller = caller
         self._node = node
         self._link = link
         self._handle_request = handle
@@ -205,7 +209,7 @@ class ServedClient:
 
     async def _respond(self, number: int, request: bytes) -> None:
         try:
-            result = await self._handle_request(_read_request(request))
+            result = await self._handle_request(_read_request(request), self.caller.by)
             await self._send_answer(number, result)
         except (RaftError, NodeError, TypeError, ValueError) as error:
             await self._send_when_possible(_refuse(number, error))

@@ -18,11 +18,14 @@ from typing import TYPE_CHECKING, Final
 
 from wraft.node.data_directory import SOCKET, read_identity
 from wraft.node.errors import DataDirectoryRefused
+from wraft.node.service.rights import ALL_RIGHTS, Caller
 
 if TYPE_CHECKING:
     from wraft.node.service.client_server import ClientServer, ServedClient
 
 _LENGTH: Final = struct.Struct(">I")
+_CREDENTIALS: Final = struct.Struct("iII")
+"""`struct ucred`: process, user, group."""
 MAX_REQUEST_BYTES: Final = 16 * 2**20
 """The largest message that a member takes."""
 _MAX_WAITING: Final = 16 * 2**20
@@ -164,10 +167,24 @@ class ControlServer:
 
     def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         link = LocalLink(reader, writer)
-        served = self._clients.serve(link)
+        served = self._clients.serve(link, Caller("", _describe_peer(writer), ALL_RIGHTS))
         task = asyncio.create_task(link.receive(served.on_message, MAX_REQUEST_BYTES))
         self._served[task] = served
         task.add_done_callback(lambda _: self._served.pop(task).close("the connection has ended"))
+
+
+def _describe_peer(writer: asyncio.StreamWriter) -> str:
+    """Say who has connected, for the log. Only Linux tells."""
+    if not hasattr(socket, "SO_PEERCRED"):
+        return "a user of the control socket"
+    import pwd  # noqa: PLC0415 - Windows has none
+
+    peer = writer.get_extra_info("socket")
+    credentials = peer.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _CREDENTIALS.size)
+    process, user, _ = _CREDENTIALS.unpack(credentials)
+    with suppress(KeyError):  # A user in a container may have no name.
+        user = pwd.getpwuid(user).pw_name
+    return f"user {user} (process {process}) at the control socket"
 
 
 _MAX_BYTES: Final = 100

@@ -133,6 +133,21 @@ Request = (
     | TakeCode
 )
 
+# Who may send which request. `Propose` and `GetState` need rights to the data: see `Guard`.
+
+FOR_ADMINS: Final = (
+    GetStatus,
+    ProbeAddresses,
+    ChangeMembers,
+    Keep,
+    ReplaceCluster,
+    Transfer,
+    UpgradeState,
+    TakeSnapshot,
+)
+"""These need `Rights.admin`."""
+FOR_KEY_HOLDERS: Final = (Init, MakeCode, TakeCode)
+"""No token allows these. A connection code contains the cluster key."""
 
 WAITS_FOR_DISK: Final = "WaitsForDisk"
 """The `Refused.error` of a process whose member stopped because the disk refused a write."""
