@@ -122,7 +122,7 @@ async def test_a_snapshot_that_is_too_large_does_not_keep_a_smaller_one_out(tmp_
         assert await ann.read() == [bytes(5000)]
         await ann.post(InstallSnapshot(1, 9, 1, 11_000, b"of entries that it lacks", 0, bytes(99)))
         assert (await ann.expect(Refused)).reason == "quota"
-        assert await upload(ann, 100) < 200
+        assert await upload(ann, 100) < 300
 
 
 async def test_a_disk_that_is_nearly_full_takes_no_new_copy_and_no_command(

@@ -19,19 +19,25 @@ from wraft.core.wire.messages import (
     Removal,
 )
 from wraft.transport.keeper import frames
+from wraft.transport.keeper.keys import signer_of, view_key_of
 from wraft.transport.keeper.native import NativePlatform
-from wraft.transport.keeper.sealing import Forged, open_reply, seal_request
+from wraft.transport.keeper.sealing import Forged, LogKey, open_reply, seal_request
 
-CIPHER = NativePlatform().cipher(bytes(16), b"test")
+KEY = "1" * 32
 LOG = (Entry(5, 2, NOOP, b"nonce"), Entry(6, 2, COMMAND, b"milk"), Entry(7, 2, COMMAND, b"eggs", 9))
 CHUNK = InstallSnapshot(2, 4, 1, 100, b"name", 10, b"state")
 
 Change = Callable[[FetchReply], FetchReply]
 
 
+async def log_key(signing: str = KEY) -> LogKey:
+    platform = NativePlatform()
+    return LogKey(platform, await view_key_of(KEY, platform), await signer_of(signing, platform))
+
+
 async def honest_reply() -> FetchReply:
-    append = await seal_request(CIPHER, "ours", AppendEntries(2, 4, 1, 0, LOG))
-    chunk = await seal_request(CIPHER, "ours", CHUNK)
+    append = await seal_request(await log_key(), "ours", AppendEntries(2, 4, 1, 0, LOG))
+    chunk = await seal_request(await log_key(), "ours", CHUNK)
     assert isinstance(append, AppendEntries)
     assert isinstance(chunk, InstallSnapshot)
     return FetchReply(2, 7, 2, 7, FetchLog(4), 1, append.entries[:1], append.entries, chunk)
@@ -47,20 +53,20 @@ def with_chunk(reply: FetchReply, **changes: object) -> FetchReply:
 
 
 async def test_what_was_sealed_opens() -> None:
-    opened = await open_reply(CIPHER, "ours", await honest_reply())
+    opened = await open_reply(await log_key(), "ours", await honest_reply())
     assert opened == FetchReply(2, 7, 2, 7, FetchLog(4), 1, LOG[:1], LOG, CHUNK)
 
 
 async def test_a_keeper_learns_neither_nonces_nor_who_lags() -> None:
     heartbeat = AppendEntries(2, 4, 1, 0, ())
     told = replace(heartbeat, lagging=("bob",), prev_nonce=b"nonce")
-    assert await seal_request(CIPHER, "ours", told) == heartbeat
+    assert await seal_request(await log_key(), "ours", told) == heartbeat
 
 
 async def test_a_keeper_neither_sees_nor_changes_the_time_of_an_entry() -> None:
     reply = await honest_reply()
     assert reply.entries[-1].time == 0
-    opened = await open_reply(CIPHER, "ours", with_entry(reply, time=5))
+    opened = await open_reply(await log_key(), "ours", with_entry(reply, time=5))
     assert isinstance(opened, FetchReply)
     assert opened.entries == LOG
 
@@ -87,12 +93,22 @@ CHANGES: dict[str, Change] = {
 @pytest.mark.parametrize("change", CHANGES)
 async def test_what_was_changed_does_not_open(change: str) -> None:
     with pytest.raises(Forged):
-        await open_reply(CIPHER, "ours", CHANGES[change](await honest_reply()))
+        await open_reply(await log_key(), "ours", CHANGES[change](await honest_reply()))
 
 
 async def test_the_log_of_another_cluster_does_not_open() -> None:
     with pytest.raises(Forged):
-        await open_reply(CIPHER, "theirs", await honest_reply())
+        await open_reply(await log_key(), "theirs", await honest_reply())
+
+
+async def test_what_a_viewer_has_sealed_for_a_keeper_does_not_open() -> None:
+    viewer = await log_key(signing="2" * 32)  # It encrypts as a member does.
+    append = await seal_request(viewer, "ours", AppendEntries(2, 4, 1, 0, LOG))
+    assert isinstance(append, AppendEntries)
+    chunk, reply = await seal_request(viewer, "ours", CHUNK), await honest_reply()
+    for forged in with_entry(reply, data=append.entries[-1].data), replace(reply, chunk=chunk):
+        with pytest.raises(Forged):
+            await open_reply(await log_key(), "ours", forged)
 
 
 def swap_entries(message: Message) -> Message:

@@ -76,6 +76,7 @@ if TYPE_CHECKING:
     from wraft.core.journal.startup import prepare_bootstrap
     from wraft.core.node import Node
     from wraft.core.observability.status import PeerLogSummary, PeerStatus, Status
+    from wraft.core.viewer import SourceStatus, Viewer
     from wraft.core.wire.decoding import MsgpackDecoder
 else:
     _LOADED_LATE = (
@@ -88,6 +89,7 @@ else:
         "driver.corruption",
         "journal.startup",
         "wire.codec",
+        "viewer",
     )
 
     def __getattr__(name: str) -> object:
@@ -147,6 +149,7 @@ __all__ = [
     "SelectiveTransport",
     "SizedState",
     "SnapshotState",
+    "SourceStatus",
     "State",
     "StateFailed",
     "StateMistake",
@@ -166,6 +169,7 @@ __all__ = [
     "Transport",
     "UnsupportedVersion",
     "VersionedState",
+    "Viewer",
     "WrongApp",
     "WrongJournal",
     "WrongThread",

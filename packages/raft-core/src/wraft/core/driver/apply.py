@@ -5,6 +5,7 @@ from typing import Any
 
 from wraft.core.consensus.configuration import decode_configuration
 from wraft.core.consensus.effects import Applied, ApplyFailed, Input, Output, Resolved
+from wraft.core.consensus.log import Snapshot
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
 from wraft.core.driver.remote_clients import RemoteClients
@@ -32,8 +33,7 @@ def apply_committed(
     machine.problem, machine.stuck_entry = None, 0
     if out.install is not None:
         try:
-            machine.restore(out.install.data, out.install.configuration.state_version)
-            machine.quota_bytes = out.install.configuration.quota_bytes
+            install(out.install, machine)
         except UnsupportedVersion as error:
             machine.problem = str(error)
             return [ApplyFailed(0)]
@@ -68,6 +68,12 @@ def apply_committed(
     if remote:
         follows.append(Applied(tuple(remote)))
     return follows
+
+
+def install(snapshot: Snapshot, machine: StateMachine[Any, Any]) -> None:
+    """:raises UnsupportedVersion: the snapshot cannot be read"""
+    machine.restore(snapshot.data, snapshot.configuration.state_version)
+    machine.quota_bytes = snapshot.configuration.quota_bytes
 
 
 def apply_again(entries: Iterable[Entry], machine: StateMachine[Any, Any]) -> None:

@@ -16,6 +16,8 @@ from enum import StrEnum
 from typing import Final
 from urllib.parse import unquote
 
+from wraft.transport.common.view_key import VIEW_KEY_IN_TEXT
+
 KEY_DIGITS: Final = 32
 """Hexadecimal digits of a cluster key: one bit for the durability, and 127 random ones."""
 
@@ -98,8 +100,8 @@ def cluster_name(key: str) -> str:
 
 
 def hide_keys(text: str) -> str:
-    """Return a text for a log or a terminal, without what looks like a cluster key."""
-    return _KEY_IN_TEXT.sub("<a key>", text)
+    """Return a text for a log or a terminal, without what looks like a cluster key or view key."""
+    return _KEY_IN_TEXT.sub("<a key>", VIEW_KEY_IN_TEXT.sub("<a key>", text))
 
 
 def unescape(link: str) -> str:
@@ -117,6 +119,11 @@ def parse_invitation(text: str) -> str:
     found = {match.group().lower() for match in _KEY_IN_TEXT.finditer(unescape(text))}
     if len(found) > 1:
         raise InvalidInvitationError("This has more than one cluster key: give only one.")
+    if not found and VIEW_KEY_IN_TEXT.search(text):
+        raise InvalidInvitationError(
+            "This is a link to view: it opens in a browser, and can change nothing. To take part,"
+            " ask for the link to edit."
+        )
     if not found:
         raise InvalidInvitationError(
             "This is neither a cluster key nor a member's link. A key has"

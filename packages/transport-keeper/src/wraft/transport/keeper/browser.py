@@ -18,13 +18,17 @@ from wraft.transport.keeper.frames import MAX_FRAME_BYTES
 from wraft.transport.keeper.platform import Item, Unsupported
 from wraft.transport.keeper.transport import KeeperTransport
 
-__all__ = ["BrowserKeeperTransport"]
+__all__ = ["BrowserKeeperTransport", "BrowserPlatform"]
 
 _MAX_UNREAD: Final = 4 * MAX_FRAME_BYTES
 """A page cannot slow down the sender. It disconnects if it has so many bytes left to read."""
 _MAX_UNSENT: Final = 256 * 1024
 _DRAIN_INTERVAL: Final = 0.01
 """Seconds. A WebSocket has no event for a buffer that drains."""
+_UNSUPPORTED: Final = (
+    "This browser lacks the encryption that this needs. Open the page with https://, in a current"
+    " Chromium, Firefox or Safari."
+)
 
 _SCRIPT: Final = """(() => {
   const derive = async (secret, info) => {
@@ -35,6 +39,12 @@ _SCRIPT: Final = """(() => {
   // WebCrypto takes the seed of an Ed25519 key only in this wrapping (RFC 8410, section 7).
   const PKCS8 = [48, 46, 2, 1, 0, 48, 5, 6, 3, 43, 101, 112, 4, 34, 4, 32];
   return {
+    derive,
+    async verify(publicKey, items) {
+      const key = await crypto.subtle.importKey("raw", publicKey, "Ed25519", false, ["verify"]);
+      const check = ([data, signature]) => crypto.subtle.verify("Ed25519", key, signature, data);
+      return (await Promise.all(items.map(check))).every(Boolean);
+    },
     cipher(secret, info) {
       let key;
       return async (operation, items) => {
@@ -51,7 +61,7 @@ _SCRIPT: Final = """(() => {
       const text = atob(x.replaceAll("-", "+").replaceAll("_", "/"));
       return {
         publicKey: Uint8Array.from(text, (character) => character.charCodeAt(0)),
-        sign: (data) => crypto.subtle.sign("Ed25519", key, data),
+        sign: (items) => Promise.all(items.map((data) => crypto.subtle.sign("Ed25519", key, data))),
       };
     },
     connect(url, limit) {
@@ -105,8 +115,10 @@ class _Signer:
         self.public_key: bytes = signer.publicKey.to_bytes()
 
     async def sign(self, data: bytes) -> bytes:
-        signature: bytes = (await self._signer.sign(to_js(data))).to_bytes()
-        return signature
+        return (await self.sign_all([data]))[0]
+
+    async def sign_all(self, items: Sequence[bytes]) -> list[bytes]:
+        return [signature.to_bytes() for signature in await self._signer.sign(to_js(items))]
 
 
 class _Socket:
@@ -137,6 +149,16 @@ class _Socket:
 class BrowserPlatform:
     """Is a `Platform`, of the browser."""
 
+    async def derive(self, secret: bytes, info: bytes) -> bytes:
+        derived: bytes = (await _script().derive(to_js(secret), to_js(info))).to_bytes()
+        return derived
+
+    async def verify(self, public_key: bytes, items: Sequence[tuple[bytes, bytes]]) -> bool:
+        try:
+            return bool(await _script().verify(to_js(public_key), to_js(items)))
+        except JsException as error:
+            raise Unsupported(_UNSUPPORTED) from error
+
     def cipher(self, secret: bytes, info: bytes) -> _Cipher:
         return _Cipher(secret, info)
 
@@ -144,10 +166,7 @@ class BrowserPlatform:
         try:
             return _Signer(await _script().signer(to_js(secret), to_js(info)))
         except JsException as error:
-            raise Unsupported(
-                "This browser cannot encrypt for a keeper. Open the page with https://, in a"
-                " current Chromium, Firefox or Safari."
-            ) from error
+            raise Unsupported(_UNSUPPORTED) from error
 
     @asynccontextmanager
     async def connect(self, url: str) -> AsyncIterator[_Socket]:

@@ -30,8 +30,9 @@ from wraft.transport.common import LinkSettings, retry_delay
 from wraft.transport.common.link import Liveness, Verdict
 from wraft.transport.keeper import frames
 from wraft.transport.keeper.events import KeeperInfo
+from wraft.transport.keeper.keys import signer_of, view_key_of
 from wraft.transport.keeper.platform import Platform, Socket, Unsupported
-from wraft.transport.keeper.sealing import Forged, open_reply, seal_request
+from wraft.transport.keeper.sealing import Forged, LogKey, open_reply, seal_request
 
 Token: TypeAlias = str | Callable[[], Awaitable[str]]
 """A token for keepers that need one, or a function that gets one before each connection."""
@@ -94,7 +95,7 @@ class KeeperConnection:
         owner: Owner,
         *,
         platform: Platform,
-        secret: bytes,
+        cluster_key: str,
         token: Token,
         settings: LinkSettings,
     ) -> None:
@@ -111,7 +112,7 @@ class KeeperConnection:
         self._address = parts._replace(path=parts.path.rstrip("/") or frames.PATH)
         self._owner = owner
         self._platform = platform
-        self._secret = secret
+        self._cluster_key = cluster_key
         self._token = token
         self._settings = settings
         self._queue: deque[tuple[int, Callable[[], Awaitable[frames.MemberFrame]]]] = deque()
@@ -128,7 +129,6 @@ class KeeperConnection:
 
     def start(self, member: str) -> None:
         """Begin to connect."""
-        self._cipher = self._platform.cipher(self._secret, b"wraft keeper log 1")
         self._task = asyncio.get_running_loop().create_task(self._run(member))
 
     def close(self) -> None:
@@ -154,7 +154,7 @@ class KeeperConnection:
             return False
 
         async def seal() -> frames.Raft:
-            sealed = await seal_request(self._cipher, header.cluster, request)
+            sealed = await seal_request(self._log_key, header.cluster, request)
             return frames.Raft(keeper_id, encode_message(sealed, encode_header(header)))
 
         return self.enqueue(size, seal)
@@ -290,7 +290,9 @@ class KeeperConnection:
         """Make one connection, and use it until it ends."""
         self._has_answered = False
         async with asyncio.timeout(_HANDSHAKE_TIMEOUT) as deadline:
-            signer = await self._platform.signer(self._secret, b"wraft keeper signature 1")
+            signer = await signer_of(self._cluster_key, self._platform)
+            view_key = await view_key_of(self._cluster_key, self._platform)
+            self._log_key = LogKey(self._platform, view_key, signer)
             token = await self._get_token()
             room = f"room={frames.room_of(signer.public_key)[:16]}"
             query = "&".join(filter(None, (self._address.query, room)))
@@ -422,5 +424,5 @@ class KeeperConnection:
             self._match_index = max(self._match_index, reply.match_index)
             if has_grown and self.info.problem and self._reason in _NO_SPACE:
                 self._update(problem=None)
-        opened = await open_reply(self._cipher, header.cluster, reply)
+        opened = await open_reply(self._log_key, header.cluster, reply)
         self._owner.on_reply(self, encode_message(opened, encode_header(header)))

@@ -19,8 +19,8 @@ from wraft.core.types import MAX_NAME, Count
 PATH: Final = "/keeper/v1"
 """The path of a keeper's address."""
 
-SEAL_BYTES: Final = 28
-"""By how much encryption makes data larger: a nonce of 12 bytes, and a tag of 16."""
+SEAL_BYTES: Final = 92
+"""By how much sealing makes data larger: a nonce of 12 bytes, a signature of 64, a tag of 16."""
 
 NONCE_BYTES: Final = 32
 """The size of a challenge."""

@@ -5,8 +5,8 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from typing import Any
 
-from cryptography.exceptions import InvalidTag
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.exceptions import InvalidSignature, InvalidTag
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
@@ -18,7 +18,7 @@ from wraft.transport.keeper.frames import MAX_FRAME_BYTES
 from wraft.transport.keeper.platform import Item
 from wraft.transport.keeper.transport import KeeperTransport
 
-__all__ = ["NativeKeeperTransport"]
+__all__ = ["NativeKeeperTransport", "NativePlatform"]
 
 # At level DEBUG the library logs every frame, and a token must not get into a log.
 _logger = logging.getLogger("wraft.transport.keeper.websockets")
@@ -51,6 +51,9 @@ class _Signer:
     async def sign(self, data: bytes) -> bytes:
         return self._key.sign(data)
 
+    async def sign_all(self, items: Sequence[bytes]) -> list[bytes]:
+        return [self._key.sign(data) for data in items]
+
 
 class _Socket:
     def __init__(self, websocket: ClientConnection) -> None:
@@ -71,6 +74,18 @@ class _Socket:
 
 class NativePlatform:
     """Is a `Platform`, of `websockets` and `cryptography`."""
+
+    async def derive(self, secret: bytes, info: bytes) -> bytes:
+        return _derive(secret, info)
+
+    async def verify(self, public_key: bytes, items: Sequence[tuple[bytes, bytes]]) -> bool:
+        key = Ed25519PublicKey.from_public_bytes(public_key)
+        try:
+            for data, signature in items:
+                key.verify(signature, data)
+        except InvalidSignature:
+            return False
+        return True
 
     def cipher(self, secret: bytes, info: bytes) -> _Cipher:
         return _Cipher(_derive(secret, info))

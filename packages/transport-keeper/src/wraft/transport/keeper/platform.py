@@ -30,6 +30,9 @@ class Signer(Protocol):
     async def sign(self, data: bytes) -> bytes:
         """Return the signature."""
 
+    async def sign_all(self, items: Sequence[bytes]) -> list[bytes]:
+        """Return the signature of each. It is one call, because a call costs in a page."""
+
 
 class Socket(Protocol):
     """An open WebSocket. Both methods raise `OSError` once it has closed."""
@@ -43,6 +46,15 @@ class Socket(Protocol):
 
 class Platform(Protocol):
     """Each key is 32 bytes of HKDF-SHA256 over `secret` and `info`, without a salt."""
+
+    async def derive(self, secret: bytes, info: bytes) -> bytes:
+        """Derive a secret."""
+
+    async def verify(self, public_key: bytes, items: Sequence[tuple[bytes, bytes]]) -> bool:
+        """Whether each item, data and its signature, is signed with this Ed25519 key.
+
+        :raises Unsupported: it lacks the algorithm
+        """
 
     def cipher(self, secret: bytes, info: bytes) -> Cipher:
         """Derive a key for encryption."""

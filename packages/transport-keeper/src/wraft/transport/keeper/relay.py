@@ -39,6 +39,7 @@ _DATA: Final = b"\x03"
 
 _NONCE_BYTES: Final = 16
 _NUMBER_BYTES: Final = 12
+_TAG_BYTES: Final = 16
 
 
 class RelayChannel:
@@ -95,7 +96,7 @@ class RelayChannel:
         :raises Forged: it is not authentic, or came before
         """
         number, sealed = data[:_NUMBER_BYTES], data[_NUMBER_BYTES:]
-        if len(data) < frames.SEAL_BYTES or int.from_bytes(number) < self._received:
+        if len(sealed) < _TAG_BYTES or int.from_bytes(number) < self._received:
             raise Forged
         opened = await self._receiving.decrypt([(number, sealed, b"")])
         if opened is None:

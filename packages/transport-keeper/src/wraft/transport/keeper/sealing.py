@@ -1,9 +1,11 @@
-"""Encrypts entries and snapshots on the way to a keeper, and decrypts them on the way back.
+"""Signs and encrypts entries and snapshots on the way to a keeper, and opens them on the way back.
 
 The associated data say where the bytes belong: in which cluster and generation, and at which index
 and term. So a keeper cannot invent or move them. Each entry also contains the term of the one
 before it. So a keeper cannot join entries of two leaders that never were in one log. It also
 contains its time, which a keeper neither sees nor stores apart.
+
+A viewer has the key that encrypts. The signature keeps it from writing with the help of a keeper.
 """
 
 import os
@@ -18,10 +20,12 @@ from wraft.core.keeper import KeeperReply, KeeperRequest
 from wraft.core.types import Term, generation_of
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import AppendEntries, FetchReply, InstallSnapshot
+from wraft.transport.common.view_key import ViewKey
 from wraft.transport.keeper.frames import SEAL_BYTES
-from wraft.transport.keeper.platform import Cipher
+from wraft.transport.keeper.platform import Platform, Signer
 
 _NONCE_BYTES: Final = 12
+_SIGNATURE_BYTES: Final = 64
 _HEAD: Final = struct.Struct(">QQ")
 """Before the data of an entry: the term of the entry before it, and its own time."""
 
@@ -32,18 +36,62 @@ class Forged(Exception):
     """No member has written these bytes for this place."""
 
 
-async def seal_request(cipher: Cipher, cluster: str, request: KeeperRequest) -> KeeperRequest:
+class LogKey:
+    """Seals and opens data, each for its place. Without `signer` it only opens."""
+
+    def __init__(self, platform: Platform, view_key: ViewKey, signer: Signer | None = None) -> None:
+        self._platform = platform
+        self._cipher = platform.cipher(view_key.secret, b"wraft keeper log 1")
+        self._public_key = view_key.public_key
+        self._signer = signer
+
+    async def seal(self, plain: Sequence[tuple[bytes, bytes]]) -> list[bytes]:
+        """The signature is encrypted too: a keeper could test its guesses against it."""
+        if not plain:
+            return []
+        assert self._signer is not None  # noqa: S101 - a viewer sends nothing to seal
+        signatures = await self._signer.sign_all([_signed(*item) for item in plain])
+        items = [
+            (os.urandom(_NONCE_BYTES), signature + data, place)
+            for signature, (data, place) in zip(signatures, plain, strict=True)
+        ]
+        encrypted = await self._cipher.encrypt(items)
+        return [item[0] + data for item, data in zip(items, encrypted, strict=True)]
+
+    async def open(self, sealed: Sequence[tuple[bytes, bytes]]) -> list[bytes]:
+        """:raises Forged: one of them is not authentic"""
+        if not sealed:
+            return []
+        if any(len(data) < SEAL_BYTES for data, _ in sealed):
+            raise Forged
+        items = [(data[:_NONCE_BYTES], data[_NONCE_BYTES:], place) for data, place in sealed]
+        opened = await self._cipher.decrypt(items)
+        if opened is None:
+            raise Forged
+        signed = [
+            (_signed(data[_SIGNATURE_BYTES:], place), data[:_SIGNATURE_BYTES])
+            for data, (_, place) in zip(opened, sealed, strict=True)
+        ]
+        if not await self._platform.verify(self._public_key, signed):
+            raise Forged
+        return [data[_SIGNATURE_BYTES:] for data in opened]
+
+
+def _signed(data: bytes, place: bytes) -> bytes:
+    return _encode(("wraft keeper log 1", place, data))
+
+
+async def seal_request(key: LogKey, cluster: str, request: KeeperRequest) -> KeeperRequest:
     """Return the request as a keeper may see it."""
     if isinstance(request, InstallSnapshot) and request.data:
         place = _place_of_chunk(cluster, request.term, request)
-        [data] = await _seal(cipher, [(request.data, place)])
+        [data] = await key.seal([(request.data, place)])
         return replace(request, data=data)
     if not isinstance(request, AppendEntries):
         return request
     entries = request.entries
     before = (request.prev_log_term, *(entry.term for entry in entries))
-    sealed = await _seal(
-        cipher,
+    sealed = await key.seal(
         [
             (
                 _HEAD.pack(term, entry.time) + entry.data,
@@ -58,7 +106,7 @@ async def seal_request(cipher: Cipher, cluster: str, request: KeeperRequest) -> 
     return replace(request, entries=tuple(hidden), lagging=(), prev_nonce=b"")
 
 
-async def open_reply(cipher: Cipher, cluster: str, reply: KeeperReply) -> KeeperReply:
+async def open_reply(key: LogKey, cluster: str, reply: KeeperReply) -> KeeperReply:
     """Return the reply with its plaintext.
 
     :raises Forged: some of it is not authentic
@@ -67,11 +115,11 @@ async def open_reply(cipher: Cipher, cluster: str, reply: KeeperReply) -> Keeper
         return reply
     chunk, count = reply.chunk, len(reply.entries)
     if chunk is not None:
-        [data] = await _open(cipher, [(chunk.data, _place_of_chunk(cluster, reply.term, chunk))])
+        [data] = await key.open([(chunk.data, _place_of_chunk(cluster, reply.term, chunk))])
         chunk = replace(chunk, data=data)
     entries = (*reply.entries, *reply.term_starts)
-    opened = await _open(
-        cipher, [(entry.data, _place_of_entry(cluster, reply.term, entry)) for entry in entries]
+    opened = await key.open(
+        [(entry.data, _place_of_entry(cluster, reply.term, entry)) for entry in entries]
     )
     before = (reply.after_term, *(entry.term for entry in reply.entries))
     for term, data in zip(before, opened[:count], strict=False):
@@ -91,22 +139,3 @@ def _place_of_entry(cluster: str, term: Term, entry: Entry) -> bytes:
 def _place_of_chunk(cluster: str, term: Term, chunk: InstallSnapshot) -> bytes:
     snapshot = (chunk.last_index, chunk.last_term, chunk.size, chunk.digest)
     return _encode(("chunk", cluster, generation_of(term), *snapshot, chunk.offset))
-
-
-async def _seal(cipher: Cipher, plain: Sequence[tuple[bytes, bytes]]) -> list[bytes]:
-    if not plain:
-        return []
-    items = [(os.urandom(_NONCE_BYTES), data, place) for data, place in plain]
-    return [item[0] + data for item, data in zip(items, await cipher.encrypt(items), strict=True)]
-
-
-async def _open(cipher: Cipher, sealed: Sequence[tuple[bytes, bytes]]) -> list[bytes]:
-    if not sealed:
-        return []
-    if any(len(data) < SEAL_BYTES for data, _ in sealed):
-        raise Forged
-    items = [(data[:_NONCE_BYTES], data[_NONCE_BYTES:], place) for data, place in sealed]
-    opened = await cipher.decrypt(items)
-    if opened is None:
-        raise Forged
-    return opened

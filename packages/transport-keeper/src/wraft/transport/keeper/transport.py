@@ -108,7 +108,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
                 url,
                 owner,
                 platform=self._platform,
-                secret=key_bytes(self._cluster_key),
+                cluster_key=self._cluster_key,
                 token=self._token,
                 settings=self._settings,
             )

@@ -1,0 +1,112 @@
+"""A replica that only reads: it is no member, and has neither Raft nor a storage."""
+
+from collections.abc import Callable, Iterable
+from typing import Any, Generic, TypeVar
+
+from msgspec import Struct
+
+from wraft.core.consensus.configuration import Configuration, decode_configuration
+from wraft.core.consensus.log import Snapshot
+from wraft.core.consensus.membership.other_clusters import are_other_apps, wrong_app
+from wraft.core.driver.apply import apply_again, install
+from wraft.core.errors import RaftError
+from wraft.core.interfaces import State
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.types import Index, Term
+from wraft.core.wire.entries import CONFIGURATION, Entry
+
+S = TypeVar("S", bound=State[Any, Any])
+
+
+class SourceStatus(Struct, frozen=True, kw_only=True):
+    """What the source that feeds a ``Viewer`` says about it."""
+
+    has_data: bool = False
+    """The viewer has caught up with the source once."""
+    is_live: bool = False
+    """It gets changes as they are committed."""
+    problem: str = ""
+    """Why it is not live, as a sentence; "" if nobody who has the data is there."""
+    is_replaced: bool = False
+    """The members have made a new link, so nothing newer will come."""
+
+
+class Viewer(Generic[S]):
+    """Applies a snapshot and committed entries to ``state``, as a member does.
+
+    A *source* gives them to it, and must check that they are authentic and of one history. The
+    attributes are read-only.
+
+    :param state: a new, empty state
+    :raises InvalidState: see ``Node``
+    """
+
+    def __init__(self, state: S) -> None:
+        self.state = state
+        self.index: Index = 0
+        """The last entry that ``state`` includes."""
+        self.term: Term = 0
+        """That entry's term."""
+        self.configuration = Configuration()
+        """In force at ``index``. It names the cluster and its generation."""
+        self.problem: RaftError | None = None
+        """Why it applies nothing more: ``WrongApp``, ``UnsupportedVersion`` or ``StateFailed``.
+        ``state`` may then have a part of an entry or of a snapshot."""
+        self._machine: StateMachine[Any, Any] = StateMachine(state)
+        self._empty = Snapshot(0, 0, 0, self.configuration, self._machine.snapshot())
+        self._observers: list[Callable[[], object]] = []
+
+    def observe(self, callback: Callable[[], object]) -> Callable[[], None]:
+        """Call ``callback`` after each change of the attributes. It must not raise.
+
+        :returns: a function that ends the subscription
+        """
+        self._observers.append(callback)
+        return lambda: self._observers.remove(callback)
+
+    def reset(self) -> None:
+        """Return to the empty state: the source goes on with another cluster or generation."""
+        self.restore(self._empty)
+
+    def restore(self, snapshot: Snapshot) -> None:
+        """Replace the state, also with an older one. It sets or clears ``problem``."""
+        try:
+            self._check_app(snapshot.configuration)
+            install(snapshot, self._machine)
+        except RaftError as error:
+            self.problem = error
+        else:
+            self.index, self.term, self.problem = snapshot.index, snapshot.term, None
+            self.configuration = snapshot.configuration
+        self._notify()
+
+    def apply(self, entries: Iterable[Entry]) -> None:
+        """Apply those of these committed entries that follow ``index`` without a gap.
+
+        An entry that it cannot apply sets ``problem``. With a problem it does nothing.
+        """
+        before = self.index, self.problem
+        for entry in entries:
+            if entry.index == self.index + 1 and self.problem is None:
+                try:
+                    self._apply(entry)
+                except RaftError as error:
+                    self.problem = error
+        if (self.index, self.problem) != before:
+            self._notify()
+
+    def _apply(self, entry: Entry) -> None:
+        configuration = self.configuration
+        if entry.kind == CONFIGURATION:
+            configuration = decode_configuration(entry.data)
+            self._check_app(configuration)
+        apply_again((entry,), self._machine)
+        self.index, self.term, self.configuration = entry.index, entry.term, configuration
+
+    def _check_app(self, configuration: Configuration) -> None:
+        if are_other_apps(configuration.app, self._machine.app):
+            raise wrong_app("the cluster", configuration.app, self._machine.app)
+
+    def _notify(self) -> None:
+        for callback in tuple(self._observers):
+            callback()

@@ -1,0 +1,73 @@
+"""A viewer computes the state of the members from committed entries."""
+
+from typing import ClassVar
+
+from msgspec import Struct
+
+from tests.unit.core.test_keepers import People, until
+from wraft.core import Context, Node, UnsupportedVersion, Viewer, WrongApp, command
+from wraft.core.consensus.configuration import Configuration, encode_configuration
+from wraft.core.consensus.log import Snapshot
+from wraft.core.memory import MemoryStorage
+from wraft.core.state_machine.state_machine import StateMachine
+from wraft.core.wire.entries import CONFIGURATION, NOOP, Entry
+
+
+class Dice(Struct):
+    app_name: ClassVar[str] = "dice"
+    throws: list[tuple[str, float, float]] = []
+    forced_at: int = 0
+
+    @command
+    def throw(self, context: Context, again: bool) -> None:
+        self.throws.append((context.sender, context.now, context.random.random()))
+        if again:
+            context.call_at(context.now + 0.01, Dice.throw, again=False)
+
+    def on_forced(self, forced_at: int) -> None:
+        self.forced_at = forced_at
+
+
+def configured(index: int, configuration: Configuration, term: int = 1) -> Entry:
+    return Entry(index, term, CONFIGURATION, encode_configuration(configuration))
+
+
+async def test_it_has_the_times_random_numbers_and_timers_of_the_members() -> None:
+    people, dice = People(), Dice()
+    options = {"storage": MemoryStorage(), "transport": people.network.transport()}
+    async with Node(dice, node_id="ann", config=people.config, bootstrap=True, **options) as ann:  # type: ignore[arg-type]  # a dict of two types
+        await people.keep(ann)
+        await ann.propose(Dice.throw(again=True))
+        await until(lambda: len(dice.throws) == 2)
+    log = list(people.keepers[0].storage.entries_from(1))
+    viewer, changes = Viewer(Dice()), []
+    viewer.observe(lambda: changes.append(viewer.index))
+    for part in log[1:], log[:2], log, log:  # after a gap, a part, overlapping, known
+        viewer.apply(part)
+    assert (viewer.state, changes) == (dice, [2, len(log)])
+    viewer.reset()
+    assert (viewer.state, viewer.index) == (Dice(), 0)
+    viewer.apply(log)
+    assert viewer.state == dice
+
+
+def test_it_goes_on_from_a_snapshot_through_a_forcing() -> None:
+    viewer, data = Viewer(Dice()), StateMachine(Dice([("ann", 1, 2)])).snapshot()
+    viewer.restore(Snapshot(7, 1, 1, Configuration(cluster="one"), data))
+    viewer.apply([configured(8, Configuration(generation=1, forced_at=99), term=2**32)])
+    assert (viewer.state, viewer.configuration.generation) == (Dice([("ann", 1, 2)], 99), 1)
+
+
+def test_it_stops_before_a_version_that_it_does_not_know() -> None:
+    viewer = Viewer(Dice())
+    viewer.apply([configured(1, Configuration(state_version=1)), Entry(2, 1, NOOP, b"")])
+    viewer.apply([Entry(1, 1, NOOP, b"")])
+    assert (type(viewer.problem), viewer.index) == (UnsupportedVersion, 0)
+
+
+def test_it_takes_nothing_of_another_app() -> None:
+    one, other, chess = Viewer(Dice()), Viewer(Dice()), Configuration(app="chess")
+    one.apply([configured(1, chess)])
+    other.restore(Snapshot(7, 1, 1, chess, StateMachine(Dice([("ann", 1, 2)])).snapshot()))
+    for viewer in one, other:
+        assert (type(viewer.problem), viewer.index, viewer.state) == (WrongApp, 0, Dice())
