@@ -100,8 +100,8 @@ CLIENT_BUGS = (
     Bug(
         "an expired proposal keeps its old age when it is proposed again",
         "_renew_expired",
-        "commands, proposed_at)",
-        "commands, 0)",
+        "commands, proposed_at,",
+        "commands, 0,",
         ("progress",),
     ),
     Bug(

@@ -12,7 +12,7 @@ from tests.unit.core.test_node_requests import summing
 from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Overloaded, RaftError, TooLarge
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import Outcome, decode_session_commands
-from wraft.core.wire.messages import APPLIED, Answer
+from wraft.core.wire.messages import APPLIED, EXPIRED, Answer
 
 
 async def test_a_command_that_fails_does_not_stop_the_others() -> None:
@@ -91,6 +91,18 @@ def test_they_are_repeated_together_and_answers_may_come_in_any_order() -> None:
     assert not answers
     proposals.on_applied(FIRST, [DONE, DONE], proposed.data, 2)
     assert answers == [[DONE, Outcome(APPLIED, b"second")]]
+
+
+def test_their_sender_is_only_theirs_and_outlives_an_expired_session() -> None:
+    client = Client()
+    proposals = client.proposals
+    proposals.add_many([b"a"], 0.0, TIMEOUT, lambda _: None, sender="client:ann")
+    client.add()
+    first, following = proposals.take(0.0, 0), proposals.take(0.0, 0)
+    again = proposals.on_applied(FIRST, [Outcome(EXPIRED, b"")], first.data, 9)
+    assert again is not None
+    senders = [decode_session_commands(one.data).sender for one in (first, following, again)]
+    assert senders == ["client:ann", "", "client:ann"]
 
 
 def test_a_timeout_after_some_answers_is_one_error() -> None:

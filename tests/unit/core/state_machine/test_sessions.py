@@ -260,3 +260,13 @@ def test_removed_outcomes_need_no_space() -> None:
     assert sessions.result_bytes == 3
     apply(sessions, batch(1, client="p", proposed_at=9), "1")
     assert sessions.result_bytes == 1
+
+
+def test_one_group_of_clients_does_not_push_out_the_sessions_of_the_others() -> None:
+    sessions = Sessions(max_clients=8)
+    others = {"member", "b/1", "b/2", "c/1"}
+    for name in [*sorted(others), *(f"a/{number}" for number in range(50))]:
+        apply(sessions, batch(0, client=name, proposed_at=sessions.command_count))
+    assert sessions.clients.keys() == others | {"a/46", "a/47", "a/48", "a/49"}
+    assert statuses(sessions, batch(0, client="b/1")) == [APPLIED]
+    assert statuses(sessions, batch(0, client="a/0", proposed_at=4)) == [EXPIRED]

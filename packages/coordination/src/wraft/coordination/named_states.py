@@ -149,6 +149,10 @@ class NamedStates:
         """Return a command of the state with this name as one of this State."""
         return self._part(name).wrapper(command)
 
+    def unwrap(self, command: Any) -> tuple[Any, Any]:
+        """Return the state to which a command of this State goes, and what that one gets."""
+        return self._by_wrapper[type(command)].state, command.command
+
     def decode_result(self, name: str, result: Raw, command: object = None) -> Any:
         """Return the result of a command of the state with this name."""
         return result_decoder(command, self._part(name).decode_result)(bytes(result))

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 from wraft.core.blocking import NodeThread
 from wraft.core.consensus.effects import Proposed
 from wraft.core.driver.proposals import Proposals
-from wraft.core.state_machine.sessions import Outcome
+from wraft.core.state_machine.sessions import Outcome, SessionCommands, decode_session_commands
 from wraft.core.types import Count, FirstNumber, Name, RequestId, generation_of
 from wraft.core.wire.messages import EXPIRED, FAILED, NOT_LEADER, Answer
 
@@ -34,6 +34,8 @@ __all__ = [
     "Proposals",
     "Proposed",
     "RequestId",
+    "SessionCommands",
+    "decode_session_commands",
 ]
 
 
@@ -45,7 +47,8 @@ class ClientPort:
     ) -> None:
         self._driver = driver
         self._machine = machine
-        self._name = name
+        self.name = name
+        """The name of the client's session."""
         self._client = client
         driver.clients.add(name, client)
 
@@ -71,6 +74,13 @@ class ClientPort:
             return "", 0
         return configuration.cluster, configuration.forced_at
 
+    def decode_commands(self, batch: SessionCommands) -> list[Any]:
+        """Return the commands of a batch exactly as the State would get them.
+
+        :raises UnsupportedVersion: this version does not know a command, or one of its fields
+        """
+        return self._machine.decode_commands(batch.commands)
+
     def propose(self, request: RequestId, data: bytes, state_version: int = 0) -> None:
         """Propose a batch that the client's ``Proposals`` returned. See ``Proposed``.
 
@@ -80,4 +90,4 @@ class ClientPort:
 
     def close(self) -> None:
         """The client is gone. What it has proposed may still be applied."""
-        self._driver.clients.remove(self._name, self._client)
+        self._driver.clients.remove(self.name, self._client)

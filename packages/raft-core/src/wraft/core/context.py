@@ -112,7 +112,8 @@ class Context:
     ) -> None:
         self.sender: Final = sender
         """The id of the member that proposed the command. "" for a timer, and "client:" with its
-        name for a client that is no member."""
+        name for a client that is no member. That of a client with a token begins with the token's
+        id and "/"."""
         self.now: Final = now
         """Seconds since 1970, when the leader put the command into the log. It never goes back."""
         self.version: Final = version

@@ -64,6 +64,7 @@ T = TypeVar("T")
 
 _log = logging.getLogger("wraft.core")
 
+_MAX_CLIENT_NAME: Final = 100
 _MESSAGE_OVERHEAD: Final = 16 * 1024
 """How many bytes a message may need beside its commands, entries or results."""
 
@@ -334,6 +335,7 @@ class Node(Generic[Command, Result]):
         commands: Iterable[Call[T]],
         *,
         timeout: float | None = None,  # noqa: ASYNC109 - see below
+        client: str | None = None,
     ) -> list[T | RaftError]: ...
     @overload
     async def propose_many(
@@ -341,12 +343,14 @@ class Node(Generic[Command, Result]):
         commands: Iterable[Command],
         *,
         timeout: float | None = None,  # noqa: ASYNC109 - see below
+        client: str | None = None,
     ) -> list[Result | RaftError]: ...
     async def propose_many(
         self,
         commands: Iterable[Any],
         *,
         timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+        client: str | None = None,
     ) -> list[Any]:
         """Replicate ``commands`` in one entry of the log. Return a result or an error for each.
 
@@ -358,6 +362,8 @@ class Node(Generic[Command, Result]):
         ``OutcomeUnknown`` or a cancellation, all of them reach the log or none.
 
         :param timeout: in seconds, for all together; the default is ``Config.propose_timeout``
+        :param client: propose them for somebody who is no member: ``Context.sender`` is "client:"
+            and this name, of up to 100 characters
         :raises TooLarge: together they exceed ``Config.max_proposal_bytes``, with 5 more bytes for
             each, or are more than ``Config.max_inbox``; nothing was proposed
         """
@@ -367,7 +373,12 @@ class Node(Generic[Command, Result]):
             if not answered.done():  # It may be cancelled.
                 answered.set_result(answer)
 
-        requests = self._submit_many(commands, timeout, done)
+        if client is not None and len(client) > _MAX_CLIENT_NAME:
+            raise ValueError(
+                f"client has {len(client)} characters, the limit is {_MAX_CLIENT_NAME}"
+            )
+        sender = "" if client is None else f"client:{client}"
+        requests = self._submit_many(commands, timeout, done, sender)
         try:
             answer = await answered
         except asyncio.CancelledError:
@@ -392,6 +403,7 @@ class Node(Generic[Command, Result]):
         given: Iterable[Command],
         timeout: float | None,
         done: Callable[[list[Result | RaftError] | RaftError], None],
+        sender: str = "",
     ) -> range:
         driver, machine, commands = self._started(), self._machine, tuple(given)
         metrics = self._metrics
@@ -417,6 +429,7 @@ class Node(Generic[Command, Result]):
             self.config.propose_timeout if timeout is None else timeout,
             answer,
             max(map(machine.version_needed_by, commands), default=0),
+            sender,
         )
 
     def enqueue(

@@ -16,7 +16,7 @@ from types import TracebackType
 from typing import Any, Final, Self, TypeVar
 
 from wraft.coordination.client.connection import MemberConnection
-from wraft.coordination.errors import LeaseLost
+from wraft.coordination.errors import LeaseLost, PermissionDenied
 from wraft.coordination.state.commands import LEASE_GONE, Finish, Grant, Release, Renew, Revoke
 from wraft.core import NoLeader, RaftError, Stopped
 
@@ -160,8 +160,8 @@ class RenewedLease:
                     return False if self._clock() < self._end else None
                 # If the lease still exists, only an earlier attempt can have ended the claim.
                 return await self._connection.propose(Renew(self.number)) != LEASE_GONE or None
-            except (Stopped, TypeError, ValueError):  # An invalid name has made no claim either.
-                break
+            except (Stopped, TypeError, ValueError, PermissionDenied):
+                break  # An invalid or forbidden name has made no claim either.
             except RaftError as error:
                 may_be_applied = may_be_applied or not isinstance(error, NoLeader)
                 await asyncio.sleep(self._ttl / 10)

@@ -168,7 +168,33 @@ class Finish(Struct, frozen=True, array_like=True, tag="finish", gc=False):
     """Whether the item is removed. Otherwise it returns to the front of the queue."""
 
 
+# --- clients with limited rights ------------------------------------------------------------------
+
 KeyValueCommand: TypeAlias = Put | Delete | DeletePrefix | Transaction | Add
-Command: TypeAlias = (
-    KeyValueCommand | Grant | Renew | Revoke | Expire | Acquire | Release | Push | Take | Finish
+ClientCommand: TypeAlias = (
+    KeyValueCommand | Grant | Renew | Revoke | Acquire | Release | Push | Take | Finish
 )
+
+
+class AsCaller(Struct, frozen=True, array_like=True, tag="as"):
+    """A command that may use only the leases of this caller. A lease that it grants is one.
+
+    It returns what the command returns, or fails with `PermissionDenied`. The member that serves
+    the caller cannot check this: it may not have applied the `Grant` yet.
+    """
+
+    caller: str
+    command: ClientCommand
+
+
+Command: TypeAlias = ClientCommand | Expire | AsCaller
+
+
+def leases_of(command: object) -> tuple[int, ...]:
+    """Return the numbers of the leases that a command uses."""
+    if isinstance(command, Put):
+        return (command.lease,) if command.lease else ()
+    if isinstance(command, Transaction):
+        return tuple(lease for each in command.operations for lease in leases_of(each))
+    lease = getattr(command, "lease", None)
+    return () if lease is None else (lease,)

@@ -10,12 +10,14 @@ from typing import Any, Final
 import msgspec
 from msgspec import Struct
 
+from wraft.coordination.errors import PermissionDenied
 from wraft.coordination.state.commands import (
     CONFLICT,
     LEASE_GONE,
     MAX_DELETED,
     Acquire,
     Add,
+    AsCaller,
     Command,
     Delete,
     DeletePrefix,
@@ -31,6 +33,7 @@ from wraft.coordination.state.commands import (
     Revoke,
     Take,
     Transaction,
+    leases_of,
 )
 from wraft.coordination.state.leases import Lease, Leases, Timer, add_claim, remove_claim
 from wraft.coordination.state.locks import Claim, Locks
@@ -64,6 +67,7 @@ class Coordination(Struct):
 
         :raises ValueError: a number of the command is invalid, or `Add` has no valid sum. Nothing
             was changed
+        :raises PermissionDenied: see `AsCaller`
         """
         return _HANDLERS[type(command)](self, command)
 
@@ -195,6 +199,17 @@ class Coordination(Struct):
             return LEASE_GONE
         return self.revoke(Revoke(command.lease))
 
+    def as_caller(self, command: AsCaller) -> int:
+        """See `AsCaller`."""
+        leases = self.leases.by_number
+        for number in leases_of(command.command):
+            if number in leases and leases[number].caller != command.caller:
+                raise PermissionDenied(f"the lease {number} does not belong to this token")
+        result = self.apply(command.command)
+        if isinstance(command.command, Grant):
+            leases[result].caller = command.caller
+        return result
+
     def timers(self) -> Mapping[Timer, float]:
         """See `TimedState`."""
         return self.leases.timers()
@@ -299,6 +314,8 @@ class Coordination(Struct):
                 return key not in self.store.entries
             case Grant() | Acquire() | Take():
                 return self._claims_size >= RESERVE
+            case AsCaller(_, inner):
+                return self.grows_with(inner)
             case _:
                 return isinstance(command, Push)
 
@@ -354,6 +371,7 @@ _HANDLERS: Final[dict[type, Callable[[Coordination, Any], int]]] = {
     Renew: Coordination.renew,
     Revoke: Coordination.revoke,
     Expire: Coordination.expire,
+    AsCaller: Coordination.as_caller,
     Acquire: Coordination.acquire,
     Release: Coordination.release,
     Push: Coordination.push,

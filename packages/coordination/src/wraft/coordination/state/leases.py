@@ -32,6 +32,8 @@ class Lease(Struct, omit_defaults=True, gc=False):
     """Claims that ended before they were made: their commands were overtaken."""
     of_key: bool = False
     """It belongs to one key, and ends when that is set again or deleted."""
+    caller: str = ""
+    """The `AsCaller.caller` for which it was granted."""
 
 
 def claim_id(lease: int, number: int) -> str:

@@ -236,14 +236,21 @@ class Driver:
         return request
 
     def submit_many(
-        self, commands: Sequence[bytes], timeout: float, done: AllDone, state_version: int = 0
+        self,
+        commands: Sequence[bytes],
+        timeout: float,
+        done: AllDone,
+        state_version: int = 0,
+        sender: str = "",
     ) -> range:
         """Propose encoded commands in one entry. Otherwise like ``submit``."""
         self.require_running()
         if len(self._inbox) >= self._config.max_inbox:
             raise Overloaded("inputs", self._config.max_inbox)
         proposals, in_use, now = self._proposals, self._machine.version, self.clock()
-        requests = proposals.add_many(commands, now, timeout, done, state_version, in_use=in_use)
+        requests = proposals.add_many(
+            commands, now, timeout, done, state_version, in_use=in_use, sender=sender
+        )
         if proposals.is_ready():
             self._pump()
         return requests

@@ -174,9 +174,10 @@ class Proposals:
         self._pending: dict[RequestId, _Pending] = {}
         self._batches: dict[RequestId, ProposalBatch] = {}
         """The batches with a pending proposal, by their first requests."""
-        self._alone: dict[RequestId, tuple[int, int]] = {}
+        self._alone: dict[RequestId, tuple[int, int, str]] = {}
         """Waiting commands that get a batch of their own, by the first request: how many they are,
-        and the version of the state that they need, if the leader may refuse them for it."""
+        the version of the state that they need, if the leader may refuse them for it, and their
+        sender if it is another one."""
         self._bytes = 0
         self._next = self._oldest = first
 
@@ -231,7 +232,7 @@ class Proposals:
         self._pending[request] = _Pending(size, expires, done)
         self.waiting.append(command)
         if state_version > in_use:
-            self._alone[request] = 1, state_version
+            self._alone[request] = 1, state_version, ""
         if expires < self.deadline:  # noqa: PLR1730 - for each command, a call of min is too slow
             self.deadline = expires
         return request
@@ -245,17 +246,21 @@ class Proposals:
         state_version: int = 0,
         *,
         in_use: int = 0,
+        sender: str = "",
     ) -> range:
         """Add proposals as one batch, so that they keep their order. Otherwise like ``add``.
 
         Two batches could overtake each other, if the first is lost and repeated.
+
+        :param sender: in place of the usual one
         """
         count, size = len(commands), sum(map(len, commands))
         requests = range(self._next, self._next + count)
         if not count:
             done([])
             return requests
-        needed = size + count * COMMAND_OVERHEAD + SESSION_OVERHEAD + len(self._sender.encode())
+        overhead = SESSION_OVERHEAD + len((sender or self._sender).encode())
+        needed = size + count * COMMAND_OVERHEAD + overhead
         if needed > self._max_proposal_bytes or count > self._limit:
             raise TooLarge(
                 f"these are {count} commands of {needed} bytes, but the limits are {self._limit} "
@@ -285,7 +290,7 @@ class Proposals:
         self._bytes += size
         self._next += count
         self.waiting += commands
-        self._alone[requests.start] = count, state_version if state_version > in_use else 0
+        self._alone[requests.start] = count, state_version if state_version > in_use else 0, sender
         self.deadline = min(self.deadline, expires)
         return requests
 
@@ -305,15 +310,16 @@ class Proposals:
         waiting = self.waiting
         first = self._next - len(waiting)
         if first in self._alone:
-            count, version = self._alone.pop(first)
+            count, version, sender = self._alone.pop(first)
             commands = tuple(waiting[:count])
         else:
-            commands, version = take_fitting(waiting, len(self._pending), self._batch_bytes), 0
+            commands = take_fitting(waiting, len(self._pending), self._batch_bytes)
+            version, sender = 0, ""
             if self._alone:
                 commands = commands[: min(self._alone) - first]
         del waiting[: len(commands)]
         requests = range(first, first + len(commands))
-        data = self._encode(first, commands, proposed_at)
+        data = self._encode(first, commands, proposed_at, sender)
         batch = ProposalBatch(requests, data, now + self._retry_interval, version)
         if self._is_pending(batch):  # The clients may have cancelled all of it.
             self._batches[first] = batch
@@ -415,8 +421,8 @@ class Proposals:
             reason = "the session has expired: the command may have been applied"
             self._fail(batch, OutcomeUnknown, reason)
             return None
-        commands = decode_session_commands(batch.data).commands
-        batch.data = self._encode(first, commands, proposed_at)
+        old = decode_session_commands(batch.data)
+        batch.data = self._encode(first, old.commands, proposed_at, old.sender)
         batch.attempts += 1
         return batch.proposed
 
@@ -492,12 +498,16 @@ class Proposals:
 
     # --- bookkeeping ---------------------------------------------------------------------------
 
-    def _encode(self, first: RequestId, commands: tuple[bytes, ...], proposed_at: int) -> bytes:
+    def _encode(
+        self, first: RequestId, commands: tuple[bytes, ...], proposed_at: int, sender: str = ""
+    ) -> bytes:
         # Finding the first key of a dict gets slower with each key removed from its front.
         while self._oldest < self._next and self._oldest not in self._pending:
             self._oldest += 1
         return encode_session_commands(
-            SessionCommands(self.client, first, self._oldest, commands, proposed_at, self._sender)
+            SessionCommands(
+                self.client, first, self._oldest, commands, proposed_at, sender or self._sender
+            )
         )
 
     def _close(self, request: RequestId) -> _Pending | None:

@@ -131,7 +131,7 @@ class _CheckedMachine(StateMachine[Any, Any]):
             )
 
     def apply(self, data: bytes, *args: Any, **kwargs: Any) -> _Applied:
-        commands = self._decode_commands(decode_session_commands(data).commands)
+        commands = self.decode_commands(decode_session_commands(data).commands)
         kinds = set(map(type, commands))
         if kwargs.get("skipped") or (kinds <= self._seen and not self._has_time()):
             self._left = None

@@ -13,7 +13,8 @@ session, may be a repetition: it gets EXPIRED and is never applied. Its proposer
 and knows whether the command was applied before. If not, it proposes it again with a new
 ``proposed_at`` (``driver.proposals``).
 
-Clients do not register: their first command starts a session.
+Clients do not register: their first command starts a session. Those whose names are equal up to a
+"/" are a group, such as the clients of one token. A group cannot push all other sessions out.
 """
 
 from collections.abc import Iterable
@@ -167,7 +168,7 @@ class Sessions(Struct):
             session = ClientSession(horizon=self.horizon, last_command=self.command_count + 1)
             self.clients[batch.client] = session
             if len(self.clients) > self.max_clients:
-                self._expire_oldest()
+                self._expire_oldest(batch.client)
         if batch.first_pending > session.first_pending:
             self._remove_answered(session, batch.first_pending)
         stored = session.outcomes
@@ -211,8 +212,13 @@ class Sessions(Struct):
                 session.outcomes[sequence] = _DROPPED
                 self.result_bytes -= len(outcome.data)
 
-    def _expire_oldest(self) -> None:
-        name, session = min(self.clients.items(), key=lambda item: item[1].last_command)
-        del self.clients[name]
+    def _expire_oldest(self, newest: str) -> None:
+        """Make room. A group of clients that has more than half of it loses one of its own."""
+        clients = self.clients
+        group = newest[: newest.find("/") + 1]
+        names = [name for name in clients if name.startswith(group)]
+        if len(names) <= max(1, self.max_clients // 2):
+            names = list(clients)
+        session = clients.pop(min(names, key=lambda name: clients[name].last_command))
         self.result_bytes -= sum(len(outcome.data) for outcome in session.outcomes.values())
         self.horizon = max(self.horizon, session.last_command)

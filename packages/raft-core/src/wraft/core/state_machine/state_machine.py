@@ -143,7 +143,7 @@ class StateMachine(Generic[Command, Result]):
 
     def decode_command(self, data: bytes) -> Command:
         """Return an encoded command. :raises UnsupportedVersion: this version cannot decode it."""
-        return self._decode_commands((data,))[0]
+        return self.decode_commands((data,))[0]
 
     def version_needed_by(self, command: Command) -> int:
         """Return the version of the state from which on members can apply this command.
@@ -193,7 +193,7 @@ class StateMachine(Generic[Command, Result]):
         outcomes = [outcome for outcome in known.values() if outcome.status != EXPIRED]
         if len(outcomes) == len(batch.commands):
             return outcomes
-        self._decode_commands(batch.commands)
+        self.decode_commands(batch.commands)
         return None
 
     def apply(
@@ -312,7 +312,8 @@ class StateMachine(Generic[Command, Result]):
         if self._rollback is not None:
             self._rollback.reset(snapshot.state)
 
-    def _decode_commands(self, encoded: Iterable[bytes]) -> list[Command]:
+    def decode_commands(self, encoded: Iterable[bytes]) -> list[Command]:
+        """Return encoded commands. Raises what ``decode_command`` raises."""
         try:
             return self._commands.decode_all(encoded)
         except msgspec.DecodeError as error:
@@ -321,7 +322,7 @@ class StateMachine(Generic[Command, Result]):
             ) from error
 
     def _apply_all(self, encoded: Collection[bytes], batch: SessionCommands) -> list[Outcome]:
-        commands = self._decode_commands(encoded)
+        commands = self.decode_commands(encoded)
         encode, on_applied = self._encode, self.on_applied
         outcomes: list[Outcome] = []
         applied: list[tuple[Command, Result]] = []

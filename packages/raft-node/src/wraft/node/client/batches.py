@@ -19,6 +19,7 @@ from wraft.node.service.messages import (
     Welcome,
     encode,
 )
+from wraft.node.service.rights import session_name
 
 T = TypeVar("T")
 
@@ -36,7 +37,7 @@ class Batches:
 
     def __init__(self, send: Callable[[bytes], None]) -> None:
         self.client = secrets.token_hex(8)
-        """The client's name in the sessions of the cluster."""
+        """See `Hello.client`."""
         self._send = send
         self._loop = asyncio.get_running_loop()
         self._proposals = Proposals.for_member(_CONFIG, self.client, first=secrets.randbits(47))
@@ -88,6 +89,7 @@ class Batches:
 
     def on_welcome(self, welcome: Welcome) -> None:
         """A member is connected."""
+        self._proposals.client = session_name(welcome.caller, self.client)
         # It does not know what another member has applied meanwhile.
         self._proposals.on_snapshot_installed()
         self._proposed_at = max(self._proposed_at, welcome.proposed_at)

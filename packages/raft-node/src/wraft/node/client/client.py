@@ -20,7 +20,7 @@ from typing import Any, Final, Self, TypeVar, get_type_hints
 from msgspec import DecodeError
 from msgspec.structs import replace
 
-from wraft.coordination.remote import Command, Query
+from wraft.coordination.remote import Access, Command, Query
 from wraft.core import (
     MsgpackDecoder,
     NoLeader,
@@ -29,10 +29,10 @@ from wraft.core import (
     StoppedMeanwhile,
     errors,
 )
-from wraft.core.clients import FAILED, NodeThread
+from wraft.core.clients import FAILED, NodeThread, Outcome
 from wraft.node.client.batches import Batches
 from wraft.node.client.reconnection import Connector, Reconnection
-from wraft.node.errors import ClientRefused, NotConnected
+from wraft.node.errors import ClientRefused, NotConnected, PermissionDenied
 from wraft.node.service.control_socket import LocalConnector, NotRunning
 from wraft.node.service.messages import (
     PAGE_BYTES,
@@ -104,6 +104,8 @@ class Client:
     """The process in which this client has connected. Another one inherits no thread of it."""
     _is_stopped = True
     _is_served = False
+    _access: Access | None = None
+    """None: this client has all rights."""
     _patience = _SECONDS_WITHOUT_LEADER[0]
     _cluster = ("", 0)
     """`Welcome.cluster` and `Welcome.forced_at` of the cluster that this client uses."""
@@ -225,24 +227,38 @@ class Client:
         data, version = self._encode(command), getattr(command, "state_version", 0)
         outcome = await self._explained(self._batches.propose(data, version, self._timeout))
         if outcome.status == FAILED:
-            raise errors.command_failure(outcome.data)
+            raise _failure(outcome)
         return _decode_number(outcome.data)
 
     async def propose_many(self, commands: Sequence[Command], /) -> list[int | errors.RaftError]:
         """See `MemberConnection`."""
         self._require_running()
-        data = [self._encode(command) for command in commands]
+        data: list[bytes] = []
+        denied: dict[int, PermissionDenied] = {}
+        for place, command in enumerate(commands):
+            try:
+                data.append(self._encode(command))
+            except PermissionDenied as error:
+                denied[place] = error
         version = max((getattr(command, "state_version", 0) for command in commands), default=0)
         outcomes = await self._explained(self._batches.propose_many(data, version, self._timeout))
-        return [
-            errors.command_failure(each.data)
-            if each.status == FAILED
-            else _decode_number(each.data)
+        results: list[int | errors.RaftError] = [
+            _failure(each) if each.status == FAILED else _decode_number(each.data)
             for each in outcomes
         ]
+        for place, refusal in denied.items():
+            results.insert(place, refusal)
+        return results
 
     def _encode(self, command: Command) -> bytes:
-        data = _encode_command(command)
+        """Encode a command, unless the member would refuse it, and with it all of its batch."""
+        try:
+            data = encode(command)
+            decoded = _decode_command(data)
+        except (OverflowError, DecodeError) as error:
+            raise TypeError(f"this {type(command).__name__} is invalid: {error}") from error
+        if self._access is not None and (prepared := self._access.prepare(decoded)) is not decoded:
+            command, data = prepared, encode(prepared)
         return data if self._name is None else encode((self._name, command))
 
     async def _explained(self, proposing: Awaitable[T]) -> T:
@@ -345,6 +361,8 @@ class Client:
                 self._on_welcome(welcome)
 
     def _on_welcome(self, welcome: Welcome) -> None:
+        rights = welcome.rights
+        self._access = None if rights.is_all else Access(welcome.caller, rights.read, rights.write)
         if not self._welcomed.done():
             self._welcomed.set_result(None)
         if not welcome.cluster:
@@ -426,6 +444,7 @@ def connector(
 _ERRORS: Final[dict[str, Callable[[str], Exception]]] = {
     "NoLeader": errors.NoLeader,
     "Overloaded": errors.Overloaded,
+    "PermissionDenied": PermissionDenied,
     "ValueError": ValueError,
 }
 
@@ -521,14 +540,11 @@ _decode_number: Final = MsgpackDecoder(int).decode
 _decode_command: Final = MsgpackDecoder(Command).decode
 
 
-def _encode_command(command: Command) -> bytes:
-    """:raises TypeError: the leader would refuse it, and with it all commands of its batch"""
-    try:
-        data = encode(command)
-        _decode_command(data)
-    except (OverflowError, DecodeError) as error:
-        raise TypeError(f"this {type(command).__name__} is invalid: {error}") from error
-    return data
+def _failure(outcome: Outcome) -> errors.RaftError:
+    name, _, text = outcome.data.decode(errors="backslashreplace").partition(": ")
+    if name == PermissionDenied.__name__:
+        return PermissionDenied(text)
+    return errors.command_failure(outcome.data)
 
 
 @cache

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, Final, Protocol, runtime_checkable
 
 import msgspec
 
-from wraft.core import OperationRefused, OutcomeUnknown, Removed, Stopped
+from wraft.core import OperationRefused, OutcomeUnknown, RaftError, Removed, Stopped
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.data_directory import JOURNAL
 from wraft.node.errors import NodeError
@@ -78,8 +78,8 @@ class RequestHandler:
                 if members:
                     members |= {status.node_id, *status.connected}
                 return await probe_addresses(self._member.transport, members)
-            case Propose(command, timeout):
-                return await self._propose(self._decode_command(command), timeout)
+            case Propose(command, timeout, client):
+                return await self._propose(self._decode_command(command), timeout, client)
             case GetState(timeout, local):
                 return await self._read(_state_json, timeout, local=local)
             case ChangeMembers():
@@ -122,11 +122,11 @@ class RequestHandler:
             storage_bytes=sum(file.stat().st_size for file in journal_files if file.is_file()),
         )
 
-    async def _propose(self, command: Any, seconds: float) -> Any:
+    async def _propose(self, command: Any, seconds: float, client: str | None) -> Any:
         node = self._member.node
         was_running = node.status().problem is None
         try:
-            result = await node.propose(command, timeout=seconds)
+            (result,) = await node.propose_many([command], timeout=seconds, client=client)
         except Removed:
             raise
         except Stopped as error:
@@ -135,6 +135,8 @@ class RequestHandler:
                     f"{error}: the command may have been applied, or not"
                 ) from error
             raise
+        if isinstance(result, RaftError):
+            raise result
         try:
             return _encode(result)
         except (TypeError, ValueError) as error:

@@ -8,10 +8,20 @@ from typing import Any, Final, Protocol, TypeAlias, runtime_checkable
 
 import msgspec
 
+from wraft.coordination import PermissionDenied
 from wraft.coordination.remote import AnyQuery, NodeConnection
 from wraft.core import MsgpackDecoder, Node, Overloaded, RaftError, StateFailed, Status, Stopped
-from wraft.core.clients import EXPIRED, Answer, ClientPort, Outcome, RequestId
+from wraft.core.clients import (
+    EXPIRED,
+    FAILED,
+    Answer,
+    ClientPort,
+    Outcome,
+    RequestId,
+    decode_session_commands,
+)
 from wraft.node.errors import ExitCode, NodeError, RequestFailed, exit_code_of, name_of_error
+from wraft.node.service.guard import Guard
 from wraft.node.service.messages import (
     PAGE_BYTES,
     Answered,
@@ -35,10 +45,13 @@ from wraft.node.service.messages import (
     encode,
 )
 from wraft.node.service.requests import Request
-from wraft.node.service.rights import ALL_RIGHTS, Caller
+from wraft.node.service.rights import ALL_RIGHTS, Caller, session_name
 
 _MAX_QUERIES: Final = 4096
 """How many queries of one client can wait."""
+_MAX_DENIED: Final = 4096
+_MAX_REASON: Final = 200
+"""A refused batch gets so many outcomes of so many characters, however large it is."""
 _SECONDS_UNTIL_SENT_AGAIN: Final = 0.05
 _decode_request = MsgpackDecoder(Request).decode
 _decode_query = MsgpackDecoder(AnyQuery).decode
@@ -122,6 +135,8 @@ class ServedClient:
         forget: Callable[[ServedClient], None],
     ) -> None:
         self.caller = caller
+        self._guard = Guard(caller, None if node is None else node.state)
+        self._is_limited = not caller.rights.is_all
         self._node = node
         self._link = link
         self._handle_request = handle
@@ -181,11 +196,15 @@ class ServedClient:
                 except (TypeError, LookupError) as error:  # It has another state.
                     self.send(Rejected(str(error)))
                     return
-                self._port = port = self._node.serve_client(client, self)
-                self.send(Welcome(port.proposed_at, port.state_version, *port.cluster))
+                self._port = port = self._node.serve_client(
+                    session_name(self.caller.id, client), self
+                )
+                who = self.caller.id, self.caller.rights
+                self.send(Welcome(port.proposed_at, port.state_version, *port.cluster, *who))
                 self.send(LeaderChanged(_leader_for_clients(self._node.status())))
             case Propose(request, batch, state_version) if self._port is not None:
-                self._port.propose(request, batch, state_version)
+                if not self._is_limited or self._admit(self._port, request, batch):
+                    self._port.propose(request, batch, state_version)
             case Ask() as ask if self._connection is not None:
                 self._start(ask.number, self._answer(self._connection, ask))
             case Call(number, request):
@@ -199,17 +218,39 @@ class ServedClient:
             case other:
                 self.close(f"an unexpected {type(other).__name__}")
 
+    def _admit(self, port: ClientPort, request: RequestId, data: bytes) -> bool:
+        """Return whether the caller may propose a batch. If not, all of its commands fail."""
+        batch = decode_session_commands(data)
+        try:
+            self._guard.check_batch(port, request, batch)
+        except PermissionDenied as error:
+            outcome = Outcome(FAILED, f"{type(error).__name__}: {error}"[:_MAX_REASON].encode())
+            count = min(len(batch.commands), _MAX_DENIED)
+            self.send(Applied(request, (outcome,) * count, port.proposed_at))
+            return False
+        return True
+
     def _start(self, number: int, work: Coroutine[Any, Any, None]) -> None:
+        if (earlier := self._queries.pop(number, None)) is not None:
+            earlier.cancel()  # Otherwise it would escape the limit, and outlive the link.
         if len(self._queries) >= _MAX_QUERIES:
             work.close()
             self.send(_refuse(number, Overloaded("queries", _MAX_QUERIES)))
             return
         self._queries[number] = task = asyncio.create_task(work)
-        task.add_done_callback(lambda _: self._queries.pop(number, None))
 
-    async def _respond(self, number: int, request: bytes) -> None:
+        def forget(_: object) -> None:
+            if self._queries.get(number) is task:
+                del self._queries[number]
+
+        task.add_done_callback(forget)
+
+    async def _respond(self, number: int, data: bytes) -> None:
         try:
-            result = await self._handle_request(_read_request(request), self.caller.by)
+            request = _read_request(data)
+            if self.caller.id or self._is_limited:
+                request = self._guard.admit_request(request)
+            result = await self._handle_request(request, self.caller.by)
             await self._send_answer(number, result)
         except (RaftError, NodeError, TypeError, ValueError) as error:
             await self._send_when_possible(_refuse(number, error))
@@ -219,6 +260,8 @@ class ServedClient:
     async def _answer(self, connection: NodeConnection, ask: Ask) -> None:
         try:
             query: Any = _decode_query(ask.query)
+            if self._is_limited:
+                self._guard.check_query(query)
             answer = await (connection.wait(query) if ask.wait else connection.query(query))
             await self._send_answer(ask.number, answer)
         except (Stopped, StateFailed) as error:

@@ -14,6 +14,7 @@ import msgspec
 
 from wraft.core import MsgpackDecoder
 from wraft.core.clients import Answer, Count, FirstNumber, Name, Outcome, RequestId
+from wraft.node.service.rights import Rights
 
 # --- from the client ------------------------------------------------------------------------------
 
@@ -22,7 +23,7 @@ class Hello(msgspec.Struct, frozen=True, array_like=True, tag=1):
     """The first message. The answer is `Welcome` or `Rejected`."""
 
     client: Name
-    """The `Proposals.client`. It stays the same at another member."""
+    """A random name. It stays the same at another member. See `session_name`."""
     name: str | None = None
     """Which of the `NamedStates` the client uses."""
 
@@ -77,6 +78,10 @@ class Welcome(msgspec.Struct, frozen=True, array_like=True, tag=1):
     """The id of the member's cluster. "": it is in none yet, and the client must leave."""
     forced_at: Count
     """When the cluster was last forced from a survivor or a backup, in microseconds; or 0."""
+    caller: Name
+    """The `Caller.id` of the client."""
+    rights: Rights
+    """The member refuses a whole batch if one command exceeds them. So the client checks first."""
 
 
 class LeaderChanged(msgspec.Struct, frozen=True, array_like=True, tag=2):

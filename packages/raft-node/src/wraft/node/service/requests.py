@@ -7,7 +7,7 @@ from typing import Annotated, Final, TypeAlias
 import msgspec
 
 from wraft.core import NodeId, Status
-from wraft.core.clients import Count
+from wraft.core.clients import Count, Name
 from wraft.transport.common import PeerStats
 from wraft.transport.keeper import KeeperInfo
 from wraft.transport.webrtc import IntroducerStatus
@@ -33,12 +33,14 @@ class ProbeAddresses(msgspec.Struct, frozen=True, tag="probe"):
     timeout: Seconds = 10.0
 
 
-class Propose(msgspec.Struct, frozen=True, tag="propose"):
+class Propose(msgspec.Struct, frozen=True, tag="propose", omit_defaults=True):
     """Replicates a command. Returns what the state's `apply` returned, as JSON."""
 
     command: bytes
     """JSON that msgspec can convert to the command type of the state."""
     timeout: Seconds
+    client: Name | None = None
+    """See `Node.propose_many`. The member sets it for a caller with a token."""
 
 
 class GetState(msgspec.Struct, frozen=True, tag="state"):
@@ -135,7 +137,7 @@ Request = (
 
 # Who may send which request. `Propose` and `GetState` need rights to the data: see `Guard`.
 
-FOR_ADMINS: Final = (
+FOR_ADMINS: Final[tuple[type, ...]] = (
     GetStatus,
     ProbeAddresses,
     ChangeMembers,
@@ -146,7 +148,7 @@ FOR_ADMINS: Final = (
     TakeSnapshot,
 )
 """These need `Rights.admin`."""
-FOR_KEY_HOLDERS: Final = (Init, MakeCode, TakeCode)
+FOR_KEY_HOLDERS: Final[tuple[type, ...]] = (Init, MakeCode, TakeCode)
 """No token allows these. A connection code contains the cluster key."""
 
 WAITS_FOR_DISK: Final = "WaitsForDisk"

@@ -40,3 +40,8 @@ class Caller(Struct, frozen=True):
     by: str
     """What the log calls it."""
     rights: Rights
+
+
+def session_name(caller: str, client: str) -> str:
+    """Return the session of a client with this `Caller.id`. No other token can name it."""
+    return f"{caller}/{client}" if caller else client

@@ -1,0 +1,407 @@
+"""Each right is tried beyond its limit: by `Client`, and by a client that checks nothing."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from itertools import count
+from pathlib import Path
+from random import Random
+from types import SimpleNamespace
+from typing import Any, get_args
+
+import msgspec
+import pytest
+
+from tests.unit.coordination.client.members import member, three
+from tests.unit.core.cluster import eventually
+from tests.unit.node.client.memory_links import MemoryConnector
+from wraft.coordination import Cluster, Coordination, NamedStates
+from wraft.coordination.remote import Access
+from wraft.coordination.state import commands as c
+from wraft.coordination.state import queries as q
+from wraft.core import Context, Node, command
+from wraft.core.clients import FAILED, SessionCommands
+from wraft.core.state_machine.introspection import types_of_apply
+from wraft.node import Client, PermissionDenied
+from wraft.node.errors import ExitCode
+from wraft.node.process.request_handler import RequestHandler
+from wraft.node.service import messages as m
+from wraft.node.service import requests as r
+from wraft.node.service.client_server import ClientServer
+from wraft.node.service.guard import Guard
+from wraft.node.service.rights import ALL_RIGHTS, Caller, Rights
+
+WORKER = Rights(read=("config/",), write=("jobs/",))
+_numbers = count(1000, 1000)
+
+
+class Shop(msgspec.Struct):
+    buyers: list[str] = []
+
+    @command
+    def buy(self, context: Context) -> None:
+        self.buyers.append(context.sender)
+
+
+def shop_and_keys() -> NamedStates:
+    return NamedStates({"shop": Shop(), "keys": Coordination()})
+
+
+@asynccontextmanager
+async def program(
+    node: Node[Any, Any], rights: Rights = WORKER, token: str = "ann", name: str | None = None
+) -> AsyncIterator[Cluster]:
+    """An unchanged client."""
+    client = Client(data_directory="", name=name, timeout=60)
+    client._connector = MemoryConnector([node], Random(0), Caller(token, "a test", rights))
+    async with client:
+        yield Cluster(client, ttl=600)
+
+
+class Attacker:
+    """A changed client, which sends whatever it is told. It is also the member's link to it."""
+
+    def __init__(
+        self,
+        node: Node[Any, Any],
+        rights: Rights = WORKER,
+        *,
+        token: str = "eve",
+        hello: m.Hello | None = None,
+    ) -> None:
+        server = ClientServer()
+        owner: Any = SimpleNamespace(node=node, command_type=types_of_apply(node.state)[0])
+        server.handle = RequestHandler(owner, Path()).handle
+        server.start(node, ())
+        self.received: asyncio.Queue[Any] = asyncio.Queue()
+        self.served = server.serve(self, Caller(token, "a test", rights))
+        self.session = f"{token}/x"
+        if hello is not None or isinstance(node.state, Coordination):
+            self.tell(hello or m.Hello("x"))
+
+    def send(self, message: bytes) -> bool:
+        decoded = m.decode_from_member(message)
+        if not isinstance(decoded, m.Welcome | m.LeaderChanged):
+            self.received.put_nowait(decoded)
+        return True
+
+    def close(self, reason: str) -> None:
+        self.received.put_nowait(reason)
+
+    def tell(self, message: object) -> None:
+        self.served.on_message(m.encode(message))
+
+    async def exchange(self, message: object) -> Any:
+        self.tell(message)
+        return await asyncio.wait_for(self.received.get(), 60)
+
+    async def propose(self, *commands: object, **forged: Any) -> list[Any]:
+        """Return the result of each command, or "denied"."""
+        first = next(_numbers)
+        batch = SessionCommands(self.session, first, 0, tuple(map(m.encode, commands)))
+        batch = msgspec.structs.replace(batch, **forged)
+        applied = await self.exchange(m.Propose(first, m.encode(batch)))
+        return [
+            "denied"
+            if one.status == FAILED and one.data.startswith(b"PermissionDenied: ")
+            else msgspec.msgpack.decode(one.data)
+            for one in applied.outcomes
+        ]
+
+    async def may_ask(self, query: object, *, wait: bool = False) -> bool:
+        return is_allowed(await self.exchange(m.Ask(next(_numbers), m.encode(query), wait)))
+
+    async def may_call(self, request: object) -> bool:
+        return is_allowed(await self.exchange(m.Call(next(_numbers), m.encode(request))))
+
+
+def is_allowed(answer: m.Answered | m.Refused) -> bool:
+    if isinstance(answer, m.Refused):
+        assert (answer.error, answer.exit_code) == ("PermissionDenied", ExitCode.PERMISSION_DENIED)
+    return isinstance(answer, m.Answered)
+
+
+def writes(name: str, lease: int) -> list[Any]:
+    """Each kind of command that changes something with this name."""
+    with_lease: list[c.ClientCommand] = [
+        c.Put(name, "1", lease=lease),
+        c.Acquire(name, lease, 1),
+        c.Release(name, lease, 1),
+        c.Take(name, lease, 2),
+        c.Finish(name, lease, 2),
+        c.Transaction((c.Put("jobs/a", "1"), c.Put(name, "1", lease=lease))),
+    ]
+    return [
+        c.Put(name, "1"),
+        c.Put(name, "1", ttl=600),
+        c.Add(name, 0),
+        c.Delete(name),
+        c.DeletePrefix(name),
+        c.Push(name, "item"),
+        c.Transaction((c.Put("jobs/a", "1"), c.Delete(name))),
+        *(c.AsCaller("eve", each) for each in with_lease),
+    ]
+
+
+def reads(name: str) -> list[Any]:
+    """Each kind of query about this name. All have an answer at once."""
+    return [
+        q.GetEntry(name),
+        q.GetEntries(name),
+        q.GetChanges(name, 0),
+        q.GetHolders(name),
+        q.GetToken(name, 1, 1, 0),
+        q.GetItem(name, 1, 1, 0),
+    ]
+
+
+# --- deny by default ------------------------------------------------------------------------------
+
+
+def test_each_kind_of_command_query_and_request_has_a_rule_and_is_tried() -> None:
+    tried = {type(getattr(each, "command", each)) for each in writes("", 1)}
+    of_leases = {c.Grant, c.Renew, c.Revoke, c.Expire, c.AsCaller}
+    assert tried | of_leases == set(get_args(c.Command))
+    assert set(get_args(c.Operation)) == {c.Put, c.Delete, c.Check, c.Holds}
+    assert {*map(type, reads("")), q.GetRevision} == set(get_args(q.AnyQuery))
+    ruled = [*r.FOR_ADMINS, *r.FOR_KEY_HOLDERS, r.Propose, r.GetState]
+    assert sorted(ruled, key=repr) == sorted(get_args(r.Request), key=repr)
+
+
+def test_what_has_no_rule_is_refused() -> None:
+    new: Any = SimpleNamespace(key="a")
+    access = Access("eve", ("",), ("",))
+    guard = Guard(Caller("eve", "a test", ALL_RIGHTS), Coordination())
+    for check in (access.check_command, access.check_query, guard.admit_request):
+        with pytest.raises(PermissionDenied):
+            check(new)
+    with pytest.raises(PermissionDenied):
+        access.check_command(c.Transaction((new,)))
+
+
+# --- prefixes -------------------------------------------------------------------------------------
+
+
+async def test_a_token_writes_only_within_its_prefixes() -> None:
+    async with member() as node:
+        eve = Attacker(node)
+        (lease,) = await eve.propose(c.AsCaller("eve", c.Grant(600)))
+        before = node.status().commit_index
+        for name in ("config/a", "secret", "jobs", "", "Jobs/a", "x/jobs/"):
+            for each in writes(name, lease):
+                assert await eve.propose(each) == ["denied"], each
+        assert await eve.propose(c.Put("jobs/a", "1"), c.Put("secret", "1")) == ["denied"] * 2
+        assert node.status().commit_index == before
+        assert "denied" not in await eve.propose(*writes("jobs/", lease))
+
+
+async def test_a_token_reads_only_within_its_prefixes() -> None:
+    async with member() as node:
+        for name in ("config/a", "jobs/a", "secret"):
+            await node.propose(c.Put(name, "1"))
+        eve = Attacker(node)
+        for wait in (False, True):
+            for name in ("secret", "config", "", "config/", "jobs/a"):
+                for query in reads(name):
+                    assert await eve.may_ask(query, wait=wait) == ("/" in name), query
+        assert await eve.may_ask(q.GetRevision())
+        assert not await Attacker(node, Rights(propose=True, admin=True)).may_ask(q.GetRevision())
+
+
+async def test_conditions_reveal_nothing_beyond_the_prefixes() -> None:
+    async with member() as node:
+        eve = Attacker(node)
+        for condition in (c.Check("secret", 0), c.Holds("secret", 1)):
+            assert await eve.propose(c.Transaction((condition, c.Put("jobs/a", "")))) == ["denied"]
+        assert await eve.propose(c.Transaction((c.Check("config/a", 0),))) == [1]
+        assert await eve.propose(c.Transaction((c.Holds("config/a", 1),))) == [c.CONFLICT]
+
+
+async def test_a_token_that_only_reads_gets_nothing_into_the_log() -> None:
+    async with member() as node:
+        eve = Attacker(node, Rights(read=("",), propose=True, admin=True))
+        await node.propose(c.Put("a", "1"))
+        before = node.status().commit_index
+        for each in (c.Transaction(()), c.AsCaller("eve", c.Grant(1)), *writes("a", 1)):
+            assert await eve.propose(each) == ["denied"], each
+        assert await eve.propose() == []
+        assert node.status().commit_index == before
+
+
+# --- leases ---------------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("owner", ["another token", "a member", "a key"])
+async def test_a_token_cannot_use_the_lease_of_another(owner: str) -> None:
+    async with member() as node:
+        grants = {
+            "another token": c.AsCaller("ann", c.Grant(600)),
+            "a member": c.Grant(600),
+            "a key": c.Put("secret", "1", ttl=600),
+        }
+        lease = await node.propose(grants[owner])
+        await node.propose(c.Acquire("jobs/a", lease, 1))
+        eve = Attacker(node, Rights(write=("",)))
+        before = node.state.snapshot()
+        uses: list[Any] = [c.Renew(lease), c.Revoke(lease), c.Expire(lease, 0)]
+        uses += [each.command for each in writes("jobs/a", lease) if isinstance(each, c.AsCaller)]
+        for use in uses:
+            for sent in (use, c.AsCaller("eve", use), c.AsCaller("ann", use), c.AsCaller("", use)):
+                assert await eve.propose(sent) == ["denied"], sent
+        for grant in (c.Grant(600), c.AsCaller("ann", c.Grant(600))):
+            assert await eve.propose(grant) == ["denied"]
+        assert node.state.snapshot() == before
+
+
+async def test_a_lease_keeps_its_token_in_a_snapshot_and_counts_toward_the_quota() -> None:
+    state, restored = Coordination(), Coordination()
+    lease = state.apply(c.AsCaller("ann", c.Grant(600)))
+    restored.restore(state.snapshot())
+    assert restored.grows_with(c.AsCaller("ann", c.Put("a", "1", lease=lease)))
+    with pytest.raises(PermissionDenied):
+        restored.apply(c.AsCaller("eve", c.Revoke(lease)))
+    assert restored.apply(c.AsCaller("ann", c.Revoke(lease))) == 1
+
+
+# --- sessions and batches -------------------------------------------------------------------------
+
+
+async def test_a_token_cannot_use_the_session_of_another() -> None:
+    async with member() as node, program(node, Rights(write=("secret",))) as ann:
+        assert await ann.add("secret", 42) == 42
+        ((name, session),) = node._machine.sessions.clients.items()
+        (number,) = session.outcomes
+        for hello in (name, name.partition("/")[2], f"../{name}"):
+            eve = Attacker(node, hello=m.Hello(hello))
+            mine = c.Put("jobs/a", "1")
+            replay = SessionCommands(name, number, 0, (m.encode(mine),))
+            (stolen,) = (await eve.exchange(m.Propose(number, m.encode(replay)))).outcomes
+            assert stolen.data.startswith(b"PermissionDenied")
+            assert await eve.propose(mine, client=name, first_pending=2**62) == ["denied"]
+        assert await ann.add("secret") == 43
+
+
+async def test_a_batch_is_refused_unless_the_member_understands_all_of_it() -> None:
+    async with member() as node:
+        eve, put = Attacker(node), c.Put("jobs/a", "1")
+        assert await eve.propose(put, sender=node.node_id) == ["denied"]
+        assert await eve.propose(put, first=7) == ["denied"]
+        assert await eve.propose(["delete-prefix", "jobs/", "a later field"]) == ["denied"]
+        assert await eve.propose(["a later command", "jobs/"]) == ["denied"]
+        assert await eve.propose(msgspec.Raw(m.encode(put) + m.encode(put))) == ["denied"]
+        assert node.state.revision == 0
+
+
+async def test_a_repeated_number_leaves_no_watch_behind_its_link() -> None:
+    async with member() as node:
+        eve = Attacker(node)
+        before = asyncio.all_tasks()
+        for _ in range(3):
+            eve.tell(m.Ask(1, m.encode(q.GetChanges("jobs/", 0)), wait=True))
+            await asyncio.sleep(0)
+        watches = asyncio.all_tasks() - before
+        assert watches
+        eve.served.close("revoked")
+        await eventually(lambda: all(watch.done() for watch in watches))
+
+
+# --- requests, and States of one's own ------------------------------------------------------------
+
+
+def test_only_an_admin_administers_and_no_token_gets_at_the_cluster_key() -> None:
+    def is_admitted(kind: Any, rights: Rights) -> bool:
+        fields = {field.name: None for field in msgspec.structs.fields(kind) if field.required}
+        try:
+            Guard(Caller("eve", "a test", rights), Coordination()).admit_request(kind(**fields))
+        except PermissionDenied:
+            return False
+        return True
+
+    for kind in r.FOR_ADMINS:
+        assert is_admitted(kind, Rights(admin=True))
+        assert not is_admitted(kind, msgspec.structs.replace(ALL_RIGHTS, admin=False))
+    for kind in (r.MakeCode, r.TakeCode, *r.FOR_KEY_HOLDERS):
+        assert not is_admitted(kind, ALL_RIGHTS)
+
+
+async def test_requests_are_no_way_around_the_prefixes() -> None:
+    async with member() as node:
+        eve = Attacker(node, msgspec.structs.replace(WORKER, propose=True, admin=True))
+        assert await eve.may_call(r.Propose(b'["put", "jobs/a", "1"]', 60))
+        for text in (b'["put", "secret", "1"]', b'["revoke", 1]', b'["expire", 1, 0]'):
+            assert not await eve.may_call(r.Propose(text, 60))
+        assert not await eve.may_call(r.GetState(60))
+        assert not await eve.may_call(r.GetState(60, local=True))
+        assert await Attacker(node, Rights(read=("",))).may_call(r.GetState(60))
+        assert not await Attacker(node).may_call(r.TakeSnapshot(60))
+        assert not await Attacker(node, ALL_RIGHTS).may_call(r.MakeCode())
+        assert list(node.state.store.entries) == ["jobs/a"]
+
+
+async def test_a_state_of_ones_own_needs_propose_and_knows_the_token() -> None:
+    async with member(Shop()) as node:
+        buy = r.Propose(b'{"type": "buy"}', 60, client="ann/")
+        without = Attacker(node, msgspec.structs.replace(ALL_RIGHTS, propose=False))
+        for request in (buy, r.GetState(60)):
+            assert not await without.may_call(request)
+            assert await Attacker(node, Rights(propose=True)).may_call(request)
+        assert node.state.buyers == ["client:eve/"]
+
+
+async def test_each_of_the_named_states_has_its_own_rule() -> None:
+    async with member(shop_and_keys()) as node:
+        buy, put = ("shop", {"type": "buy"}), ("keys", c.Put("jobs/a", "1"))
+        writer = Attacker(node, Rights(write=("",)), hello=m.Hello("x", "keys"))
+        buyer = Attacker(node, Rights(propose=True), token="ben", hello=m.Hello("x", "keys"))
+        for caller, allowed, refused in ((writer, put, buy), (buyer, buy, put)):
+            assert await caller.propose(refused) == ["denied"]
+            assert not await caller.may_call(r.Propose(msgspec.json.encode(refused), 60))
+            assert not await caller.may_call(r.GetState(60))
+            assert await caller.propose(allowed) != ["denied"]
+        assert node.state["shop"].buyers == ["client:ben/x"]
+        async with program(node, name="keys") as ann, ann.lock("jobs/lock"):
+            assert await ann.get("jobs/a") == "1"
+
+
+# --- an unchanged client --------------------------------------------------------------------------
+
+
+async def test_all_calls_work_within_the_rights_at_every_member() -> None:
+    async with three() as members:
+        await members.program().put("config/a", "1")
+        for node in members.nodes:
+            async with program(node) as ann, ann.mirror("config/") as mirror, ann.lease() as lease:
+                assert dict(mirror) == {"config/a": "1"}
+                revision = await ann.put("jobs/a", "1", lease=lease)
+                assert (await anext(ann.watch("jobs/", after=revision - 1))).key == "jobs/a"
+                async with ann.lock("jobs/lock") as lock:
+                    await ann.transaction(c.Holds(lock.name, lock.token), c.Put("jobs/b", "1"))
+                await ann.queue("jobs/queue").put("work")
+                async with ann.queue("jobs/queue").take() as item:
+                    assert item.value == "work"
+                assert await ann.delete_prefix("jobs/b") == 1
+        assert await members.program().get("jobs/a") is None
+
+
+async def test_a_refused_call_fails_alone() -> None:
+    async with member() as node, program(node) as ann, Cluster(node).lease() as foreign:
+        results = await asyncio.gather(
+            ann.add("jobs/n"),
+            ann.put("config/a", "1"),
+            ann.get("secret"),
+            ann.lock("secret").acquire(),
+            ann.queue("secret").take().acquire(),
+            ann.lead("secret", lambda _: asyncio.sleep(0)),
+            ann.mirror("").acquire(),
+            anext(ann.watch("")),
+            ann.put("jobs/a", "1", lease=foreign),
+            ann.add("jobs/n"),
+            return_exceptions=True,
+        )
+        assert [type(each) for each in results] == [int, *[PermissionDenied] * 8, int]
+        assert str(results[1]) == "this token may not write 'config/a': it needs --write"
+        many = await ann.propose_many(c.Put(key, "") for key in ("a", "jobs/a", "b", "jobs/b"))
+        assert [type(each) for each in many] == [PermissionDenied, int, PermissionDenied, int]
+        assert await ann.get("jobs/n") == "2"
