@@ -3,18 +3,23 @@
 The keeper is one process of `wraft introducer --keep`. An open list has one window, which leads and
 sends one heartbeat a second, as an idle leader does. A write is compared with its floor: a ping to
 the same process, and the sync of one page in a file.
+
+With `--viewers`, it measures only what viewers cost a writer. They run in a process of their own,
+and neither decrypt nor apply, because real ones are on other devices.
 """
 
 import argparse
 import asyncio
 import contextlib
 import math
+import multiprocessing
 import os
 import random
 import statistics
 import tempfile
 import time
 from collections.abc import Awaitable, Callable, Iterator
+from multiprocessing.synchronize import Event
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -216,6 +221,61 @@ async def measure(location: str, folder: Path, options: argparse.Namespace) -> N
     )
 
 
+def view(port: int, count: int, ready: Event) -> None:
+    """Follow the list in room 1 with this many viewers, for ever."""
+
+    async def follow(entered: asyncio.Barrier) -> None:
+        async with KeeperClient(port, 1) as viewer:
+            await viewer.watch()
+            reply = await viewer.fetch()
+            await entered.wait()
+            ready.set()
+            while True:
+                after = reply.request.after + len(reply.entries)
+                reply = await viewer.fetch(after, waits=after == reply.last_index)
+                viewer.passed.clear()
+
+    async def run() -> None:
+        entered = asyncio.Barrier(count)
+        await asyncio.gather(*(follow(entered) for _ in range(count)))
+
+    asyncio.run(run())
+
+
+async def measure_viewers(process: Process, count: int, seconds: float) -> None:
+    """Write in turn to a list without viewers, and to one with them."""
+    context = multiprocessing.get_context("spawn")
+    ready = context.Event()
+    viewers = context.Process(target=view, args=(process.port, count, ready), daemon=True)
+    async with KeeperClient(process.port, 0) as alone, KeeperClient(process.port, 1) as seen:
+        await alone.enter()
+        await seen.enter()
+        viewers.start()
+        if not await asyncio.to_thread(ready.wait, 120):
+            raise TimeoutError("the viewers have not connected")
+        for name, pause in ("20 writes a second", 0.05), ("one write after the other", 0):
+            times: tuple[list[float], ...] = ([], [])
+            cores = [0.0, 0.0]
+            for turn in range(6):
+                which = turn % 2
+                end, used = time.monotonic() + seconds, process.processor_time()
+                while (began := time.monotonic()) < end:
+                    await (alone, seen)[which].append(bytes(ENTRY_BYTES))
+                    times[which].append(time.monotonic() - began)
+                    await asyncio.sleep(pause)
+                cores[which] += (process.processor_time() - used) / (3 * seconds)
+                await asyncio.sleep(seconds / 5)  # The viewers catch up.
+            without, with_viewers = (1000 * statistics.mean(each) for each in times)
+            print(
+                f"{name}: a write takes {without:.2f} ms, and {with_viewers:.2f} ms with {count}"
+                f" viewers ({with_viewers / without - 1:+.0%}); the keeper uses {cores[0]:.0%} and"
+                f" {cores[1]:.0%} of a core"
+            )
+        if not viewers.is_alive():
+            raise RuntimeError("the viewers have failed")
+        viewers.kill()
+
+
 def main() -> None:
     """Run the benchmark."""
     parser = argparse.ArgumentParser(prog="python -m benchmarks.keeper", description=__doc__)
@@ -223,6 +283,7 @@ def main() -> None:
     parser.add_argument("--entries", type=int, default=10, help="in each list (%(default)s)")
     parser.add_argument("--open", type=int, default=2000, help="open lists (%(default)s)")
     parser.add_argument("--seconds", type=float, default=5, help="of each watch (%(default)s)")
+    parser.add_argument("--viewers", type=int, default=0, help="of one list, for example 200")
     parser.add_argument(
         "--postgresql",
         action="store_true",
@@ -231,13 +292,17 @@ def main() -> None:
     options = parser.parse_args()
     if not 1 <= options.open <= options.lists or options.seconds < 1:
         parser.error("--open must be from 1 to --lists, and --seconds at least 1")
-    raise_file_limit(options.open + 100)
+    raise_file_limit(options.open + options.viewers + 100)
     with contextlib.ExitStack() as stack:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         location = str(folder)
         if options.postgresql:
             location = stack.enter_context(Postgresql(syncs=True)).new_database()
-        asyncio.run(measure(location, folder, options))
+        if options.viewers:
+            with running(location, options.viewers) as process:
+                asyncio.run(measure_viewers(process, options.viewers, options.seconds))
+        else:
+            asyncio.run(measure(location, folder, options))
 
 
 if __name__ == "__main__":

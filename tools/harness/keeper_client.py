@@ -101,6 +101,15 @@ class KeeperClient:
         copy = await self.ask(self.hello())
         return copy if copy.keeper_id else await self.ask(frames.Create())
 
+    async def watch(self) -> None:
+        """Enter as a viewer."""
+        await self.send(frames.Watch(self.key.public_key().public_bytes_raw()))
+
+    async def fetch(self, after: int = 0, *, waits: bool = False) -> FetchReply:
+        """Read as a viewer."""
+        await self.send(frames.Fetch(after, 0, waits))
+        return await self.reply(FetchReply)
+
     async def post(self, message: Message) -> None:
         """Send a request of Raft."""
         await self.send(frames.Raft(self.keeper_id, encode_message(message, HEADER)))

@@ -12,6 +12,7 @@ CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 KEEPER_METRICS: Final = {
     "rooms": ("gauge", "Clusters with connected members."),
     "members": ("gauge", "Connected members."),
+    "viewers": ("gauge", "Connected viewers."),
     "copies": ("gauge", "Copies of clusters in the database."),
     "stored_bytes": ("gauge", "Their size, as it counts towards --keep-total-bytes."),
     "requests": ("counter", "Votes, appends, heartbeats and reads."),

@@ -41,6 +41,7 @@ _KEEPER_LIMITS = {
     "total_bytes": "bytes of all copies",
     "address_copies": "new copies in a day from one client address",
     "days": "days after which a copy that nobody uses is deleted; 0 for never",
+    "room_viewers": "viewers of one cluster at a time",
 }
 
 

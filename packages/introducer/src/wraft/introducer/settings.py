@@ -17,6 +17,7 @@ class Keeping(Struct, frozen=True, kw_only=True):
     total_bytes: int = 10_000_000_000
     address_copies: int = 200
     days: int = 365
+    room_viewers: int = 1000
 
 
 class Settings(Struct, frozen=True, kw_only=True):

@@ -55,6 +55,7 @@ def make_keeper(
             total_bytes=keeping.total_bytes,
             address_copies=keeping.address_copies,
             days=keeping.days,
+            room_viewers=keeping.room_viewers,
             rooms=settings.limits.rooms,
             room_members=settings.limits.room_members,
         )

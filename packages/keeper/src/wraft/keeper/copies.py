@@ -57,6 +57,8 @@ class Limits(Struct, frozen=True, kw_only=True):
     rooms: int
     """Rooms with members at a time."""
     room_members: int
+    room_viewers: int = 1000
+    """Viewers of one cluster at a time. `rooms` counts the rooms with viewers apart."""
 
 
 class RefusalError(Exception):
@@ -113,6 +115,10 @@ class Transaction:
         if copy is not None and self._notes_use:
             copy.day = max(copy.day, self._today)
         return copy
+
+    def peek(self, room: bytes) -> "StoredCopy | None":
+        """Like `find`, but it does not keep the copy from expiring."""
+        return self._copies.get(room)
 
     def create(self, room: bytes) -> "StoredCopy":
         """Start an empty copy in a room that has none.

@@ -26,6 +26,7 @@ from wraft.core.wire.codec import decode_header, decode_message, encode_header, 
 from wraft.core.wire.messages import FetchLog, Header, InstallSnapshot, Removal
 from wraft.keeper.copies import Limits, RefusalError, StoredCopy, Transaction
 from wraft.keeper.group_commit import SECONDS_IN_DAY, GroupCommit, Job
+from wraft.keeper.viewers import ViewerConnection, Viewers
 from wraft.transport.keeper import frames
 from wraft.transport.keeper.frames import encode_frame
 
@@ -75,6 +76,7 @@ class Statistics(Struct):
 
     rooms: int = 0
     members: int = 0
+    viewers: int = 0
     copies: int = 0
     """In the database, at the last change by this process, or within the last hour."""
     stored_bytes: int = 0
@@ -107,6 +109,7 @@ class _Outcome(NamedTuple):
     term_before: Term | None = None
     term: Term | None = None
     answer: bytes | RefusalError | None = None
+    has_changed: bool = False
 
 
 class KeeperServer:
@@ -133,6 +136,7 @@ class KeeperServer:
         self._loop = asyncio.get_running_loop()
         self._jobs = GroupCommit(limits)
         self._rooms: dict[bytes, _Room] = {}
+        self._viewers = Viewers(self._jobs, limits)
         self._statistics = Statistics()
         self._created: Counter[str] = Counter()
         """Today's new copies of each address. Only the thread of the database uses it."""
@@ -155,6 +159,7 @@ class KeeperServer:
         self._is_stopping = True
         if self._sweeper is not None:
             self._sweeper.cancel()
+        self._viewers.close()
         await self._jobs.close()
 
     def connect(self, link: Link, address: str | None, host: str) -> "MemberConnection":
@@ -182,6 +187,7 @@ class KeeperServer:
         statistics = self._statistics
         statistics.rooms = len(self._rooms)
         statistics.members = sum(len(room.members) for room in self._rooms.values())
+        statistics.viewers = len(self._viewers)
         statistics.transactions = self._jobs.transactions
         statistics.copies, statistics.stored_bytes = self._jobs.totals
         return statistics
@@ -199,6 +205,9 @@ class KeeperServer:
 
     def on_closed(self, connection: "MemberConnection") -> None:
         """Remove a connection whose WebSocket is closing or closed. Idempotent."""
+        if connection.viewer is not None:
+            self._viewers.leave(connection.viewer)
+            connection.viewer = None
         room = self._leave(connection)
         if room is not None and room.members:
             self._send_peers(room)
@@ -213,7 +222,9 @@ class KeeperServer:
         except DecodeError:
             raise _invalid("a frame that the keeper does not know") from None
         room = connection.room
-        if isinstance(frame, frames.Hello):
+        if connection.viewer is not None or isinstance(frame, frames.Watch | frames.Fetch):
+            self._on_viewer_frame(connection, frame)
+        elif isinstance(frame, frames.Hello):
             if room is not None:
                 raise _invalid("a second Hello")
             self._on_hello(connection, frame)
@@ -232,6 +243,20 @@ class KeeperServer:
             self._add(connection, room, partial(_delete, room.name, frame.keeper_id))
         else:
             self._add(connection, room, partial(_look, room.name))
+
+    def _on_viewer_frame(self, connection: "MemberConnection", frame: frames.MemberFrame) -> None:
+        """A viewer is in no room of members, and its frames reach no other code."""
+        viewer = connection.viewer
+        if isinstance(frame, frames.Fetch) and viewer is not None and viewer.request is None:
+            self._viewers.on_fetch(viewer, frame)
+        elif isinstance(frame, frames.Watch) and viewer is None and connection.room is None:
+            if problem := self._check_token(frame.token):
+                raise RefusalError("token", problem)
+            name = bytes.fromhex(frames.room_of(frame.public_key))
+            connection.viewer = self._viewers.enter(name, connection.link.send)
+            connection.link.admit(None)
+        else:
+            raise _invalid("a frame that is not allowed now, or not with a link to view")
 
     def _on_hello(self, connection: "MemberConnection", hello: frames.Hello) -> None:
         if problem := self._check_token(hello.token):
@@ -286,7 +311,7 @@ class KeeperServer:
             is_needless = connection.is_closed and isinstance(request, FetchLog)
             if copy is None or copy.keeper_id != keeper_id or is_needless:
                 return _describe(copy)
-            term = copy.state.term
+            before = copy.state
             try:
                 reply = copy.answer(
                     room.keeper, connection.member, header, request, time.monotonic()
@@ -297,7 +322,8 @@ class KeeperServer:
             if reply is not None:
                 payload = encode_message(reply, encode_header(copy.state.header))
                 answer = encode_frame(frames.Raft(keeper_id, payload))
-            return _Outcome(keeper_id, copy.used_bytes, term, copy.state.term, answer)
+            terms = before.term, copy.state.term
+            return _Outcome(keeper_id, copy.used_bytes, *terms, answer, copy.state is not before)
 
         self._statistics.requests += 1
         self._add(connection, room, work, request_bytes=len(frame.payload))
@@ -346,6 +372,8 @@ class KeeperServer:
                 self._refuse(connection, outcome.answer, is_request=True)
             elif outcome.answer is not None and not connection.is_closed:
                 connection.link.send(outcome.answer)
+            if outcome.has_changed:
+                self._viewers.on_written(room.name)
 
         self._jobs.add(Job(room.name, work, done))
 
@@ -465,6 +493,7 @@ class MemberConnection:
         "nonce",
         "number",
         "room",
+        "viewer",
     )
 
     def __init__(self, link: Link, address: str | None, hosts: Collection[str]) -> None:
@@ -476,6 +505,7 @@ class MemberConnection:
         """Random, so that it is also new after a restart."""
         self.member: NodeId = ""
         self.room: _Room | None = None
+        self.viewer: ViewerConnection | None = None
         self.is_greeted = False
         """Whether it was sent its first `Copy`. Only then do the others learn of it."""
         self.is_closed = False

@@ -67,6 +67,23 @@ def is_keeper_address(url: object) -> bool:
         return False
 
 
+def room_url(url: str, public_key: bytes) -> str:
+    """Return the address to dial. It names the room, for a load balancer."""
+    parts = urlsplit(url)
+    query = "&".join(filter(None, (parts.query, f"room={frames.room_of(public_key)[:16]}")))
+    return parts._replace(path=parts.path.rstrip("/") or frames.PATH, query=query).geturl()
+
+
+async def get_token(token: Token) -> str:
+    """:raises ConnectionError: the user's function has failed"""
+    try:
+        return token if isinstance(token, str) else await token()
+    except Exception as error:  # noqa: BLE001 - it is the user's function
+        # Not the whole error: it could have the token.
+        _log.warning("no token for the keeper: %s", type(error).__name__)
+        raise ConnectionError("there is no token") from None
+
+
 class Owner(Protocol):
     """What a connection reports to."""
 
@@ -106,10 +123,8 @@ class KeeperConnection:
         """Bytes in the queue."""
         self.failure = ""
         """Why the latest attempt has not reached the keeper."""
-        parts = urlsplit(url)
-        self.name = f"The keeper at {parts.netloc}"
+        self.name = f"The keeper at {urlsplit(url).netloc}"
         """Begins a sentence."""
-        self._address = parts._replace(path=parts.path.rstrip("/") or frames.PATH)
         self._owner = owner
         self._platform = platform
         self._cluster_key = cluster_key
@@ -293,28 +308,16 @@ class KeeperConnection:
             signer = await signer_of(self._cluster_key, self._platform)
             view_key = await view_key_of(self._cluster_key, self._platform)
             self._log_key = LogKey(self._platform, view_key, signer)
-            token = await self._get_token()
-            room = f"room={frames.room_of(signer.public_key)[:16]}"
-            query = "&".join(filter(None, (self._address.query, room)))
-            async with self._platform.connect(
-                self._address._replace(query=query).geturl()
-            ) as socket:
+            token = await get_token(self._token)
+            async with self._platform.connect(room_url(self.info.url, signer.public_key)) as socket:
                 challenge = await self._receive(socket, frames.Challenge)
                 assert isinstance(challenge, frames.Challenge)  # noqa: S101 - for the type checker
-                host = self._address.hostname or ""
+                host = urlsplit(self.info.url).hostname or ""
                 signature = await signer.sign(frames.signed_bytes(challenge.nonce, member, host))
                 hello = frames.Hello(signer.public_key, signature, member, token, host)
                 await socket.send(frames.encode_frame(hello))
                 deadline.reschedule(None)
                 await self._use(socket)
-
-    async def _get_token(self) -> str:
-        try:
-            return self._token if isinstance(self._token, str) else await self._token()
-        except Exception as error:  # noqa: BLE001 - it is the user's function
-            # Not the whole error: it could have the token.
-            _log.warning("no token for the keeper: %s", type(error).__name__)
-            raise ConnectionError("there is no token") from None
 
     async def _use(self, socket: Socket) -> None:
         self._liveness = self._new_liveness()

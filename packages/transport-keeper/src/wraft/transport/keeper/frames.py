@@ -4,7 +4,7 @@ Each binary WebSocket message is one frame in MessagePack. A frame encodes as an
 order of its fields is part of the format. A new field goes to the end and has a default.
 
 The keeper sends `Challenge`, and the member answers `Hello`. Then the keeper sends `Copy` and
-`Peers`, and again after each change.
+`Peers`, and again after each change. A viewer answers `Watch` instead, and then sends only `Fetch`.
 """
 
 import hashlib
@@ -30,6 +30,9 @@ MAX_FRAME_BYTES: Final = 4 * 1024 * 1024
 
 MAX_RELAY_BYTES: Final = 128 * 1024
 """The size of the data in one `Relay`."""
+
+VIEWER_HEARTBEAT: Final = 4.0
+"""Seconds of silence after which a viewer that waits gets `Copy`, without its sizes."""
 
 KeeperId: TypeAlias = Annotated[str, Meta(pattern=r"^@[0-9a-f]{16}\Z")]
 """Names one copy of one cluster. It is random."""
@@ -121,8 +124,27 @@ class Ping(Struct, frozen=True, array_like=True, tag=10):
     """Asks for `Copy`. A page cannot send the pings of WebSocket to test its connection."""
 
 
-MemberFrame: TypeAlias = Hello | Create | Delete | Raft | Relay | Ping
-"""What a member sends."""
+class Watch(Struct, frozen=True, array_like=True, tag=20):
+    """A viewer's first frame. The id of a room does not reveal `public_key`."""
+
+    public_key: Annotated[bytes, Meta(min_length=32, max_length=32)]
+    token: Annotated[str, Meta(max_length=4096)] = ""
+
+
+class Fetch(Struct, frozen=True, array_like=True, tag=21):
+    """A viewer's `FetchLog`. The answer is `Raft`; no other request may be sent before it.
+
+    The keeper holds it while there is no copy. With `waits`, also until the copy differs from that
+    of the last answer.
+    """
+
+    after: Count
+    offset: Count = 0
+    waits: bool = False
+
+
+MemberFrame: TypeAlias = Hello | Create | Delete | Raft | Relay | Ping | Watch | Fetch
+"""What a member or a viewer sends."""
 
 KeeperFrame: TypeAlias = Challenge | Copy | Raft | Peers | Relay | Refused
 """What a keeper sends."""
