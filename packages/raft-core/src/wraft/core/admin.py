@@ -1,17 +1,25 @@
-"""``Node.admin``: an operator changes the members of the cluster, or its leader."""
+"""``Node.admin``: an operator changes the members of the cluster, its metadata or its leader."""
 
 import asyncio
 from collections.abc import Callable, Collection, Mapping
+from contextlib import suppress
 from secrets import randbits, token_hex
 from typing import Any
 
-from wraft.core.checks import check_flag, check_names, check_node_id, check_number, check_type
+from wraft.core.checks import (
+    check_flag,
+    check_names,
+    check_node_id,
+    check_number,
+    check_type,
+    requester,
+)
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Bootstrap
 from wraft.core.consensus.membership import bootstrap
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.operations import OperationDone
-from wraft.core.errors import OperationRefused, RaftError, StateFailed, Stopped
+from wraft.core.errors import InvalidConfig, OperationRefused, RaftError, StateFailed, Stopped
 from wraft.core.interfaces import State
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId
@@ -22,6 +30,9 @@ class Admin:
     """The calls for operators of one node: ``await node.admin.transfer_leadership()``.
 
     Use it in the thread of the node.
+
+    ``by`` says who asks, like "ann from 10.0.0.7". Every member logs it with the committed change
+    and the id of this member, to the logger "wraft.audit". It is cut to 256 characters.
     """
 
     def __init__(
@@ -34,7 +45,7 @@ class Admin:
         self._started = started
         self._running_loop = running_loop
 
-    def bootstrap(self, *, await_voters: bool = False) -> None:
+    def bootstrap(self, *, await_voters: bool = False, by: str = "") -> None:
         """Start a new cluster with this member as its only voter. Its leader adds the others.
 
         Call this once for a cluster, because a person asks for it. Never call it at each start of a
@@ -50,7 +61,7 @@ class Admin:
         driver.require_running()
         if (reason := bootstrap.why_refused(driver.raft)) is not None:
             raise OperationRefused(reason)
-        driver.put(Bootstrap(token_hex(8), await_voters))
+        driver.put(Bootstrap(token_hex(8), await_voters, requester(by)))
 
     async def change_members(
         self,
@@ -63,6 +74,7 @@ class Admin:
         learn: Collection[NodeId] = (),
         target_size: int | None = None,
         expected_index: Index | None = None,
+        by: str = "",
         timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> Index:
         """Change the members of the cluster in one step, and return the new configuration's index.
@@ -115,18 +127,75 @@ class Admin:
             tuple(learn),
             (*remove, *replaced),
             target_size,
+            by=requester(by),
         )
-        seconds = self._config.change_timeout if timeout is None else timeout
-        driver = self._started()
-        index = await self._operate(
-            lambda done: driver.change_members(change, expected_index or 0, seconds, done)
-        )
-        return int(index)
+        return await self._change(change, timeout, expected_index or 0)
+
+    @property
+    def metadata(self) -> Mapping[str, bytes]:
+        """The metadata that this member knows as committed. ``Node.observe_status`` tells changes.
+
+        The mapping never changes: a change makes a new one. It can be out of date, and after a
+        crash older than before. After a ``Node.read`` it has all that was committed before that.
+
+        :raises Stopped: this node was never started
+        """
+        return self._started().audit.configuration.metadata_by_name
+
+    @property
+    def metadata_index(self) -> Index:
+        """The entry that ``metadata`` is from; 0: none yet. Each change of members has one, too.
+
+        :raises Stopped: this node was never started
+        """
+        return self._started().audit.index
+
+    async def set_metadata(
+        self,
+        values: Mapping[str, bytes | None],
+        *,
+        expected_index: Index | None = None,
+        by: str = "",
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> Index:
+        """Change replicated values that are no part of the State, and return the entry's index.
+
+        They are for what rarely changes, such as tokens, and take at most 96 KiB together. They are
+        in snapshots, and outlast a forcing. All who have the log can read them. All values change
+        in one step, once; if they are so already, nothing is written. On return ``metadata`` has
+        them, unless this member has lost the leader just then.
+
+        :param values: by names of at most 128 characters; None deletes one. Other names stay
+        :param expected_index: the ``metadata_index`` of what you have read. The change is refused
+            if metadata or members have changed since: read again, and repeat it
+        :param timeout: in seconds; the default is ``Config.change_timeout``
+        :raises OperationRefused: too large, or not at the expected index; nothing was changed
+        :raises NoLeader, OutcomeUnknown, Stopped, InvalidConfig: see ``change_members``
+        """
+        # No error shows a value: it may be a secret.
+        if not isinstance(values, Mapping) or not all(
+            isinstance(value, bytes | None) for value in values.values()
+        ):
+            raise InvalidConfig("values must be a dict from names to bytes or None")
+        check_names("values", list(values))
+        if expected_index is not None:
+            check_number("expected_index", expected_index, whole=True, may_be_zero=True)
+        if expected_index == 0:
+            raise OperationRefused("this member did not know the metadata yet: try again")
+        change = MembersChange(metadata=tuple(values.items()), by=requester(by))
+        index = await self._change(change, timeout, expected_index or 0)
+        if self.metadata_index < index:  # The leader's reply can arrive before its commit index.
+            known: asyncio.Future[object] = self._running_loop().create_future()
+            with suppress(RaftError):  # The change is made in any case.
+                self._started().read(self._config.election_timeout_max, known.set_result)
+                await asyncio.wait([known])  # It never cancels the future.
+        return index
 
     async def set_keepers(
         self,
         keepers: Collection[NodeId],
         *,
+        by: str = "",
         timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> Index:
         """Let these keepers vote in place of all voters, and return the configuration's index.
@@ -141,18 +210,15 @@ class Admin:
         :raises NoLeader, OutcomeUnknown, Stopped, InvalidConfig: see ``change_members``
         """
         check_names("keepers", keepers)
-        seconds = self._config.change_timeout if timeout is None else timeout
-        driver = self._started()
-        successors = () if keepers else (driver.raft.node_id,)
-        change = MembersChange(add=successors, keepers=tuple(sorted(set(keepers))))
-        return int(
-            await self._operate(lambda done: driver.change_members(change, 0, seconds, done))
-        )
+        successors = () if keepers else (self._started().raft.node_id,)
+        change = MembersChange(successors, keepers=tuple(sorted(set(keepers))), by=requester(by))
+        return await self._change(change, timeout)
 
     async def replace_cluster(
         self,
         cluster: str,
         *,
+        by: str = "",
         timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> Index:
         """Let this member's cluster go on in place of another one in the same network.
@@ -175,13 +241,14 @@ class Admin:
         """
         check_type("cluster", cluster, str, "the id of a cluster")
         seconds = self._config.change_timeout if timeout is None else timeout
-        driver = self._started()
-        index = await self._operate(lambda done: driver.replace_cluster(cluster, seconds, done))
+        driver, by = self._started(), requester(by)
+        index = await self._operate(lambda done: driver.replace_cluster(cluster, seconds, done, by))
         return int(index)
 
     async def upgrade_state(
         self,
         *,
+        by: str = "",
         timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> Index:
         """Let the cluster use the latest version of the state that all members can apply.
@@ -193,23 +260,19 @@ class Admin:
         :raises OperationRefused: a member must be updated first; the message names it
         :raises NoLeader, OutcomeUnknown, Stopped: see ``change_members``
         """
-        seconds = self._config.change_timeout if timeout is None else timeout
-        driver = self._started()
-        change = MembersChange(upgrade_state=True)
-        return int(
-            await self._operate(lambda done: driver.change_members(change, 0, seconds, done))
-        )
+        return await self._change(MembersChange(upgrade_state=True, by=requester(by)), timeout)
 
     async def transfer_leadership(
         self,
         to: NodeId | None = None,
         *,
+        by: str = "",
         timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> NodeId:
         """Make another voter the leader, and return the new leader (thesis, 3.10).
 
         Any member can request this. Meanwhile, for at most an election timeout, new commands wait.
-        If the transfer fails, the old leader continues.
+        If the transfer fails, the old leader continues. Only this member logs ``by``.
 
         :param to: a voter; None: the one that is most up to date
         :param timeout: in seconds; the default is ``Config.propose_timeout``
@@ -222,6 +285,8 @@ class Admin:
             check_node_id(to, "to")
         seconds = self._config.propose_timeout if timeout is None else timeout
         driver = self._started()
+        driver.require_running()
+        driver.audit.log_transfer(to, requester(by))
         return str(await self._operate(lambda done: driver.transfer_leadership(to, seconds, done)))
 
     def step_down(self) -> bool:
@@ -308,6 +373,16 @@ class Admin:
         if copy.index:
             machine.restore(copy.data, copy.state_version)
         return copy.index
+
+    async def _change(
+        self, change: MembersChange, seconds: float | None, expected_index: Index = 0
+    ) -> Index:
+        limit = self._config.change_timeout if seconds is None else seconds
+        driver = self._started()
+        index = await self._operate(
+            lambda done: driver.change_members(change, expected_index, limit, done)
+        )
+        return int(index)
 
     async def _operate(self, start: Callable[[OperationDone], str]) -> Index | NodeId:
         """Start an operation and wait for its result."""

@@ -4,7 +4,7 @@ from collections.abc import Collection
 from typing import Any
 
 from wraft.core.errors import InvalidConfig
-from wraft.core.types import MAX_COUNT, MAX_NAME
+from wraft.core.types import MAX_COUNT, MAX_NAME, MAX_REQUESTER
 
 
 def check_number(name: str, value: Any, *, whole: bool = False, may_be_zero: bool = False) -> None:
@@ -50,6 +50,15 @@ def check_node_id(value: object, name: str = "node_id") -> None:
         else:
             return
     raise InvalidConfig(f"{name} is {value!r}, but must be a string that is not empty")
+
+
+def requester(by: str) -> str:
+    """Return who asked for a change, printable and cut to size: it may come from a stranger.
+
+    :raises InvalidConfig: it is not a string
+    """
+    check_type("by", by, str, "a string that says who asks")
+    return "".join(each if each.isprintable() else "?" for each in by[:MAX_REQUESTER])
 
 
 def check_names(name: str, values: object) -> None:

@@ -584,8 +584,8 @@ class Node(Generic[Command, Result]):
     def observe_status(self, callback: Callable[[Status], None]) -> Callable[[], None]:
         """Call ``callback(status)`` when an important part of it has changed.
 
-        These are the role, leader, term, members, connections, problem, and recovering or corrupt
-        members. Returns a function that removes the callback.
+        These are the role, leader, term, members, connections, problem, recovering or corrupt
+        members, and ``Admin.metadata``. Returns a function that removes the callback.
         """
         return self._notifications.observe_status(callback)
 
@@ -725,7 +725,8 @@ class Node(Generic[Command, Result]):
         driver = self._started()
         try:
             if driver.problem is None and driver.raft.role is Role.LEADER:
-                await self.admin.transfer_leadership(timeout=self.config.election_timeout)
+                seconds = self.config.election_timeout
+                await self.admin.transfer_leadership(by="its shutdown", timeout=seconds)
         except RaftError as error:
             _log.info("member %s does not transfer its leadership: %s", self.node_id, error)
         finally:

@@ -19,6 +19,10 @@ MAX_NAME: Final = 128
 Name: TypeAlias = Annotated[str, Meta(max_length=MAX_NAME)]
 """An id or a name in a message, which the receiver may store or repeat."""
 
+MAX_REQUESTER: Final = 256
+Requester: TypeAlias = Annotated[str, Meta(max_length=MAX_REQUESTER)]
+"""Who asked for a change, in words for the log."""
+
 NodeId: TypeAlias = Name
 """Identifies a member. It is random, and never used for another member.
 

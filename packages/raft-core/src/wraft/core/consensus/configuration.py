@@ -4,8 +4,9 @@ A configuration is in force as soon as its entry is in the log, committed or not
 through a joint configuration, in which both the old and the new voters need a majority.
 """
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from functools import cached_property
+from types import MappingProxyType
 from typing import Final
 
 import msgspec
@@ -14,11 +15,14 @@ from msgspec.structs import replace
 
 from wraft.core.config import DEFAULT_QUOTA
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import Count, Name, NodeId, is_keeper
+from wraft.core.types import Count, Name, NodeId, Requester, is_keeper
 from wraft.core.wire.decoding import MsgpackDecoder
 
 MAX_CONFIGURATION_BYTES: Final = 32 * 1024
 """No client can add members beyond this encoded size: an entry must fit into a message."""
+
+MAX_METADATA_BYTES: Final = 96 * 1024
+"""The encoded size of the metadata at most. It does not count for ``MAX_CONFIGURATION_BYTES``."""
 
 MAX_TOMBSTONES: Final = 64
 """A configuration keeps this many tombstones, the newest, and always all of the last change.
@@ -61,6 +65,8 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     ``awaits_voters``: the cluster has begun with one voter, and expects others
     (``membership.bootstrap``).
     ``app`` names the State of the member that began the cluster.
+    ``metadata`` are names with values, sorted (``Admin.set_metadata``).
+    ``by`` asked for this entry through the member ``via``. Both are "" in an automatic change.
     """
 
     voters: tuple[NodeId, ...] = ()
@@ -81,6 +87,9 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     quota_bytes: Count = DEFAULT_QUOTA
     awaits_voters: bool = False
     app: Name = ""
+    metadata: tuple[tuple[Name, bytes], ...] = ()
+    by: Requester = ""
+    via: NodeId = ""
 
     @classmethod
     def of(
@@ -133,6 +142,18 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     def electable(self) -> frozenset[NodeId]:
         """Who should lead: the voters, or any member with a state if the voters are keepers."""
         return self.replicas if self.is_kept else frozenset(self.voters)
+
+    @cached_property
+    def metadata_by_name(self) -> Mapping[str, bytes]:
+        """The metadata, read-only."""
+        return MappingProxyType(dict(self.metadata))
+
+    def metadata_with(
+        self, changes: Iterable[tuple[str, bytes | None]]
+    ) -> tuple[tuple[str, bytes], ...]:
+        """Return the metadata after these changes. None deletes a name."""
+        merged = dict([*self.metadata, *changes])
+        return tuple(sorted((name, value) for name, value in merged.items() if value is not None))
 
     def with_members(self, voters: Iterable[NodeId], learners: Iterable[NodeId]) -> "Configuration":
         """Return a configuration with other members that is not joint."""
@@ -188,6 +209,11 @@ _decode = MsgpackDecoder(Configuration).decode
 def encode_configuration(configuration: Configuration) -> bytes:
     """Return the data of a CONFIGURATION entry."""
     return _encode(configuration)
+
+
+def encoded_size(part: object) -> int:
+    """Return the bytes that a configuration, a change, or a part of one takes in a message."""
+    return len(_encode(part))
 
 
 def is_configuration(data: bytes) -> bool:

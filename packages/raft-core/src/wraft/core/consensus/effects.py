@@ -113,6 +113,7 @@ class Bootstrap(Struct, frozen=True):
 
     cluster: str
     awaits_voters: bool = False
+    by: str = ""
 
 
 class StepDown(Struct, frozen=True):

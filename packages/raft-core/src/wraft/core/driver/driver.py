@@ -13,11 +13,14 @@ from functools import partial
 from math import inf
 from typing import Any, Final, cast, get_args
 
-from msgspec import msgpack
 from msgspec.structs import replace
 
 from wraft.core.config import Config
-from wraft.core.consensus.configuration import MAX_CONFIGURATION_BYTES
+from wraft.core.consensus.configuration import (
+    MAX_CONFIGURATION_BYTES,
+    MAX_METADATA_BYTES,
+    encoded_size,
+)
 from wraft.core.consensus.effects import (
     Applied,
     Checkpoint,
@@ -40,6 +43,7 @@ from wraft.core.consensus.membership.needed_peers import NeededPeers, needed_pee
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.apply import apply_committed, split_forwarded
+from wraft.core.driver.audit import Audit
 from wraft.core.driver.corruption import CorruptionCheck
 from wraft.core.driver.datagrams import DatagramRouter
 from wraft.core.driver.dropped_messages import DroppedMessages
@@ -119,7 +123,7 @@ class Driver:
         "_compaction", "_config", "_has_stepped", "_inbox", "_journal", "_last_leader",
         "_log_clock", "_machine", "_needed_peers", "_now", "_on_needed_peers", "_outbox",
         "_proposals", "_pumped", "_pumping", "_queue", "_reads", "_timers", "_unreported_write",
-        "clients", "clock", "corruption", "datagrams", "deadline", "dropped",
+        "audit", "clients", "clock", "corruption", "datagrams", "deadline", "dropped",
         "durable_snapshot_index", "operations", "peer_headers", "problem", "quota", "raft",
         "state_copies", "storage_failed",
     )  # fmt: skip
@@ -147,6 +151,7 @@ class Driver:
         self.storage_failed = False
         """True: this is why the member has stopped."""
         self._pumping = False
+        self.audit = Audit(raft)
         self.dropped = DroppedMessages()
         self.operations = Operations(proposals.client, retry_interval=config.retry_interval)
         self.clock = clock
@@ -360,7 +365,9 @@ class Driver:
         :raises Stopped: the member has stopped; likewise
         """
         self.require_running()
-        if len(msgpack.encode(change)) > MAX_CONFIGURATION_BYTES:
+        if encoded_size(change.metadata) > MAX_METADATA_BYTES:
+            raise OperationRefused(f"the metadata may take {MAX_METADATA_BYTES} bytes in all")
+        if encoded_size(replace(change, metadata=())) > MAX_CONFIGURATION_BYTES:
             raise OperationRefused("the change names too many members: make several smaller ones")
         name, asked = self.operations.change(
             change,
@@ -373,7 +380,9 @@ class Driver:
         self.put(asked)
         return name
 
-    def replace_cluster(self, cluster: str, timeout: float, done: OperationDone) -> str:
+    def replace_cluster(
+        self, cluster: str, timeout: float, done: OperationDone, by: str = ""
+    ) -> str:
         """Let this member's cluster go on in place of another one, as ``change_members``.
 
         :raises OperationRefused: no member of the other cluster is connected
@@ -389,7 +398,9 @@ class Driver:
                 "the other clusters"
             )
         precedence = max((header.precedence for header in others), default=-1) + 1
-        change = MembersChange(replace_clusters=(cluster,), precedence=min(precedence, MAX_COUNT))
+        change = MembersChange(
+            replace_clusters=(cluster,), precedence=min(precedence, MAX_COUNT), by=by
+        )
         return self.change_members(change, 0, timeout, done)
 
     def transfer_leadership(self, to: NodeId | None, timeout: float, done: OperationDone) -> str:
@@ -608,7 +619,7 @@ class Driver:
             self.corruption.deadline,
         )
 
-    def _make_steps(self, *, tick: bool) -> None:
+    def _make_steps(self, *, tick: bool) -> None:  # noqa: C901 - the hot path: no more calls
         raft = self.raft
         now = self._now = self.clock()
         if now >= self.deadline:
@@ -643,6 +654,8 @@ class Driver:
             if self.peer_headers.other_clusters:
                 self.peer_headers.greet_other_clusters(now)
             self._last_leader = leader
+            if raft.configuration_index != self.audit.index:
+                self.audit.update()
             self._carry_out(out)
             if self._queue.commands:
                 self._inbox.extend(self._queue.take(now, raft))

@@ -13,6 +13,7 @@ from collections.abc import Collection
 from msgspec import Struct
 from msgspec.structs import replace
 
+from wraft.core.checks import requester
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.log import Restored
 from wraft.core.errors import OperationRefused, UnsupportedVersion
@@ -137,6 +138,7 @@ async def force_new_cluster(
     skip: Collection[Index] = (),
     now: float | None = None,
     await_voters: bool = False,
+    by: str = "",
 ) -> NewCluster:
     """Make the member that owns this journal the only voter of a new cluster with its data.
 
@@ -167,6 +169,7 @@ async def force_new_cluster(
         with ``CommandFailed``, also if they are proposed again. One without commands drops the
         timers that were due. Later entries are applied
     :param await_voters: as for ``Admin.bootstrap``, if several members voted in the old cluster
+    :param by: who asks, as for ``Admin``
     :raises OperationRefused: not confirmed, there is nothing to recover, or an entry cannot be
         skipped; nothing was changed
     :raises StorageError: the journal is damaged, belongs to another member, or cannot be written
@@ -179,9 +182,8 @@ async def force_new_cluster(
         )
     try:
         restored = restore(await storage.load(), node_id)
-        record, recovery = _plan(
-            restored, skip, time.time() if now is None else now, await_voters=await_voters
-        )
+        now = time.time() if now is None else now
+        record, recovery = _plan(restored, skip, now, await_voters=await_voters, by=requester(by))
         if restored.torn and isinstance(storage, TearingStorage):
             storage.drop_last()
         await append_and_wait(storage, record)
@@ -204,7 +206,7 @@ def _warn(recovery: NewCluster) -> None:
 
 
 def _plan(
-    restored: Restored, skip: Collection[Index], now: float, *, await_voters: bool
+    restored: Restored, skip: Collection[Index], now: float, *, await_voters: bool, by: str
 ) -> tuple[bytes, NewCluster]:
     """Return the record to write: what the leader of a new term with all votes would write."""
     node_id = restored.node_id
@@ -223,6 +225,8 @@ def _plan(
         survivor=f"{forced_at:x}/{node_id[: MAX_NAME // 2]}",
         forced_at=forced_at,
         awaits_voters=await_voters and had_others,
+        by=by,
+        via=node_id,
     )
     last = restored.base_index + len(restored.entries)
     entry = Entry(last + 1, term, CONFIGURATION, encode_configuration(configuration))

@@ -8,6 +8,7 @@ from typing import TypeAlias
 
 from msgspec import Struct
 
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.faults.amnesia import known_recovering
 from wraft.core.consensus.faults.state_versions import outdated_members
 from wraft.core.consensus.lagging import lagging_members
@@ -32,7 +33,7 @@ class LeaderChanged(Struct, frozen=True):
 
 
 class MembersChanged(Struct, frozen=True):
-    """Another configuration is in force. While voters change, ``outgoing`` are the old ones."""
+    """Other members are in force. While voters change, ``outgoing`` are the old ones."""
 
     voters: tuple[NodeId, ...]
     learners: tuple[NodeId, ...]
@@ -152,6 +153,10 @@ Event: TypeAlias = (
 )
 
 
+def _members_of(configuration: Configuration) -> MembersChanged:
+    return MembersChanged(configuration.voters, configuration.learners, configuration.outgoing)
+
+
 class Changes:
     """Finds the events of one member: what has changed since the latest ``look``.
 
@@ -178,9 +183,8 @@ class Changes:
             events.append(RoleChanged(raft.role, raft.term))
         if raft.leader != leader:
             events.append(LeaderChanged(raft.leader, raft.term))
-        if raft.configuration != configuration:
-            new = raft.configuration
-            events.append(MembersChanged(new.voters, new.learners, new.outgoing))
+        if (members := _members_of(raft.configuration)) != _members_of(configuration):
+            events.append(members)
         if raft.connected != connected:
             events.append(ConnectionsChanged(tuple(sorted(raft.connected))))
             name = name_of(raft.node_id)

@@ -11,7 +11,7 @@ from typing import Final, Literal, Protocol, TypeAlias, TypeVar, final
 import msgspec
 from msgspec import Struct
 
-from wraft.core.types import Count, FirstNumber, Index, Name, NodeId, RequestId, Term
+from wraft.core.types import Count, FirstNumber, Index, Name, NodeId, Requester, RequestId, Term
 from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.entries import Entry
 
@@ -306,6 +306,7 @@ class MembersChange(Struct, frozen=True, array_like=True):
     clusters in whose place this one goes on, with at least this ``precedence``. ``upgrade_state``:
     use the latest version of the state that all members can apply. ``keepers``: these become the
     only voters; if there are none, those in ``add`` take the place of all keepers; None: unchanged.
+    ``metadata``: names with their new values; None deletes one. ``by``: who asks, for the log.
     """
 
     add: tuple[NodeId, ...] = ()
@@ -318,6 +319,8 @@ class MembersChange(Struct, frozen=True, array_like=True):
     precedence: Count = 0
     upgrade_state: bool = False
     keepers: tuple[NodeId, ...] | None = None
+    metadata: tuple[tuple[Name, bytes | None], ...] = ()
+    by: Requester = ""
 
 
 class ForwardedChange(Struct, frozen=True, array_like=True, tag=13):

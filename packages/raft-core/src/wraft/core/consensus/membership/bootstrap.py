@@ -57,6 +57,8 @@ def on_bootstrap(raft: RaftState, item: Bootstrap) -> None:
         state_version=version,
         awaits_voters=item.awaits_voters,
         app=raft.app,
+        by=item.by,
+        via=raft.node_id,
     )
     raft.become_follower(1, None)
     raft.append((Entry(1, raft.term, CONFIGURATION, encode_configuration(first)),))

@@ -14,8 +14,10 @@ from wraft.core.consensus import transfer
 from wraft.core.consensus.configuration import (
     MAX_CHOSEN,
     MAX_CONFIGURATION_BYTES,
+    MAX_METADATA_BYTES,
     Configuration,
     encode_configuration,
+    encoded_size,
 )
 from wraft.core.consensus.faults import amnesia
 from wraft.core.consensus.faults.state_versions import common_version, why_no_upgrade
@@ -136,7 +138,7 @@ def _advance_change(raft: RaftState, leadership: Leadership, change: PendingChan
             reason = f"the new voters would have no majority: {silent} cannot be reached"
             _finish_change(raft, leadership, change, REFUSED, reason)
         else:
-            append(raft, leadership, configuration.first_step_to(target))
+            append(raft, leadership, configuration.first_step_to(target), change)
     elif raft.now >= change.deadline:
         reason = (
             f"{', '.join(behind)} did not catch up within {raft.config.catch_up_timeout:g} s; "
@@ -146,7 +148,7 @@ def _advance_change(raft: RaftState, leadership: Leadership, change: PendingChan
     elif not configuration.members.issuperset(behind):
         learners = {*configuration.learners, *behind}
         target = configuration.with_members(configuration.voters, learners)
-        append(raft, leadership, replace(target, change=name))
+        append(raft, leadership, replace(target, change=name), change)
 
 
 def _missing_voters(raft: RaftState, leadership: Leadership, target: Configuration) -> str:
@@ -222,10 +224,18 @@ def _set_quota(raft: RaftState, leadership: Leadership) -> None:
         append(raft, leadership, replace(configuration, quota_bytes=wanted))
 
 
-def append(raft: RaftState, leadership: Leadership, configuration: Configuration) -> None:
-    """Append a configuration. It is in force at once."""
+def append(
+    raft: RaftState,
+    leadership: Leadership,
+    configuration: Configuration,
+    requested: PendingChange | None = None,
+) -> None:
+    """Append a configuration, with who has requested it, if anybody. It is in force at once."""
+    by = via = ""
+    if requested is not None:
+        by, via = requested.request.change.by, requested.origin or raft.node_id
     index = raft.log.last_index + 1
-    data = encode_configuration(configuration)
+    data = encode_configuration(replace(configuration, by=by, via=via))
     leadership.uncommitted_bytes += len(data)
     raft.append((Entry(index, raft.term, CONFIGURATION, data),))
     update_progress(raft, leadership)
@@ -314,6 +324,7 @@ def apply_change(configuration: Configuration, change: MembersChange, name: str)
         replaced_clusters=configuration.replaced_clusters_with(change.replace_clusters),
         precedence=max(configuration.precedence, change.precedence),
         awaits_voters=configuration.awaits_voters and change.target_size != 1,
+        metadata=configuration.metadata_with(change.metadata),
     )
 
 
@@ -350,7 +361,7 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
     """
     named = Counter([*change.add, *change.promote, *change.demote, *change.learn, *change.remove])
     others = change.target_size is not None or change.replace_clusters or change.upgrade_state
-    if not named and not others and change.keepers is None:
+    if not named and not others and not change.metadata and change.keepers is None:
         return "the change is empty"
     if any(map(is_keeper, named)) or not all(map(is_keeper, change.keepers or ())):
         return "keepers are changed all at once, and apart from members: use set_keepers"
@@ -376,10 +387,18 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
     ):
         if members:
             return f"{', '.join(sorted(members)):.1000}: {reason}"
-    target = apply_change(configuration, change, "")
+    return _why_invalid(configuration, apply_change(configuration, change, ""))
+
+
+def _why_invalid(configuration: Configuration, target: Configuration) -> str | None:
     if not target.voters:
         return "a cluster needs at least one voter"
     grows = target.members - configuration.members
-    if grows and len(encode_configuration(target)) > MAX_CONFIGURATION_BYTES:
+    if grows and encoded_size(replace(target, metadata=())) > MAX_CONFIGURATION_BYTES:
         return f"{len(target.members)} members are too many: remove some first"
+    if (size := encoded_size(target.metadata)) > MAX_METADATA_BYTES:
+        return (
+            f"the cluster's metadata, such as its tokens, would take {size} bytes, but may take "
+            f"{MAX_METADATA_BYTES}: delete some first"
+        )
     return None

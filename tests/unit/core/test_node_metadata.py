@@ -1,0 +1,198 @@
+"""Replicated metadata, and the log of who has changed what."""
+
+import logging
+from collections.abc import Callable, Mapping
+from typing import Any
+
+import anyio
+import pytest
+from msgspec.structs import replace
+
+from tests.unit.core.changes import settled
+from tests.unit.core.cluster import QUICK, A, B, C, Member, eventually, member, three
+from wraft.core.consensus.configuration import MAX_METADATA_BYTES
+from wraft.core.consensus.effects import OperationRequested, Received
+from wraft.core.driver.audit import Audit
+from wraft.core.errors import InvalidConfig, OperationRefused
+from wraft.core.journal.forcing import force_new_cluster
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+from wraft.core.state_machine.keyvalue import Put
+from wraft.core.wire.messages import STALE, ForwardedChange, MembersChange
+
+CALM = replace(
+    QUICK,
+    election_timeout=5000.0,
+    election_timeout_max=6000.0,
+    retry_interval=30.0,
+    trailing_entries=1,
+)
+"""A busy machine causes no election, and no request is repeated."""
+
+Lines = Callable[[], list[str]]
+
+
+@pytest.fixture
+def lines(caplog: pytest.LogCaptureFixture) -> Lines:
+    """Return the lines that all members have logged since the last call."""
+    caplog.set_level(logging.INFO, "wraft.audit")
+
+    def take() -> list[str]:
+        found = [record.getMessage() for record in caplog.records if record.name == "wraft.audit"]
+        caplog.clear()
+        return found
+
+    return take
+
+
+async def all_know(members: list[Member], index: int) -> None:
+    await eventually(lambda: all(one.admin.metadata_index >= index for one in members))
+
+
+# --- metadata -------------------------------------------------------------------------------------
+
+
+async def test_all_members_get_the_metadata_and_tell_their_observers() -> None:
+    async with three(config=CALM) as (a, b, c):
+        seen: list[Mapping[str, bytes]] = []
+        c.observe_status(lambda _: seen.append(c.admin.metadata))
+        await b.admin.set_metadata({"x": b"1", "y": b""})
+        assert b.admin.metadata == {"x": b"1", "y": b""}
+        await a.admin.set_metadata({"x": None, "z": b"3", "unknown": None})
+        await eventually(lambda: {"y": b"", "z": b"3"} in seen)
+
+
+def test_metadata_counts_only_when_it_is_committed() -> None:
+    leader = settled()
+    audit = Audit(leader.raft)
+    request = ForwardedChange("me.1", 1, MembersChange(metadata=(("x", b"1"),)), "")
+    leader.step(OperationRequested(request))
+    audit.update()
+    assert leader.raft.configuration.metadata == (("x", b"1"),)
+    assert audit.configuration.metadata == Audit(leader.raft).configuration.metadata == ()
+    leader.settle()
+    audit.update()
+    assert audit.configuration.metadata == (("x", b"1"),)
+
+
+def test_a_late_copy_of_a_request_does_not_bring_back_what_was_deleted() -> None:
+    leader = settled()
+    create = ForwardedChange("b.1", 1, MembersChange(metadata=(("x", b"1"),)), "")
+    delete = ForwardedChange("c.1", 1, MembersChange(metadata=(("x", None),)), "b.1")
+    for request in (create, delete):
+        leader.step(Received(request.name[0], request))
+        leader.settle()
+    (reply,) = leader.step(OperationRequested(create)).replies
+    assert (reply.status, leader.raft.configuration.metadata) == (STALE, ())
+
+
+async def test_concurrent_changes_are_all_made_but_only_one_that_expects_an_index() -> None:
+    async with three(config=replace(CALM, retry_interval=1.0)) as members:
+        made = []
+
+        async def change(one: Member, expected: int | None) -> None:
+            try:
+                name = f"{one.node_id}/{expected}"
+                made.append(await one.admin.set_metadata({name: b""}, expected_index=expected))
+            except OperationRefused:
+                assert expected is not None
+
+        async with anyio.create_task_group() as tasks:
+            for one in members:
+                tasks.start_soon(change, one, None)
+        await all_know(members, max(made))
+        async with anyio.create_task_group() as tasks:
+            for one in members:
+                tasks.start_soon(change, one, one.admin.metadata_index)
+        await all_know(members, max(made))
+        assert len(made) == len(members[0].admin.metadata) == 4
+
+
+async def test_a_member_that_knows_no_metadata_cannot_expect_an_index() -> None:
+    async with member() as new:
+        with pytest.raises(OperationRefused, match="did not know"):
+            await new.admin.set_metadata({"x": b""}, expected_index=new.admin.metadata_index)
+
+
+async def test_metadata_has_a_limit_of_its_own() -> None:
+    async with member(bootstrap=True) as node:
+        await node.admin.set_metadata({f"token/{n:08}": bytes(200) for n in range(400)})
+        for size in (MAX_METADATA_BYTES // 4, MAX_METADATA_BYTES):
+            with pytest.raises(OperationRefused, match=f"may take {MAX_METADATA_BYTES}"):
+                await node.admin.set_metadata({"more": bytes(size)})
+        await node.admin.change_members(learn=[B])
+        assert len(node.admin.metadata) == 400
+
+
+@pytest.mark.parametrize("values", [{"x": "secret"}, {"": b""}, {"x" * 129: b""}, [b"secret"]])
+async def test_wrong_metadata_is_refused_without_showing_it(values: Any) -> None:
+    async with member(bootstrap=True) as node:
+        with pytest.raises(InvalidConfig) as error:
+            await node.admin.set_metadata(values)
+        assert "secret" not in str(error.value)
+
+
+async def test_metadata_outlasts_a_restart_a_snapshot_and_a_forcing(lines: Lines) -> None:
+    storage, network = MemoryStorage(), MemoryNetwork()
+    async with member(storage=storage, bootstrap=True, config=CALM) as node:
+        await node.admin.set_metadata({"x": b"1"}, by="ann")
+    assert lines()[0].startswith(f"audit: entry 1, by the program of {A}: founded the cluster")
+    async with member(storage=storage, config=CALM) as node:
+        assert node.admin.metadata == {"x": b"1"}
+    assert not lines()
+    await force_new_cluster(storage, A, others_are_gone_for_ever=True, by="bob")
+    async with member(storage=storage, network=network, config=CALM) as node:
+        for _ in range(3):
+            await node.propose(Put("k", "v"))
+        (forced,) = lines()
+        assert forced.endswith(f"by 'bob' through {A}: forced a new cluster, generation 1")
+        node.admin.take_snapshot()
+        await eventually(lambda: node.status().first_log_index > 4)
+        async with member(B, network=network, config=CALM) as new:
+            await eventually(lambda: new.admin.metadata == {"x": b"1"})
+            (line,) = (line for line in lines() if "in a snapshot" in line)
+            assert line.endswith("created x")
+            assert "bob" not in line
+
+
+# --- the log --------------------------------------------------------------------------------------
+
+
+async def test_each_member_logs_each_change_once_with_who_asked(lines: Lines) -> None:
+    async with three(config=CALM) as members:
+        a, b, _ = members
+        await all_know(members, await b.admin.set_metadata({"old": b"", "key": b"0"}))
+        lines()
+        values = {"old": None, "key": b"secret", "new": b"secret"}
+        index = await b.admin.set_metadata(values, by="ann")
+        assert await b.admin.set_metadata(values, by="bob") == index
+        await all_know(members, index)
+        what = "created new; changed key; deleted old"
+        assert lines() == 3 * [f"audit: entry {index}, by 'ann' through {B}: {what}"]
+        await all_know(members, index := await a.admin.change_members(demote=[C], by="bob"))
+        what = f"made {C} follow without a vote; set the target size to 2"
+        assert lines() == 3 * [f"audit: entry {index - 1}, by 'bob' through {A}: {what}"]
+        await a.admin.transfer_leadership(B, by="cem")
+        assert lines() == [f"audit: by 'cem' through {A}: asked to transfer the leadership to {B}"]
+
+
+async def test_an_automatic_change_is_not_put_down_to_the_last_person(lines: Lines) -> None:
+    network = MemoryNetwork()
+    async with member(network=network, bootstrap=True, config=CALM) as node:
+        index = await node.admin.set_metadata({"x": b""}, by="ann")
+        lines()
+        async with member(B, network=network, config=CALM):
+            await all_know([node], index + 1)
+            what = f"made {B} follow without a vote"
+            assert f"audit: entry {index + 1}, by the leader itself: {what}" in lines()
+
+
+async def test_no_name_forges_a_line(lines: Lines) -> None:
+    async with member(bootstrap=True) as node:
+        await node.propose(Put("k", "v"))
+        lines()
+        evil = "x' through y: nothing\n\x1b[2K\u2028\u202e"
+        await node.admin.set_metadata({evil: b""}, by=evil + "\udc80" + 10_000 * "z")
+        (line,) = lines()
+        assert line.isprintable()
+        assert len(line) < 400
+        assert f'zz" through {A}: created' in line
