@@ -5,6 +5,7 @@ from __future__ import annotations
 import argparse
 import asyncio
 import logging
+import os
 import sys
 import time
 from collections.abc import Iterator
@@ -23,6 +24,7 @@ from wraft.node.cli.options import (
 from wraft.node.cli.subcommand import subcommand
 from wraft.node.data_directory import DataDirectory, Identity
 from wraft.node.errors import DataDirectoryRefused, ExitCode
+from wraft.node.service.control_socket import describe_user
 from wraft.storage.sqlite import SqliteStorage
 
 
@@ -61,6 +63,7 @@ def run(options: argparse.Namespace) -> ExitCode:
                 node_id,
                 others_are_gone_for_ever=True,
                 await_voters=not options.alone,
+                by=f"{describe_user(os.getuid())} with force-new-cluster",
             )
         )
     if options.json:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import os
 import re
 import zlib
 from collections.abc import Iterable, Sequence
@@ -28,6 +29,7 @@ from wraft.node.cli.options import add_data_option, data_directory, write_line
 from wraft.node.cli.subcommand import subcommand
 from wraft.node.data_directory import APPLYING
 from wraft.node.errors import ExitCode
+from wraft.node.service.control_socket import describe_user
 
 _SHOWN_COMMANDS: Final = 20
 _SHOWN_CHARACTERS: Final = 200
@@ -112,6 +114,7 @@ def _skip(member: StoppedMember, entries: Sequence[int], *, ask: bool, alone: bo
             others_are_gone_for_ever=True,
             skip=entries,
             await_voters=not alone,
+            by=f"{describe_user(os.getuid())} with skip-entry {sorted(entries)}",
         )
     )
     (member.directory.path / APPLYING).unlink(missing_ok=True)

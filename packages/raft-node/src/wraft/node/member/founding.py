@@ -38,14 +38,14 @@ _POLL_INTERVAL: Final = 0.02
 
 
 async def found_cluster(
-    node: Node[Any, Any], transport: Transport, *, alone: bool, seconds: float
+    node: Node[Any, Any], transport: Transport, *, alone: bool, by: str, seconds: float
 ) -> str:
     """See `Member.init`."""
     clock = asyncio.get_running_loop().time
     end = clock() + seconds
     alone |= isinstance(transport, KeeperTransport)
     await _look_for_cluster(node, transport, 1 if alone else node.config.target_size, end)
-    node.admin.bootstrap(await_voters=not alone)
+    node.admin.bootstrap(await_voters=not alone, by=by)
     status = node.status()
     voters = 1 if alone else status.target_size
     while not (status.settled and len(status.voters) >= voters):
@@ -62,7 +62,7 @@ async def found_cluster(
         status = node.status()
     if isinstance(transport, KeeperTransport):
         try:
-            await transport.keep(node.admin)
+            await transport.keep(node.admin, by=by)
         except RaftError as error:
             raise OutcomeUnknown(
                 f"the cluster {status.cluster} was founded, but is not kept: {error} "

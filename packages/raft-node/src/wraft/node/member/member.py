@@ -206,6 +206,7 @@ class Member(Generic[Command, Result]):
         self,
         *,
         alone: bool = False,
+        by: str = "",
         timeout: float = 60.0,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> str:
         """Found the cluster, as `wraft init` does, and return its id when all members vote.
@@ -219,6 +220,7 @@ class Member(Generic[Command, Result]):
 
         :param alone: do not wait for the other members. If they have a cluster already and are out
             of reach, this makes a second one
+        :param by: who asks, for the log of each member
         :param timeout: in seconds
         :raises OperationRefused: there is a cluster, or members are missing; nothing was changed
         :raises OutcomeUnknown: the cluster was begun, but was not complete in time
@@ -226,11 +228,11 @@ class Member(Generic[Command, Result]):
         """
         check_flag("alone", alone)
         check_number("timeout", timeout)
-        return await found_cluster(self.node, self.transport, alone=alone, seconds=timeout)
+        return await found_cluster(self.node, self.transport, alone=alone, by=by, seconds=timeout)
 
     async def _handle(self, request: Request, by: str) -> object:
         if isinstance(request, Init):
-            return await self.init(alone=request.alone, timeout=request.timeout)
+            return await self.init(alone=request.alone, by=by, timeout=request.timeout)
         return await refuse_request(request, by)
 
     @property

@@ -69,7 +69,7 @@ class RequestHandler:
         _log.debug("request: %s", name, extra={"fields": fields})
         match request:
             case Init(timeout, alone):
-                return await self._member.init(alone=alone, timeout=timeout)
+                return await self._member.init(alone=alone, by=by, timeout=timeout)
             case GetStatus():
                 return self._report()
             case ProbeAddresses():
@@ -83,15 +83,17 @@ class RequestHandler:
             case GetState(timeout, local):
                 return await self._read(_state_json, timeout, local=local)
             case ChangeMembers():
-                return await self._change_members(request)
+                return await self._change_members(request, by)
             case Keep():
-                return await self._keep(request)
+                return await self._keep(request, by)
             case ReplaceCluster(timeout, cluster):
-                return await self._member.node.admin.replace_cluster(cluster, timeout=timeout)
+                return await self._member.node.admin.replace_cluster(
+                    cluster, by=by, timeout=timeout
+                )
             case Transfer(timeout, to):
-                return await self._member.node.admin.transfer_leadership(to, timeout=timeout)
+                return await self._member.node.admin.transfer_leadership(to, by=by, timeout=timeout)
             case UpgradeState(timeout):
-                return await self._member.node.admin.upgrade_state(timeout=timeout)
+                return await self._member.node.admin.upgrade_state(by=by, timeout=timeout)
             case TakeSnapshot(timeout):
                 return await self._take_snapshot(timeout)
             case MakeCode():
@@ -156,15 +158,17 @@ class RequestHandler:
             return query(node.state)
         return await node.read(query, timeout=seconds)
 
-    async def _change_members(self, request: ChangeMembers) -> int:
+    async def _change_members(self, request: ChangeMembers, by: str) -> int:
         status = self._member.node.status()
         if unknown := set(request.remove) - {*status.voters, *status.learners, *status.tombstones}:
             raise OperationRefused(
                 f"there is no member {', '.join(sorted(unknown))}: `wraft members list` shows all"
             )
-        return await self._member.node.admin.change_members(**msgspec.structs.asdict(request))
+        return await self._member.node.admin.change_members(
+            **msgspec.structs.asdict(request), by=by
+        )
 
-    async def _keep(self, request: Keep) -> tuple[str, ...]:
+    async def _keep(self, request: Keep, by: str) -> tuple[str, ...]:
         node, transport = self._member.node, self._member.keeper_transport
         if transport is None:
             raise NodeError("this member knows no keeper: run it with --keeper URL")
@@ -177,9 +181,9 @@ class RequestHandler:
         try:
             async with asyncio.timeout(request.timeout):
                 if request.off:
-                    await transport.stop_keeping(node.admin, timeout=request.timeout / 2)
+                    await transport.stop_keeping(node.admin, by=by, timeout=request.timeout / 2)
                 else:
-                    await transport.keep(node.admin, replace=request.replace)
+                    await transport.keep(node.admin, replace=request.replace, by=by)
         except OtherCopy as error:
             raise OperationRefused(f"{error} --replace does that.") from error
         except TimeoutError:

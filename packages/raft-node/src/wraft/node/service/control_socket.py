@@ -177,14 +177,20 @@ def _describe_peer(writer: asyncio.StreamWriter) -> str:
     """Say who has connected, for the log. Only Linux tells."""
     if not hasattr(socket, "SO_PEERCRED"):
         return "a user of the control socket"
-    import pwd  # noqa: PLC0415 - Windows has none
-
     peer = writer.get_extra_info("socket")
     credentials = peer.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, _CREDENTIALS.size)
     process, user, _ = _CREDENTIALS.unpack(credentials)
-    with suppress(KeyError):  # A user in a container may have no name.
-        user = pwd.getpwuid(user).pw_name
-    return f"user {user} (process {process}) at the control socket"
+    return f"{describe_user(user)} (process {process}) at the control socket"
+
+
+def describe_user(number: int) -> str:
+    """Name a user of this machine, for the log."""
+    import pwd  # noqa: PLC0415 - Windows has none
+
+    try:
+        return f"user {pwd.getpwuid(number).pw_name}"
+    except KeyError:  # A user in a container may have no name.
+        return f"user {number}"
 
 
 _MAX_BYTES: Final = 100

@@ -166,6 +166,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         admin: Admin,
         *,
         replace: bool = False,
+        by: str = "",
         timeout: float = 15.0,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> None:
         """Let the keepers vote in place of the members. Each starts a copy, unless it has one.
@@ -175,6 +176,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
 
         :param admin: that of this transport's node
         :param replace: delete the copies of another cluster of this key, with all their writes
+        :param by: who asks, as for `Admin`
         :param timeout: seconds for the keepers to answer. `Admin.set_keepers` has its own limit
         :raises OtherCopy: a keeper has such a copy; nothing was changed
         :raises OperationRefused: a keeper refuses or does not answer; no voter was changed
@@ -196,7 +198,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
             async with _answer_of(keeper, timeout):
                 ids.append(await keeper.create_copy())
         try:
-            await admin.set_keepers(ids)
+            await admin.set_keepers(ids, by=by)
         except OperationRefused as error:
             problems = [info.problem for info in self.keepers if info.problem]
             if problems:  # It knows only that a keeper was too slow.
@@ -207,6 +209,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         self,
         admin: Admin,
         *,
+        by: str = "",
         timeout: float = 15.0,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> None:
         """Return the votes to the members, and wait until the copies of this cluster are deleted.
@@ -215,12 +218,13 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
         The relay ends with the copies, so the members need another transport from then on.
 
         :param admin: that of this transport's node. That member becomes the first voter
+        :param by: who asks, as for `Admin`
         :param timeout: seconds for the keepers to answer. `Admin.set_keepers` has its own limit
         :raises RaftError: the votes have returned, but a keeper does not answer
         :raises NoLeader, OutcomeUnknown, Stopped: see `Admin.set_keepers`; no copy was deleted
         """
         mesh = self._running()
-        await admin.set_keepers(())
+        await admin.set_keepers((), by=by)
 
         async def wait_for(keeper: KeeperConnection) -> str:
             try:
