@@ -59,7 +59,7 @@ def test_a_lost_member_is_replaced_and_the_user_forces_a_new_cluster(
     other.expect_titles("second", "third", "fourth")
     other.page.set_viewport_size({"width": 390, "height": 760})
     other.picture("joined")
-    other.by_id("add-replaced-data").click()
+    other.by_id("add-old-version").click()
     expect(other.by_id("question-text")).to_contain_text("Only the old version has “first”.")
     other.picture("question")
     other.by_id("confirm").click()

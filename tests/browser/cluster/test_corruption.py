@@ -29,14 +29,14 @@ def test_windows_with_a_random_state_say_so_and_offer_their_own(
     total = windows[0].by_id("total").inner_text()
     for window in windows:
         expect(window.by_id("total")).to_have_text(total)
-    repaired, _ = (window for window in windows if window.by_id("corrupt-data").is_visible())
-    own = json.loads(repaired.save_file("save-corrupt-data"))["state"]["total"]
+    repaired, _ = (window for window in windows if window.by_id("old-version").is_visible())
+    own = json.loads(repaired.save_file("save-old-version"))["state"]["total"]
     assert 0 < own != int(total)
 
     repaired.reload()
     repaired.expect_fault_tolerance()
     expect(repaired.by_id("total")).to_have_text(total)
-    expect(repaired.by_id("corrupt-data")).to_be_visible()
+    expect(repaired.by_id("old-version")).to_be_visible()
     for window in windows:
         assert all("came to differ" in error or "has taken" in error for error in window.errors)
         window.errors.clear()

@@ -65,13 +65,13 @@ def test_the_user_chooses_one_part_of_a_split_cluster(
 
     other.expect_titles("before", "here", "there")
     expect(one.by_id("split")).to_be_hidden()
-    saved = json.loads(other.save_file("save-replaced-data"))
+    saved = json.loads(other.save_file("save-old-version"))
     assert violations(other.page, 360, "light") == []
     assert "there" in json.dumps(saved)
-    other.by_id("delete-replaced-data").click()
+    other.by_id("delete-old-version").click()
     expect(other.by_id("question-text")).to_contain_text("lost for good")
     other.by_id("confirm").click()
-    expect(other.by_id("replaced-data")).to_be_hidden()
+    expect(other.by_id("old-version")).to_be_hidden()
     other.reload()
     other.expect_titles("before", "here", "there")
-    expect(other.by_id("replaced-data")).to_be_hidden()
+    expect(other.by_id("old-version")).to_be_hidden()

@@ -36,4 +36,4 @@ def test_start_in_two_windows_at_once_gives_one_cluster(windows: list[Window]) -
     for window in windows:
         window.expect_titles("together")
         expect(window.by_id("split")).to_be_hidden()
-        expect(window.by_id("replaced-data")).to_be_hidden()
+        expect(window.by_id("old-version")).to_be_hidden()

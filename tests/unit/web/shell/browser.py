@@ -141,6 +141,10 @@ class Browser:
                 await anyio.sleep(0.005)
                 self.runner.poll()
 
+    def click(self, action: str) -> None:
+        """Click the first button with this action."""
+        self.runner.act(action, self.page.buttons(action)[0])
+
     async def shows(self, testid: str, text: str) -> None:
         """Wait until an element has this text."""
         await self.until(lambda: text in self.page.text(testid))
@@ -152,3 +156,38 @@ class Browser:
     @property
     def messages(self) -> list[str]:
         return [message.line for message in self.services.messages.messages]
+
+
+class Devices:
+    """Browsers with one link. A fixture stops their members at the end."""
+
+    def __init__(self) -> None:
+        self.key = new_key(Durability.DISK)
+        self.network = MemoryNetwork()
+        self.tasks: dict[Browser, asyncio.Task[bool]] = {}
+
+    async def add(self, *, bootstrap: bool = False, target_size: int = 1) -> Browser:
+        """Open the link in a new browser, and wait for the app."""
+        browser = Browser(target_size=target_size)
+        browser.key, browser.network = self.key, self.network
+        await self.reload(browser, bootstrap=bootstrap)
+        await browser.until(lambda: browser.page.shell.screen == "running")
+        return browser
+
+    async def close(self, browser: Browser) -> None:
+        """Close its page, if that is open."""
+        if browser in self.tasks:
+            browser.runner.stop()
+            await self.tasks.pop(browser)
+
+    async def reload(self, browser: Browser, *, bootstrap: bool = False) -> None:
+        """Open its page anew."""
+        await self.close(browser)
+        browser.open()
+        self.tasks[browser] = await browser.run(bootstrap=bootstrap)
+
+    async def restarts(self, browser: Browser) -> None:
+        """Wait until its member asks for a new start, and make that."""
+        await browser.until(self.tasks[browser].done)
+        assert self.tasks[browser].result()
+        await self.reload(browser)

@@ -3,11 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-import json
-from collections.abc import AsyncIterator, Iterator
+from collections.abc import AsyncIterator
 from types import SimpleNamespace
-from typing import Any
-from unittest.mock import patch
 
 import pytest
 
@@ -16,23 +13,7 @@ from wraft.core import Refused, Stopped
 from wraft.storage.indexeddb import journal_name
 from wraft.transport.webrtc import NotAuthenticated
 from wraft.web.page.messages import Message
-from wraft.web.shell import member_runner
 from wraft.web.storage.cluster_store import last_bookmark
-
-
-@pytest.fixture(autouse=True)
-def locks(monkeypatch: pytest.MonkeyPatch) -> Iterator[list[str]]:
-    """The identities that were locked; real locks need a browser."""
-    held: list[str] = []
-    released: list[str] = []
-
-    async def hold(app: str, cluster_name: str, member: str) -> Any:
-        held.append(member)
-        return SimpleNamespace(release=lambda: released.append(member))
-
-    monkeypatch.setattr(member_runner, "lock_member", hold)
-    yield held
-    assert sorted(held) == sorted(released), "another tab can go on"
 
 
 @pytest.fixture
@@ -262,63 +243,6 @@ async def test_if_nobody_has_the_data_the_user_can_start_without() -> None:
     await browser.shows("members", "1 voter")
     browser.runner._stop.set()
     await task
-
-
-async def open_other_part(window: Browser) -> tuple[Browser, asyncio.Task[bool]]:
-    """Start another cluster with the cluster key, and bring both parts together."""
-    other = Browser()
-    other.key = window.key
-    other.open()
-    task = await other.run()
-    await other.app.member.propose(Add(2))
-    other.runner._stop.set()
-    await task
-    other.network = window.network
-    other.open()
-    task = await other.run(bootstrap=False)
-    await window.until(lambda: window.page.shell.is_shown("split"))
-    return other, task
-
-
-def replaced_data(browser: Browser) -> Any:
-    """Return the state in the file that the page offers."""
-    assert browser.page.shell.is_shown("replaced-data")
-    with patch.object(browser.page.shell, "download") as download:
-        browser.runner.act("save-replaced-data", *browser.page.buttons("save-replaced-data"))
-    return json.loads(download.call_args.args[0])["state"]
-
-
-async def test_a_window_joins_the_chosen_part_and_offers_its_old_data(window: Browser) -> None:
-    await window.app.member.propose(Add(1))
-    other, task = await open_other_part(window)
-    await window.runner._node.admin.replace_cluster(other.app.member.status.cluster)
-    assert await task is True
-
-    other.open()
-    task = await other.run(bootstrap=False)
-    await other.until(lambda: other.page.shell.screen == "running")
-    await other.until(lambda: other.app_text == "/ 1")
-    assert replaced_data(other) == {"total": 2}
-    (button,) = other.page.buttons("delete-replaced-data")
-    other.runner.act("delete-replaced-data", button)
-    assert other.page.shell.is_shown("replaced-data"), "it asks first"
-    other.services.dialog.answer(confirmed=True)
-    assert not other.page.shell.is_shown("replaced-data")
-    other.runner._stop.set()
-    await task
-
-
-async def test_old_data_that_does_not_fit_is_offered_before_it_is_cleared(window: Browser) -> None:
-    await window.app.member.propose(Add(1))
-    other, task = await open_other_part(window)
-    other.area.quota = other.area.used
-    await window.runner._node.admin.replace_cluster(other.app.member.status.cluster)
-    await other.until(lambda: other.page.shell.is_shown("removed"))
-    assert replaced_data(other) == {"total": 2}
-    (button,) = other.page.buttons("rejoin")
-    other.runner.act("rejoin", button)
-    other.services.dialog.answer(confirmed=True)
-    assert await task is True
 
 
 async def test_a_removed_member_clears_its_data_and_joins_again(window: Browser) -> None:

@@ -210,7 +210,7 @@ def new_cluster_question(status: Status) -> Question:
 def _skip_question(status: Status) -> Question:
     lines = (
         f"Change number {status.stuck_entry} is dropped, with any that were sent with it.",
-        "The other devices join this one again, and send the changes that wait there.",
+        "The other devices ask to join this one again, and then send the changes that wait there.",
         *_losses(status),
         "Do this on one device only.",
     )

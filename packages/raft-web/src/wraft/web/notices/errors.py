@@ -50,7 +50,7 @@ _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
     (
         errors.Superseded,
         "This browser has an old copy of a device that was started later in another place.",
-        'Delete this copy under "Your {noun}s", then open the link again.',
+        'Save what you need. Delete this copy under "Your {noun}s", then open the link again.',
     ),
     (errors.WrongApp, "This {noun} belongs to another app.", "The details: {error}."),
     (errors.UnsupportedVersion, _NEWER, _UPDATE),

@@ -172,7 +172,8 @@ class ShellDocument:
         """Remove what the app has drawn, its title and the status bar."""
         self.app_root.replaceChildren()
         self._document.title = self._title
-        self.show_part("bar", shown=False)
+        for part in "bar", "old-version":
+            self.show_part(part, shown=False)
         self.expand("panel", expanded=False)
 
     def show_error(

@@ -16,6 +16,8 @@ from wraft.core import (
     Refused,
     Status,
     StorageFailed,
+    StorageFull,
+    Superseded,
     name_of,
     prepare_bootstrap,
 )
@@ -44,14 +46,12 @@ from wraft.web.runtime.freezable_transport import FreezableTransport
 from wraft.web.shell.invitation import Invitation
 from wraft.web.shell.keeping import Keeping
 from wraft.web.shell.member_display import MemberDisplay
+from wraft.web.shell.old_versions import OldVersions, Reason
 from wraft.web.shell.opening_screen import has_data
-from wraft.web.shell.replaced_data import ReplacedDataBanner
 from wraft.web.shell.window_member import WindowInternals, WindowMember
 from wraft.web.storage.browser_storage import BrowserStorage
 from wraft.web.storage.cluster_store import (
-    CORRUPT_DATA,
     MAX_TITLE,
-    REPLACED_DATA,
     MemberNames,
     WaitingChanges,
     clear_cluster,
@@ -116,8 +116,7 @@ class MemberRunner:
         self._asked_to_keep = False
         self._saved_title = ""
         self._refusal = ""  # the text of the last `Refused`
-        self._replaced_data = ReplacedDataBanner(services, store, REPLACED_DATA, "replaced-data")
-        self._corrupt_data = ReplacedDataBanner(services, store, CORRUPT_DATA, "corrupt-data")
+        self.old_versions = OldVersions(services, store)
         self.transport: BrowserTransport | None = None
         self._storage: MemberStorage | None = None
         self._storage_loss: Exception | None = None
@@ -133,6 +132,7 @@ class MemberRunner:
         :returns: whether to start the member again at once
         """
         store = self._store
+        self.old_versions.draw()  # also if the member cannot start
         member = identify_member(self._window, await store.find_member())
         lock = await lock_member(store.app, store.name, member)
         try:
@@ -164,10 +164,7 @@ class MemberRunner:
             node.observe_status(self._on_status)
             node.observe_state(display.on_state)
             display.choose_screen()
-            self._replaced_data.show_saved()
-            self._corrupt_data.show_saved()
-            compares = self._missing_items is not None
-            self._services.document.show_part("add-replaced-data", shown=compares)
+            self._services.document.show_part("add-old", shown=self._missing_items is not None)
             try:
                 await self._stop.wait()
             finally:
@@ -201,7 +198,7 @@ class MemberRunner:
             bootstrap=bootstrap,
             queue=WaitingChanges(store, services.tab_area, self._on_fragile_changes),
             clock=freezable.clock,
-            keep_corrupt=lambda _: self._corrupt_data.keep(self._node.state),
+            keep_corrupt=lambda _: self._keep_corrupt(),
             checks=getattr(page, "checks", None),  # Only `wraft web dev` gives it some.
         )
         internals = WindowInternals(
@@ -326,13 +323,13 @@ class MemberRunner:
 
     def act(self, action: str, target: JsElement) -> None:
         """The user has clicked something that only a running member offers."""
-        if self._replaced_data.act(action) or self._corrupt_data.act(action):
+        if self.old_versions.act(action):
             return
         if self._display is None:
             return
-        if action == "add-replaced-data":
-            self._add_replaced_data()
-        elif action == "rejoin" and not self._replaced_data.is_shown and self._save_replaced_data():
+        if action == "add-old-version":
+            self._add_old_version()
+        elif action == "rejoin" and self._keep_state("replaced"):
             self._restart(AfterStop.REJOIN)  # Otherwise the panel asks: the copy would be lost.
         elif action == "save-file":
             self._save_file()
@@ -343,15 +340,19 @@ class MemberRunner:
         elif not (self._display.keeping and self._display.keeping.act(action)):
             self._panel.act(action, lambda name: str(getattr(target.dataset, name)))
 
-    def _save_replaced_data(self) -> bool:
-        return self._replaced_data.save(self._node.state, self._page.make_state())
+    def _keep_state(self, reason: Reason) -> bool:
+        return self.old_versions.keep(self._node.state, self._page.make_state(), reason)
 
-    def _add_replaced_data(self) -> None:
+    def _keep_corrupt(self) -> None:
+        if not self._keep_state("corrupt"):
+            raise StorageFull("this browser has no space for it")
+
+    def _add_old_version(self) -> None:
         missing, member = self._missing_items, self._member
         if missing is None or not has_data(member.status):  # All items would seem to be missing.
             self._services.messages.show("Wait until this device has joined again.", "note")
             return
-        self._replaced_data.ask_to_add(
+        self.old_versions.ask_to_add(
             self._page.make_state(),
             lambda old: missing(member.optimistic_state, old),
             member.propose,
@@ -406,13 +407,12 @@ class MemberRunner:
     # --- called by the member and its parts -----------------------------------------------------
 
     def _on_status(self, status: Status) -> None:
-        # Another part of the split cluster was chosen, or another device goes on without the entry
-        # at which this one is stuck. If this one's data cannot be stored, the user decides when it
-        # is cleared, and can save a file before.
-        is_given_up = status.replaced_by or (status.removed and status.stuck_entry)
-        is_replaced = is_given_up and self._after_stop is None
-        if is_replaced and self._save_replaced_data():
+        # Another part of the split cluster was chosen. If this one's data cannot be kept, the user
+        # decides when it is cleared, and can save a file before. So does a removed device's user.
+        if status.replaced_by and self._after_stop is None and self._keep_state("replaced"):
             self._restart(AfterStop.REJOIN)
+        elif status.problem == str(Superseded()):  # Its journal never starts again.
+            self._keep_state("cloned")
         self._panel.on_status(status)
         if self._display is not None:
             self._display.on_status()

@@ -31,6 +31,7 @@ from wraft.web.page.settings import Settings
 from wraft.web.page.urls import PageAddress
 from wraft.web.services import Services
 from wraft.web.shell.member_runner import MemberRunner
+from wraft.web.shell.old_versions import OldVersions
 from wraft.web.storage.cluster_store import ClusterStore, last_bookmark
 from wraft.web.storage.storage_manager import StorageManager
 
@@ -97,6 +98,8 @@ class Tab:
         self._document = shell_document
         self._messages = self.services.messages
         self._has_moved = False
+        self._old_versions: OldVersions | None = None
+        """Those of the last runner: the user can save them also if it has failed."""
         self._on_poll: Callable[[], None]
         self._on_code: Callable[[str], None]
         self._next_poll: asyncio.TimerHandle
@@ -154,6 +157,7 @@ class Tab:
                 connect=partial(BrowserTransport, settings=TRANSPORT_SETTINGS, access_token=token),
                 connect_keepers=partial(BrowserKeeperTransport, token=token),
             )
+            self._old_versions = self.runner.old_versions
             if await self.runner.run(bootstrap=bootstrap, entered=entered):
                 return Ending.RESTART
             return Ending.MOVED if self._has_moved else Ending.STOPPED
@@ -201,7 +205,7 @@ class Tab:
             case _ if self.runner is not None:
                 self.runner.act(action, target)
             case _:
-                return False
+                return self._old_versions is not None and self._old_versions.act(action)
         return True
 
     async def _share(self, url: str) -> None:

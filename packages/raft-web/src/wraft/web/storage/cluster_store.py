@@ -51,10 +51,8 @@ _QUEUE: Final = "raft-web-queue/{app}/{name}/"
 """With a number behind it: one of the `WaitingChanges`."""
 _NAMES: Final = "raft-web-names/{app}/{name}"
 """`MemberNames` as JSON."""
-REPLACED_DATA: Final = "raft-web-replaced/{app}/{name}"
-"""The state as JSON, after another part of a split cluster was chosen."""
-CORRUPT_DATA: Final = "raft-web-corrupt/{app}/{name}"
-"""Likewise, after it differed from the cluster's."""
+OLD_VERSIONS: Final = "raft-web-old/{app}/{name}/"
+"""With a number and a reason behind it: a state that was given up (`shell.old_versions`)."""
 
 MAX_NAMES: Final = 50
 """The names that are remembered: of those who were seen last."""
@@ -289,23 +287,26 @@ def last_bookmark(area: Area, app: str) -> Bookmark | None:
 async def clear_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
     """Remove the journals, votes, last view and bookmark of a cluster.
 
-    What a new member in this browser needs stays. If this is interrupted, the rest can be cleared
-    again.
+    What a new member in this browser needs stays, and so do old versions, with the bookmark that
+    leads to them. If this is interrupted, the rest can be cleared again.
 
     :raises StorageError: the browser refuses, or another tab uses the data
     """
     # A journal without its votes does not start, so the votes go last.
     localstorage.clear(area, app, name)
     await indexeddb.clear(browser, app, name)
-    for item in (_LAST_VIEW, _BOOKMARK):
-        area.removeItem(item.format(app=app, name=name))
+    area.removeItem(_LAST_VIEW.format(app=app, name=name))
+    if not keys_under(area, OLD_VERSIONS.format(app=app, name=name)):
+        area.removeItem(_BOOKMARK.format(app=app, name=name))
 
 
 async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
     """Remove all that this browser stores about a cluster. Raises as `clear_cluster`."""
     await clear_cluster(area, browser, app, name)
     delete_waiting_changes(area, app, name)
-    for item in (_NAMES, REPLACED_DATA, CORRUPT_DATA):
+    for key in keys_under(area, OLD_VERSIONS.format(app=app, name=name)):
+        area.removeItem(key)
+    for item in (_NAMES, _BOOKMARK):
         area.removeItem(item.format(app=app, name=name))
 
 

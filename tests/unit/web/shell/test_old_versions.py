@@ -1,0 +1,128 @@
+"""Nothing that another device sends deletes this device's last copy without the user's yes."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+from unittest.mock import patch
+
+import pytest
+
+from tests.unit.web.shell.browser import Add, Browser, Devices
+from wraft.core import StorageFull, Superseded
+from wraft.core.memory import MemoryNetwork
+from wraft.web.shell import old_versions
+from wraft.web.storage.cluster_store import last_bookmark
+
+
+async def with_total(devices: Devices, total: int) -> Browser:
+    """Start a cluster of its own with the link, out of sight, and bring it to the others."""
+    network, devices.network = devices.network, MemoryNetwork()
+    browser = await devices.add(bootstrap=True)
+    await browser.app.member.propose(Add(total))
+    browser.network = devices.network = network
+    await devices.reload(browser)
+    return browser
+
+
+async def replace(devices: Devices, victim: Browser, total: int) -> Browser:
+    """Let a new cluster go on in place of the victim's."""
+    other = await with_total(devices, total)
+    await other.until(lambda: other.page.shell.is_shown("split"))
+    await other.runner._node.admin.replace_cluster(victim.app.member.status.cluster)
+    return other
+
+
+def offered(browser: Browser) -> Any:
+    """Return the total in the file that the page offers."""
+    assert browser.page.shell.is_shown("old-version")
+    with patch.object(browser.page.shell, "download") as download:
+        browser.click("save-old-version")
+    return json.loads(download.call_args.args[0])["state"]["total"]
+
+
+def delete(browser: Browser) -> None:
+    before = offered(browser)
+    browser.click("delete-old-version")
+    assert offered(browser) == before, "it asks first"
+    browser.services.dialog.answer(confirmed=True)
+
+
+@pytest.mark.slow
+async def test_no_number_of_replacements_deletes_a_version(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(old_versions, "MAX_VERSIONS", 2)
+    victim = await with_total(devices, 7)
+    for total in 1, 2:
+        other = await replace(devices, victim, total)
+        await devices.restarts(victim)
+        await victim.until(lambda: victim.page.shell.screen == "running")
+        assert victim.app.member.state.total == total
+        await devices.close(other)
+    await replace(devices, victim, 3)
+    await victim.until(lambda: victim.page.shell.is_shown("removed"))
+    assert not devices.tasks[victim].done()
+    for total in 7, 1:
+        assert offered(victim) == total
+        delete(victim)
+    assert victim.app.member.state.total == 2
+
+
+@pytest.mark.slow
+async def test_an_old_version_is_found_although_nobody_has_the_new_one(devices: Devices) -> None:
+    victim = await with_total(devices, 7)
+    other = await replace(devices, victim, 1)
+    await victim.until(devices.tasks[victim].done)
+    await devices.close(other)
+    await devices.restarts(victim)
+    assert victim.page.shell.screen == "opening"
+    assert offered(victim) == 7
+    assert last_bookmark(victim.area, "counter") is not None
+    delete(victim)
+    assert not victim.page.shell.is_shown("old-version")
+
+
+@pytest.mark.slow
+async def test_a_version_that_does_not_fit_is_cleared_only_after_a_yes(devices: Devices) -> None:
+    victim = await with_total(devices, 7)
+    victim.area.quota = victim.area.used
+    await replace(devices, victim, 1)
+    await victim.until(lambda: victim.page.shell.is_shown("removed"))
+    assert offered(victim) == 7
+    victim.click("rejoin")
+    assert victim.runner._after_stop is None
+    victim.services.dialog.answer(confirmed=True)
+    assert await devices.tasks[victim]
+
+
+async def test_a_repair_waits_until_the_state_is_kept_or_the_user_deletes_it(
+    devices: Devices,
+) -> None:
+    victim = await devices.add(bootstrap=True)
+    keep: Any = victim.runner._node._started().corruption.keep  # A repair needs it to return.
+    for _ in range(2):
+        await victim.app.member.propose(Add(1))
+        keep(None)
+    await victim.app.member.propose(Add(1))
+    victim.area.quota = 0
+    with pytest.raises(StorageFull):
+        keep(None)
+    for total in 1, 2, 3:
+        assert offered(victim) == total
+        delete(victim)
+    keep(None)
+    with pytest.raises(StorageFull):
+        keep(None)
+
+
+async def test_a_device_that_is_called_a_clone_can_save_its_state_after_a_reload(
+    devices: Devices,
+) -> None:
+    victim = await devices.add(bootstrap=True)
+    await victim.app.member.propose(Add(7))
+    victim.runner._node._started().on_superseded()
+    await devices.reload(victim)
+    with pytest.raises(Superseded):
+        await devices.tasks.pop(victim)
+    assert offered(victim) == 7
