@@ -23,7 +23,7 @@ class ConfigurationSafety(Invariant):
     the new voters of a joint one stay. Each requested change has a name; once another change has
     followed it, that name must not appear again. A configuration keeps the tombstones of the one
     before, and no member has one. A voter becomes a learner or gets a tombstone; otherwise it could
-    return unnoticed.
+    return unnoticed. Only an entry that names the member that was asked changes the metadata.
 
     A removed member takes part until its removal is committed, since it may be needed for that;
     only then others may ignore it, and it may consider itself removed. A leader that is removed is
@@ -115,6 +115,8 @@ class ConfigurationSafety(Invariant):
         left = before.all_voters - after.all_voters - {*after.learners, *after.tombstones}
         if left and (entry.index, entry.term) not in self._first:
             raise self.fail(f"{where}: {sorted(left)} leave {before} without tombstones")
+        if after.metadata != before.metadata and not after.via:
+            raise self.fail(f"{where}: the metadata of {before} changes without a request")
         if after.change != before.change and any(
             after.change == earlier.change for _, earlier in known
         ):

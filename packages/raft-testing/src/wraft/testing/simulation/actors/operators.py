@@ -38,6 +38,9 @@ class Operators(Actor):
         if cluster.history_of(raft.node_id) is not cluster.histories[-1]:
             # Old members that have removed the survivor would ignore the new generation for ever.
             change = replace(change, remove=())
+        if change.add or change.remove:
+            value = None if change.remove else b"%d" % raft.commit_index
+            change = replace(change, metadata=((raft.node_id, value),), by="an operator")
         expected = raft.configuration_index if rng.random() < 0.3 else 0
         cluster.record("change", raft.node_id, change)
         timeout = cluster.config.change_timeout
