@@ -1,7 +1,6 @@
 """Members connect over TCP, notice each other's end, and connect again."""
 
 import asyncio
-import datetime as dt
 from pathlib import Path
 
 import pytest
@@ -18,7 +17,7 @@ from tests.unit.transport.tcp.members import (
 )
 from tests.unit.transport.tcp.ports import free_ports
 from wraft.transport.common import AddressFailed, OlderIncarnationSeen, SupersededBy
-from wraft.transport.tcp import CertificateFiles, TcpTransport, certificates
+from wraft.transport.tcp import CertificateFiles, TcpTransport
 
 pytestmark = pytest.mark.slow
 
@@ -102,14 +101,11 @@ async def test_a_member_with_another_key_learns_nothing(start: StartMember) -> N
 
 
 async def test_an_expired_certificate_is_named_at_both_ends(
-    start: StartMember, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+    start: StartMember, tmp_path: Path
 ) -> None:
     authority = Authority()
     valid = CertificateFiles(*authority.issue(tmp_path / "valid"))
-    _, _, ca = authority.issue(tmp_path / "ca")
-    monkeypatch.setattr(certificates, "_NEVER", dt.datetime(1971, 1, 1, tzinfo=dt.UTC))
-    certificate, key, _ = authority.issue(tmp_path / "expired")
-    expired = CertificateFiles(certificate, key, ca)
+    expired = CertificateFiles(*authority.issue(tmp_path / "expired", year=1971))
     one = await start(1, certificates=valid)
     two = await start(2, certificates=expired, join=one.address)
     three = await start(3, certificates=valid, join=two.address)

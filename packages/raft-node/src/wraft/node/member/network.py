@@ -65,6 +65,13 @@ class Network(msgspec.Struct, frozen=True):
     discover: bool = False
     keeper: str | Sequence[str] = ()
 
+    def __post_init__(self) -> None:
+        if self.certificates and (self.introducers or self.keeper):
+            raise InvalidConfig(
+                "certificates of your own exclude an introducer and a keeper: through those, "
+                "the cluster key alone would let anybody in. Leave out one or the other"
+            )
+
     @property
     def is_empty(self) -> bool:
         """Whether no option is given."""
@@ -124,6 +131,12 @@ class Network(msgspec.Struct, frozen=True):
         if len(files) not in {0, 3}:
             raise InvalidConfig("certificates must have three files: certificate, key, authority")
         try:
+            certificates = CertificateFiles(*files) if files else None
+            if certificates is not None and not certificates.is_for_members:
+                raise InvalidConfig(
+                    f"{files[0]} is no certificate for a member: its extended key usage must "
+                    "have both serverAuth and clientAuth"
+                )
             return TcpTransport(
                 key,
                 listen=self.listen or DEFAULT_LISTEN,
@@ -131,7 +144,7 @@ class Network(msgspec.Struct, frozen=True):
                 join=self.join,
                 discover=self.discover,
                 addresses=None if addresses is None else AddressFile(addresses),
-                certificates=CertificateFiles(*files) if files else None,
+                certificates=certificates,
                 on_event=on_event,
             )
         except (ValueError, ModuleNotFoundError) as error:

@@ -16,10 +16,12 @@ import os
 import secrets
 import ssl
 import tempfile
-from collections.abc import Iterator
+import time
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from math import inf
 from pathlib import Path
-from typing import Final, NamedTuple, Protocol
+from typing import Any, Final, NamedTuple, Protocol
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -35,6 +37,10 @@ _ORDER: Final = 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC6325
 _FIRST_DAY: Final = dt.datetime(1970, 1, 1, tzinfo=dt.UTC)
 _NEVER: Final = dt.datetime(9999, 12, 31, 23, 59, 59, tzinfo=dt.UTC)
 """What RFC 5280, 4.1.2.5 prescribes for a certificate that does not expire."""
+_MEMBER_USAGE: Final = {ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH}
+"""A member accepts connections and makes them."""
+_UNREADABLE: Final = (x509.InvalidVersion, x509.DuplicateExtension, x509.UnsupportedGeneralNameType)
+"""What cryptography raises, besides ValueError, for a certificate that OpenSSL may accept."""
 
 _log = logging.getLogger("wraft.transport.tcp")
 
@@ -46,6 +52,27 @@ class Tls(NamedTuple):
     client: ssl.SSLContext
     fingerprint: bytes
     """The SHA-256 of this member's certificate."""
+    authorities: frozenset[bytes] = frozenset()
+    """The certificates in the file of authorities, if there is one (DER)."""
+
+
+class Chain(NamedTuple):
+    """What counts of a certificate and its issuers. The default stands for no certificate."""
+
+    is_for_members: bool = False
+    """No extended key usage in it leaves out TLS servers, or TLS clients."""
+    expires: float = inf
+    """The Unix time at which the first of them expires."""
+    authorities: frozenset[bytes] = frozenset()
+    """Those of them that were in `Tls.authorities`."""
+
+    def why_invalid(self, tls: Tls) -> str | None:
+        """Return why a connection that has verified this chain earlier must end now, or None."""
+        if not self.authorities <= tls.authorities:
+            return "the authority of its certificate is no longer trusted"
+        if time.time() > self.expires:
+            return "its certificate has expired"
+        return None
 
 
 class Certificates(Protocol):
@@ -83,8 +110,11 @@ class CertificateFiles:
     """Certificates in PEM files, which may be replaced while the transport runs.
 
     New connections use the new files. If these cannot be read, the old certificates stay in use.
+    A connection ends within `LinkSettings.ping_interval` when the certificate at its other end or
+    one of its issuers expires, or its authority leaves the file. No list of revocations is read.
 
-    :param certificate: the member's certificate, followed by intermediate ones
+    :param certificate: the certificate, followed by intermediate ones. If they have an extended key
+        usage, a member needs both serverAuth and clientAuth, and a client only clientAuth
     :param key: its private key, not encrypted
     :param authority: the authorities that have issued the certificates of all members
     :raises OSError: a file cannot be read
@@ -95,17 +125,29 @@ class CertificateFiles:
         self._files = (Path(certificate), Path(key), Path(authority))
         self._version = self._read_version()
         self._tls = self._load()
+        self._problem = ""
+
+    @property
+    def is_for_members(self) -> bool:
+        """Whether the extended key usage lets a member use this certificate."""
+        return _chain(_read_certificates(self._files[0]), self._tls).is_for_members
 
     def current(self) -> Tls:
         """See `Certificates`."""
         try:
             version = self._read_version()
             if version != self._version:
-                self._version = version
+                self._version, self._problem = version, ""
                 self._tls = self._load()
                 _log.info("loaded the new certificate in %s", self._files[0])
         except (OSError, ValueError) as error:  # also an SSLError
-            _log.warning("%s: the old certificate stays in use: %s", self._files[0], error)
+            if str(error) != self._problem:  # This is asked every second.
+                self._problem = str(error)
+                _log.warning(
+                    "%s: the old certificate stays in use, and the old authority: %s",
+                    self._files[0],
+                    error,
+                )
         return self._tls
 
     def _read_version(self) -> list[tuple[int, ...]]:
@@ -115,18 +157,47 @@ class CertificateFiles:
 
     def _load(self) -> Tls:
         certificate, key, authority = self._files
+        authorities = _read_certificates(authority)
         server, client = _contexts()
         for context in (server, client):
-            context.load_cert_chain(certificate, key)
-            context.load_verify_locations(authority)
-        first = x509.load_pem_x509_certificates(certificate.read_bytes())[0]
-        return Tls(server, client, first.fingerprint(hashes.SHA256()))
+            context.load_cert_chain(certificate, key, password="")  # It must not ask for one.
+            context.load_verify_locations(cadata=b"".join(authorities))
+        fingerprint = hashlib.sha256(_read_certificates(certificate)[0]).digest()
+        return Tls(server, client, fingerprint, frozenset(authorities))
 
 
-def expiry_of_peer(tls: ssl.SSLObject) -> float:
-    """Return the Unix time at which the certificate at the other end expires."""
-    certificate = x509.load_der_x509_certificate(tls.getpeercert(binary_form=True) or b"")
-    return certificate.not_valid_after_utc.timestamp()
+def _read_certificates(file: Path) -> list[bytes]:
+    """:raises ValueError: the file has no certificate, or an invalid one"""
+    try:
+        found = x509.load_pem_x509_certificates(file.read_bytes())
+    except (ValueError, *_UNREADABLE) as error:
+        raise ValueError(f"{file} must contain certificates as PEM: {error}") from error
+    return [each.public_bytes(serialization.Encoding.DER) for each in found]
+
+
+def chain_of_peer(connection: ssl.SSLObject, tls: Tls) -> Chain:
+    """Return the chain that the handshake has verified.
+
+    :raises ValueError: a certificate cannot be read
+    """
+    # SSLObject has this method from Python 3.13 on. pip reaches it in the same way before that.
+    inner: Any = connection._sslobj  # type: ignore[attr-defined]  # noqa: SLF001
+    chain = inner.get_verified_chain() or ()
+    return _chain([ssl.PEM_cert_to_DER_cert(each.public_bytes()) for each in chain], tls)
+
+
+def _chain(encoded: Sequence[bytes], tls: Tls) -> Chain:
+    try:
+        certificates = [x509.load_der_x509_certificate(each) for each in encoded]
+        values = [extension.value for each in certificates for extension in each.extensions]
+    except _UNREADABLE as error:
+        raise ValueError(str(error)) from error
+    usages = [value for value in values if isinstance(value, x509.ExtendedKeyUsage)]
+    return Chain(
+        bool(certificates) and all(_MEMBER_USAGE.issubset(usage) for usage in usages),
+        min((each.not_valid_after_utc.timestamp() for each in certificates), default=inf),
+        tls.authorities.intersection(encoded),
+    )
 
 
 def fingerprint_of_peer(tls: ssl.SSLObject) -> bytes:

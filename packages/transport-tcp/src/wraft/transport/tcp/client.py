@@ -160,6 +160,7 @@ class _Attempt:
         self._loop = asyncio.get_running_loop()
         self._link: ClientLink | None = None
         self._is_ready = False
+        self._check_certificate: Callable[[], None] = lambda: None
         self._timer: asyncio.TimerHandle | None = None
 
     async def connect(self, certificates: Certificates) -> ClientLink:
@@ -188,6 +189,7 @@ class _Attempt:
         self.is_refused = self.is_refused or connection.is_refused
         if self._link is None or not self._is_ready:
             raise ConnectionError(connection.problem)
+        self._check_certificate = lambda: connection.check_certificate(certificates.current())
         return self._link
 
     def on_accepted(self, connection: TlsConnection) -> None:
@@ -241,6 +243,7 @@ class _Attempt:
             self._on_ended(reason)
 
     def _tick(self) -> None:
+        self._check_certificate()
         if self._link is not None:
             self._link.tick(self._loop.time())
         self._timer = self._loop.call_later(self._settings.link.ping_interval, self._tick)
@@ -368,7 +371,7 @@ class _Probe:
             self._report,
             member=identity.member,
             clock_ahead=identity.clock - between if identity.clock else 0.0,
-            certificate_expires=connection.certificate_expires(),
+            certificate_expires=connection.chain.expires,
         )
 
     def on_lost(self, connection: TlsConnection, detail: str) -> None:

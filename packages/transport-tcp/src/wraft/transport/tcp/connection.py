@@ -13,7 +13,7 @@ from typing import Final, Protocol, cast
 
 from wraft.transport.common.framing import MAX_FRAME, FrameError
 from wraft.transport.common.link import LOW_THRESHOLD
-from wraft.transport.tcp.certificates import Tls, expiry_of_peer, fingerprint_of_peer
+from wraft.transport.tcp.certificates import Chain, Tls, chain_of_peer, fingerprint_of_peer
 from wraft.transport.tcp.control_frames import CONTROL, LENGTH, MAX_CONTROL
 
 _TLS_RECORD: Final = 16_384
@@ -66,6 +66,8 @@ class TlsConnection(asyncio.Protocol):
         self.ends = (b"", b"")
         """Names for this end and the other one, which no other connection has. They are known after
         the TLS handshake."""
+        self.chain = Chain()
+        """The certificates of the other end, after the TLS handshake."""
         self.problem = "the peer closed the connection"
         """Why it ended."""
         self.is_refused = False
@@ -120,9 +122,10 @@ class TlsConnection(asyncio.Protocol):
         self._end()
         self._transport.abort()
 
-    def certificate_expires(self) -> float:
-        """Return the Unix time at which the certificate at the other end expires."""
-        return 0.0 if self._tls is None else expiry_of_peer(self._tls)
+    def check_certificate(self, current: Tls) -> None:
+        """Lose the connection if the certificate at the other end is no longer valid."""
+        if (problem := self.chain.why_invalid(current)) is not None:
+            self._lose(problem)
 
     def local_host(self) -> str:
         """Return the IP address of this machine over which the peer was reached."""
@@ -207,6 +210,11 @@ class TlsConnection(asyncio.Protocol):
             self._lose(self._explain(error))
             return False
         self._flush()
+        try:
+            self.chain = chain_of_peer(self._tls, self._contexts)
+        except ValueError as error:
+            self._lose(f"its certificate cannot be read ({error})")
+            return False
         self._is_encrypted = True
         self.ends = self._name_ends(self._tls)
         self._read, self._encrypt = self._tls.read, self._tls.write

@@ -177,7 +177,9 @@ class Mesh:
             self._next_round = now + self._settings.link.ping_interval
             self.links.tick(now)
             self.clients.tick(now)
+            tls = self._certificates.current()
             for connection, until in list(self._open.items()):
+                connection.check_certificate(tls)
                 if until <= now and not connection.settled.done():
                     connection.abort()
         self._fence.tick(now)
@@ -279,6 +281,9 @@ class Mesh:
             identity = self._prover.decode(frame, *connection.ends)
         except NotAccepted as error:
             raise FrameError(str(error)) from error
+        # TLS has checked the usage for one direction only.
+        if identity.role != CLIENT and not connection.chain.is_for_members:
+            raise FrameError("its certificate is not for both serverAuth and clientAuth")
         connection.is_proved = True
         connection.member = identity.member
         self._pending.remove(connection)

@@ -1,0 +1,107 @@
+"""Certificates of one's own decide who is a member, and for how long. All here know the key."""
+
+import datetime as dt
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from tests.unit.transport.tcp.authority import CLIENT, SERVER, Authority, Usage, trust
+from tests.unit.transport.tcp.conftest import StartMember
+from tests.unit.transport.tcp.members import KEY, check_messages, connected, until
+from wraft.coordination import Coordination
+from wraft.core import InvalidConfig
+from wraft.node import Member
+from wraft.transport.common import LinkSettings
+from wraft.transport.tcp import CertificateFiles, TcpClient, TcpSettings, certificates
+
+OFTEN = TcpSettings(link=LinkSettings(ping_interval=0.02, dead_after=3600))
+"""Certificates are checked in each round of pings."""
+
+
+@pytest.mark.parametrize("it_listens", [False, True])
+@pytest.mark.parametrize(
+    "own, of_issuer", [([CLIENT], []), ([SERVER], []), ([], [CLIENT])], ids=str
+)
+async def test_a_certificate_for_one_direction_makes_no_member(
+    start: StartMember, tmp_path: Path, own: Usage, of_issuer: Usage, it_listens: bool
+) -> None:
+    root = Authority()
+    valid = CertificateFiles(*root.issue(tmp_path / "valid"))
+    other = CertificateFiles(*Authority(root, usage=of_issuer).issue(tmp_path / "it", usage=own))
+    listener = await start(1, certificates=other if it_listens else valid)
+    dialer = await start(2, certificates=valid if it_listens else other, join=listener.address)
+    await until(lambda: dialer.events, "the attempt ends")
+    assert listener.changes == dialer.changes == []
+    assert "Connected" not in str(dialer.events)
+
+
+async def test_a_certificate_without_a_usage_is_for_members(
+    start: StartMember, tmp_path: Path
+) -> None:
+    files = CertificateFiles(*Authority(Authority()).issue(tmp_path, usage=()))
+    one = await start(1, certificates=files)
+    await connected(one, await start(2, certificates=files, join=one.address))
+
+
+async def test_only_the_connections_of_a_dropped_authority_end(
+    start: StartMember, tmp_path: Path
+) -> None:
+    old, new = Authority(), Authority()
+    own, stays, goes = (
+        CertificateFiles(*authority.issue(tmp_path / name, trusts=[old, new]))
+        for name, authority in (("own", new), ("stays", new), ("goes", old))
+    )
+    one = await start(1, certificates=own, settings=OFTEN)
+    two = await start(2, certificates=stays, join=one.address)
+    three = await start(3, certificates=goes, join=one.address)
+    await connected(one, two, three)
+    trust(tmp_path / "own", new)
+    await until(lambda: one.lost, "a connection ends")
+    await check_messages(one, two)
+    assert [peer for peer, _ in one.lost] == [three.node_id]
+    assert "no longer trusted" in str(one.events)
+
+
+@pytest.mark.parametrize("who_drops", ["member", "client"])
+async def test_the_connection_of_a_client_ends_with_its_authority(
+    start: StartMember, tmp_path: Path, who_drops: str
+) -> None:
+    authority = Authority()
+    own = CertificateFiles(*authority.issue(tmp_path / "member"))
+    files = CertificateFiles(*authority.issue(tmp_path / "client", usage=[CLIENT]))
+    member = await start(1, certificates=own, settings=OFTEN)
+    member.transport.serve_clients(lambda _: SimpleNamespace(on_message=print, on_closed=list))
+    ended: list[str] = []
+    client = TcpClient(KEY, member.address, certificates=files, settings=OFTEN)
+    await client.connect(print, ended.append)
+    trust(tmp_path / who_drops, Authority())
+    await until(lambda: ended, "the connection ends")
+
+
+@pytest.mark.parametrize("own, of_issuer", [(3000, 9000), (9000, 3000)])
+async def test_a_connection_ends_when_a_certificate_of_its_chain_expires(
+    start: StartMember, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, own: int, of_issuer: int
+) -> None:
+    root = Authority()
+    lasting = CertificateFiles(*root.issue(tmp_path / "lasting"))
+    brief = CertificateFiles(*Authority(root, year=of_issuer).issue(tmp_path / "brief", year=own))
+    one = await start(1, certificates=lasting, settings=OFTEN)
+    await connected(one, await start(2, certificates=brief, join=one.address))
+    later = dt.datetime(3000, 1, 2, tzinfo=dt.UTC)
+    monkeypatch.setattr(certificates, "time", SimpleNamespace(time=later.timestamp))
+    await until(lambda: "its certificate has expired" in str(one.events), "the connection ends")
+
+
+@pytest.mark.parametrize("way", [{"introducer": "ws://h/v1"}, {"keeper": "ws://h/keeper/v1"}])
+def test_no_other_way_in_passes_by_the_certificates(tmp_path: Path, way: dict[str, Any]) -> None:
+    files = Authority().issue(tmp_path)
+    with pytest.raises(InvalidConfig, match="exclude an introducer and a keeper"):
+        Member(Coordination(), KEY, listen=":0", certificates=files, **way)
+
+
+def test_a_member_with_the_certificate_of_a_client_is_told_so(tmp_path: Path) -> None:
+    files = Authority().issue(tmp_path, usage=[CLIENT])
+    with pytest.raises(InvalidConfig, match="both serverAuth and clientAuth"):
+        Member(Coordination(), KEY, listen=":0", certificates=files)
