@@ -71,7 +71,7 @@ def test_metadata_counts_only_when_it_is_committed() -> None:
     assert audit.configuration.metadata == Audit(leader.raft).configuration.metadata == ()
     leader.settle()
     audit.update()
-    assert audit.configuration.metadata == (("x", b"1"),)
+    assert audit.configuration.metadata_by_name == {"x": b"1"}
 
 
 def test_a_late_copy_of_a_request_does_not_bring_back_what_was_deleted() -> None:

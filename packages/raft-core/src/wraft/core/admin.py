@@ -172,9 +172,9 @@ class Admin:
         :raises OperationRefused: too large, or not at the expected index; nothing was changed
         :raises NoLeader, OutcomeUnknown, Stopped, InvalidConfig: see ``change_members``
         """
-        # No error shows a value: it may be a secret.
-        if not isinstance(values, Mapping) or not all(
-            isinstance(value, bytes | None) for value in values.values()
+        given: object = values  # No error shows a value: it may be a secret.
+        if not isinstance(given, Mapping) or not all(
+            isinstance(value, bytes | None) for value in given.values()
         ):
             raise InvalidConfig("values must be a dict from names to bytes or None")
         check_names("values", list(values))
