@@ -135,6 +135,7 @@ class Member(Generic[Command, Result]):
         self.client_server = ClientServer(self._handle)
         """Serves programs that are not members."""
         self._state, self._storage = state, storage
+        self._network, self._key = network, key
         self._data_directory = None if data_directory is None else Path(data_directory)
         self._new_id = _new_id(node_id, name, self._data_directory)
         if data_directory is None and storage is None:
@@ -190,6 +191,8 @@ class Member(Generic[Command, Result]):
             if directory is not None:  # The class may have a new name, or module.
                 directory.save_identity(replace(identity, state=self.state_reference))
             self.client_server.start(self.node, parts_of(self.transport))
+            if self._network.introducers:
+                await stack.enter_async_context(self._network.make_feed(self.node, self._key))
             self._exit = stack.pop_all()
         return self
 

@@ -60,6 +60,7 @@ from wraft.web.storage.data_file import encode_file
 
 if TYPE_CHECKING:
     from wraft.transport.keeper import KeeperEvent, KeeperTransport
+    from wraft.transport.keeper.feed import Feed
     from wraft.transport.webrtc import TransportEvent
     from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.web.app import Page
@@ -82,6 +83,7 @@ class MemberRunner:
     :param route: the route in the URL's fragment
     :param connect: makes the `BrowserTransport`
     :param connect_keepers: makes the transport to the site's keepers, if it has any
+    :param make_feed: makes what serves the holders of a link to view
     """
 
     def __init__(
@@ -94,6 +96,7 @@ class MemberRunner:
         window: JsWindow,
         connect: Callable[..., BrowserTransport],
         connect_keepers: Callable[..., KeeperTransport],
+        make_feed: Callable[[Node[Any, Any]], Feed],
     ) -> None:
         self.key = store.key
         self.route = route
@@ -103,6 +106,8 @@ class MemberRunner:
         self._window = window
         self._connect = connect
         self._connect_keepers = connect_keepers
+        self._make_feed = make_feed
+        self._feed: Feed | None = None
         self._keepers: KeeperTransport | None = None
         self._node: Node[Any, Any]
         self._member: WindowMember
@@ -154,7 +159,7 @@ class MemberRunner:
             self._keepers = self._connect_keepers(self.key, urls, on_event=self._on_keeper_event)
         priority = await voter_priority(self._window)
         self._make_member(member, transport, priority, bootstrap=bootstrap)
-        async with self._node as node:
+        async with self._node as node, self._make_feed(node) as self._feed:
             if bootstrap and not node.status().voters:  # It has waited for this cluster before.
                 node.admin.bootstrap()
             entered()
@@ -298,7 +303,7 @@ class MemberRunner:
         if self._display is not None:
             self._member.presence.leave()
             self._node.admin.step_down()
-        for transport in self.transport, self._keepers:
+        for transport in self.transport, self._keepers, self._feed:
             if transport is not None:
                 transport.leave()
         if isinstance(self._storage, BrowserStorage):

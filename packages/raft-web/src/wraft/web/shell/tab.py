@@ -20,15 +20,16 @@ from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import MemberLock, local_area, lock_member
 from wraft.transport.common import LinkSettings
 from wraft.transport.common.cluster_key import new_key
-from wraft.transport.keeper.browser import BrowserKeeperTransport
-from wraft.transport.webrtc import MeshSettings
+from wraft.transport.keeper.browser import BrowserKeeperTransport, BrowserPlatform
+from wraft.transport.keeper.feed import Feed
+from wraft.transport.webrtc import SERVING_VIEWERS, MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.web.app import Page
 from wraft.web.dom import JsElement
 from wraft.web.page.document import ShellDocument
 from wraft.web.page.messages import error_text
 from wraft.web.page.settings import Settings
-from wraft.web.page.urls import PageAddress
+from wraft.web.page.urls import PageAddress, introducer_urls
 from wraft.web.services import Services
 from wraft.web.shell.member_runner import MemberRunner
 from wraft.web.shell.old_versions import OldVersions
@@ -151,11 +152,14 @@ class Tab:
         lock = taken or await self.other_tabs.lock()
         try:
             token = partial(_fetch_token, settings.token_url) if settings.token_url else None
+            urls = introducer_urls(settings.introducer, self.services.address)
+            serve = partial(BrowserTransport, urls, settings=SERVING_VIEWERS, access_token=token)
             self.runner = MemberRunner(
                 *(self.services, page, store, route),
                 window=window,
                 connect=partial(BrowserTransport, settings=TRANSPORT_SETTINGS, access_token=token),
                 connect_keepers=partial(BrowserKeeperTransport, token=token),
+                make_feed=partial(Feed, cluster_key=key, connect=serve, platform=BrowserPlatform()),
             )
             self._old_versions = self.runner.old_versions
             if await self.runner.run(bootstrap=bootstrap, entered=entered):

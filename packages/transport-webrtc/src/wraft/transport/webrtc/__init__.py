@@ -25,10 +25,19 @@ from wraft.transport.webrtc.events import (
     TransportEvent,
 )
 from wraft.transport.webrtc.ice import TURN_ERRORS, IceServer, NetworkPath, usable_servers
-from wraft.transport.webrtc.settings import MeshSettings, NegotiationSettings, SignallingSettings
+from wraft.transport.webrtc.settings import (
+    SERVING_VIEWERS,
+    VIEWING,
+    MeshSettings,
+    NegotiationSettings,
+    SignallingSettings,
+    Topology,
+)
 
 __all__ = [
+    "SERVING_VIEWERS",
     "TURN_ERRORS",
+    "VIEWING",
     "CodeFault",
     "CodeRefused",
     "CodeText",
@@ -45,6 +54,7 @@ __all__ = [
     "PeerLeft",
     "SignalIgnored",
     "SignallingSettings",
+    "Topology",
     "TransportError",
     "TransportEvent",
     "WebRTCUnavailable",

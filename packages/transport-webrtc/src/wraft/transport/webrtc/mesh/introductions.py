@@ -404,15 +404,16 @@ _BURST = 1000.0
 
 
 class RateLimit:
-    """What one member may still send. Times are seconds of any clock."""
+    """What one peer may still send, in KiB. Times are seconds of any clock."""
 
-    def __init__(self, now: float) -> None:
-        self._left = _BURST
+    def __init__(self, now: float, rate: float = _RATE, burst: float = _BURST) -> None:
+        self._rate = rate
+        self._left = self._burst = burst
         self._filled_at = now
 
-    def allows(self, now: float, size: int) -> bool:
+    def allows(self, now: float, size: int = 0) -> bool:
         """Count a frame of `size` bytes, unless it is too much."""
-        self._left = min(_BURST, self._left + (now - self._filled_at) * _RATE)
+        self._left = min(self._burst, self._left + (now - self._filled_at) * self._rate)
         self._filled_at = now
         cost = max(1.0, size / 1024)
         if self._left < cost:

@@ -28,11 +28,11 @@ from wraft.transport.webrtc.ice import IceServer, usable_servers
 from wraft.transport.webrtc.mesh import peer_negotiation as negotiation
 from wraft.transport.webrtc.mesh.backend import Backend, Peering, WebRTCConnection
 from wraft.transport.webrtc.mesh.introducers import Introducers
-from wraft.transport.webrtc.mesh.introductions import Introductions, MemberRoute
+from wraft.transport.webrtc.mesh.introductions import Introductions, MemberRoute, RateLimit
 from wraft.transport.webrtc.mesh.peer_links import PeerLinks
 from wraft.transport.webrtc.mesh.peer_negotiation import Stage
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
-from wraft.transport.webrtc.settings import MeshSettings
+from wraft.transport.webrtc.settings import MeshSettings, Topology
 from wraft.transport.webrtc.signalling import frames as introducer
 from wraft.transport.webrtc.signalling.signals import (
     Authenticator,
@@ -50,6 +50,8 @@ _NO_OFFER = "-"
 _SUSPENDED = 20.0
 """A tick that is this many seconds late shows that the process was suspended. The introducer may
 have closed the connection meanwhile, because its pings were not answered."""
+_HUB_REQUESTS = 5.0, 256.0
+"""How many requests for a connection a hub takes in a second, and at once."""
 
 
 class Mesh:
@@ -93,7 +95,11 @@ class Mesh:
             owner=self,
             settings=settings.signalling,
         )
-        self._negotiator = Negotiator(member, rng=rng, settings=settings.negotiation)
+        self._is_hub = settings.topology is Topology.HUB
+        self._requests = RateLimit(clock(), *_HUB_REQUESTS)
+        self._negotiator = Negotiator(
+            member, rng=rng, settings=settings.negotiation, topology=settings.topology
+        )
         self.introductions = Introductions(self, self._negotiator, clock=clock, rng=rng)
         self._links = PeerLinks(
             member,
@@ -101,11 +107,12 @@ class Mesh:
             owner=self,
             negotiator=self._negotiator,
             fence=self._fence,
-            observer=self.introductions,
+            observer=self.introductions if settings.topology is Topology.MESH else None,
             callbacks=callbacks,
             clock=clock,
             settings=settings.link,
             on_ended=self.schedule,
+            limits_peers=self._is_hub,
         )
         self._connected = self._links.connected
         self._next_tick: float | None = None
@@ -237,7 +244,8 @@ class Mesh:
         for peer in peers:
             self._callbacks.emit(PeerJoined(peer))
         self._execute(self._negotiator.on_found(self._clock(), peers))
-        self._request_offers(peers)
+        if not self._is_hub:
+            self._request_offers(peers)
 
     def on_rerouted(self, peers: Sequence[str]) -> None:
         """See `IntroducersOwner`."""
@@ -293,6 +301,8 @@ class Mesh:
             self._callbacks.emit(SignalIgnored(sender, f"an invalid signal: {error}"))
             return
         if self.authenticator.verify(sender, body):
+            if self._is_hub and isinstance(body, Offer | Wanted) and not self._requests.allows(now):
+                return
             self.introductions.on_heard(sender)
             is_greeting = isinstance(body, Check | Gone) and body.offer == _NO_OFFER
             if route is not None and self.introducers.add_route(route, sender) and is_greeting:

@@ -6,6 +6,7 @@ the new link ends; otherwise it replaces the other one. An older incarnation is 
 """
 
 from collections.abc import Callable, Sequence
+from functools import partial
 
 from wraft.transport.common import (
     ConnectionFailed,
@@ -16,12 +17,14 @@ from wraft.transport.common import (
 )
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
+from wraft.transport.common.framing import CHUNK_BYTE
 from wraft.transport.common.incarnations import Comparison
 from wraft.transport.common.link import LEAVING, Link, LinkObserver
 from wraft.transport.common.link_table import LinkTable
 from wraft.transport.webrtc.events import TransportEvent
 from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.backend import Backend, Peering, PeeringOwner, WebRTCConnection
+from wraft.transport.webrtc.mesh.introductions import RateLimit
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
 
 _NETWORK_FAILURES = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
@@ -32,12 +35,16 @@ _NO_TURN_SERVER = (
     "introducer can name one."
 )
 
+_LIMITED_FRAMES = 15.0, 100.0
+"""How many frames of up to 1 KiB a limited peer may send in a second, and at once."""
+
 
 class PeerLinks(LinkTable[Peering]):
     """The links over WebRTC. Makes their connections, and tells the negotiator about them.
 
     :param owner: sends to the peers what the connections report
     :param on_ended: called when a link ended by itself; a deadline may have changed then
+    :param limits_peers: see `Topology.HUB`
     """
 
     def __init__(
@@ -48,11 +55,12 @@ class PeerLinks(LinkTable[Peering]):
         owner: PeeringOwner,
         negotiator: Negotiator,
         fence: Fence,
-        observer: LinkObserver,
+        observer: LinkObserver | None,
         callbacks: Callbacks[TransportEvent],
         clock: Callable[[], float],
         settings: LinkSettings,
         on_ended: Callable[[], None],
+        limits_peers: bool,
     ) -> None:
         super().__init__(
             member,
@@ -67,6 +75,7 @@ class PeerLinks(LinkTable[Peering]):
         self._owner = owner
         self._negotiator = negotiator
         self._ended = on_ended
+        self._limits_peers = limits_peers
         self._attempts: dict[str, Peering] = {}
         """The connections whose links are not connected yet. Then they move to `current`."""
 
@@ -87,6 +96,9 @@ class PeerLinks(LinkTable[Peering]):
     def add(self, peering: Peering, connection: WebRTCConnection) -> None:
         """Make the link over a connection to `peering.peer`, which has no other attempt."""
         peering.attach(connection, self._make_link(peering.peer, connection))
+        if self._limits_peers:
+            limit = RateLimit(self._clock(), *_LIMITED_FRAMES)
+            peering.receive = partial(self._receive_limited, peering.link, limit)
         self._attempts[peering.peer] = peering
         if self.deadline is None:
             self.deadline = self._clock() + self._settings.ping_interval
@@ -122,6 +134,12 @@ class PeerLinks(LinkTable[Peering]):
             peering.connection.close()
         self._attempts.clear()
         super().close()
+
+    def _receive_limited(self, link: Link, limit: RateLimit, frame: bytes) -> None:
+        if frame[:1] != CHUNK_BYTE and limit.allows(self._clock(), len(frame)):
+            link.receive(frame)
+        else:
+            link.end(LossReason.PROTOCOL_ERROR, "it sends too much")
 
     def _peerings_of(self, peer: str) -> list[Peering]:
         return [table[peer] for table in (self._attempts, self.current) if peer in table]

@@ -21,7 +21,7 @@ from wraft.transport.webrtc.mesh.peer_negotiation import (
     PeerNegotiation,
     Stage,
 )
-from wraft.transport.webrtc.settings import NegotiationSettings
+from wraft.transport.webrtc.settings import NegotiationSettings, Topology
 from wraft.transport.webrtc.signalling.signals import (
     Answer,
     Body,
@@ -52,6 +52,7 @@ class Negotiator:
         *,
         rng: Random,
         settings: NegotiationSettings | None = None,
+        topology: Topology = Topology.MESH,
     ) -> None:
         self._member = member
         self._rng = rng
@@ -61,8 +62,9 @@ class Negotiator:
         self.needed: frozenset[str] | None = None
         """The peers that the member needs, also those that another transport connects; None: all.
         """
-        self._accepts_others = True
-        self._connects_to_all = True
+        self._topology = topology
+        self._accepts_others = topology is not Topology.SPOKE
+        self._connects_to_all = topology is Topology.MESH
         self._excluded: frozenset[str] = frozenset()
         """Peers that another transport has connected."""
         self._guests: dict[str, float] = {}
@@ -91,10 +93,12 @@ class Negotiator:
         self, now: float, needed: frozenset[str] | None, *, accept_others: bool
     ) -> list[Action]:
         """Connect to these peers only; None: to all. See `MeshTransport.choose_peers`."""
-        self.needed, self._accepts_others = needed, accept_others
+        self.needed = needed
         self._guests.clear()
-        self._connects_to_all = needed is None
-        self._check_at = None if needed is None else now + self._settings.patience
+        if self._topology is Topology.MESH:
+            self._accepts_others = accept_others
+            self._connects_to_all = needed is None
+            self._check_at = None if needed is None else now + self._settings.patience
         return self._choose_all(now) + self.tick(now)
 
     def exclude(self, now: float, peers: frozenset[str]) -> list[Action]:
