@@ -19,8 +19,8 @@ def sell(cluster: BlockingCluster, seat: str, customer: str) -> bool:
 
 def test_a_seat_is_sold_once() -> None:
     """Ten customers want it at the same moment."""
-    cluster_key = Path("cluster.key").read_text()
-    with Client(os.environ["CLUSTER"], cluster_key) as client, ThreadPoolExecutor() as threads:
+    token = Path("shop.token").read_text()
+    with Client(os.environ["CLUSTER"], token) as client, ThreadPoolExecutor() as threads:
         cluster = BlockingCluster(client)
         cluster.delete("seats/1A")
         customers = [f"customer {number}" for number in range(10)]

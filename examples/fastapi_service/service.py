@@ -29,7 +29,7 @@ class Shared(TypedDict):
 async def lifespan(_app: FastAPI) -> AsyncIterator[Shared]:
     """Connect this worker while it runs."""
     async with (
-        Client(os.environ["CLUSTER"], os.environ["WRAFT_KEY"]) as client,
+        Client(os.environ["CLUSTER"], os.environ["WRAFT_TOKEN"]) as client,
         Cluster(client).mirror("settings/") as settings,
         asyncio.TaskGroup() as tasks,
     ):

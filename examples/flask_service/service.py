@@ -16,7 +16,7 @@ SUPPLIER = os.environ.get("SUPPLIER", "data:,4.50")
 """A URL that answers with the price. This one contains its answer."""
 
 app = Flask(__name__)
-cluster = BlockingCluster(Client(os.environ["CLUSTER"], os.environ["WRAFT_KEY"]))
+cluster = BlockingCluster(Client(os.environ["CLUSTER"], os.environ["WRAFT_TOKEN"]))
 
 
 @app.put("/margin/<float:margin>")

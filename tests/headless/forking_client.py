@@ -10,8 +10,8 @@ from wraft.node import Client
 warnings.filterwarnings("ignore", "This process .* is multi-threaded")
 
 
-def main(address: str, key: str) -> None:
-    with Client(address, key, timeout=60) as client:
+def main(address: str, token: str) -> None:
+    with Client(address, token, timeout=60) as client:
         cluster = BlockingCluster(client, ttl=60)
         with cluster.lock("parent") as inherited, cluster.mirror("forks"):
             for _ in range(2):

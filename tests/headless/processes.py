@@ -244,6 +244,19 @@ class Cluster:
         return self.key_file.read_text().strip()
 
     @property
+    def token_file(self) -> Path:
+        """A file with a token that has all rights. The first use creates it, and needs a leader."""
+        file = self.directory / "client.token"
+        if not file.exists():
+            rights = ("--write", "", "--propose", "--admin")
+            self.running[0].run("token create", *rights, "--out", file, "--timeout", str(TIMEOUT))
+        return file
+
+    @property
+    def token(self) -> str:
+        return self.token_file.read_text().strip()
+
+    @property
     def running(self) -> list[MemberProcess]:
         return [member for member in self.members if member.is_running]
 

@@ -25,7 +25,7 @@ async def test_a_lock_is_kept_when_its_member_is_stopped(
     caplog.set_level(logging.INFO, "wraft.node")
     leader = cluster.leader()
     async with (
-        Client(cluster.address_of(leader), cluster.key, timeout=TIMEOUT) as client,
+        Client(cluster.address_of(leader), cluster.token, timeout=TIMEOUT) as client,
         Coordination(client).lock("job") as lock,
     ):
         leader.signal(signal.SIGSTOP)
@@ -41,7 +41,7 @@ async def test_a_lock_is_kept_when_its_member_is_stopped(
 def test_a_client_that_was_used_before_a_fork_works_in_each_child(cluster: Cluster) -> None:
     program = [sys.executable, "-W", "error", forking_client.__file__]
     done = subprocess.run(
-        [*program, cluster.address_of(cluster.running[0]), cluster.key],
+        [*program, cluster.address_of(cluster.running[0]), cluster.token],
         check=False,
         capture_output=True,
         text=True,

@@ -20,7 +20,7 @@ async def test_each_command_is_applied_once_although_members_are_killed(cluster:
     counts = [0] * PROGRAMS
     is_over = False
     members = cluster.running
-    async with Client(cluster.address_of(members[0]), cluster.key, timeout=60) as client:
+    async with Client(cluster.address_of(members[0]), cluster.token, timeout=60) as client:
         outside = Coordination(client)
 
         async def count(program: int) -> None:

@@ -59,7 +59,7 @@ async def test_snapshots_at_the_quota_cause_no_election(servers: Cluster) -> Non
     await asyncio.to_thread(servers.start_three)
     leader = await asyncio.to_thread(servers.leader)
     term = leader.status["term"]
-    async with Client(servers.address_of(leader), servers.key, timeout=60) as client:
+    async with Client(servers.address_of(leader), servers.token, timeout=60) as client:
         cluster = Coordination(client)
 
         async def write(first: int) -> None:

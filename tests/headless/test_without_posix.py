@@ -24,7 +24,7 @@ TEST = """
 import pytest
 
 from wraft.coordination import Cluster, Coordination
-from wraft.node import Client, Member
+from wraft.node import ALL_RIGHTS, Client, Member
 
 
 @pytest.fixture
@@ -45,10 +45,12 @@ async def test_the_fixture(raft_cluster):
 async def test_a_client(tmp_path):
     key = "0" * 32
     member = Member(Coordination(), key, listen="127.0.0.1:0", data_directory=tmp_path)
-    async with member, Client(f"127.0.0.1:{member.transport.port}", key) as client:
+    async with member:
         await member.init(alone=True)
-        async with Cluster(client).lock("backup") as lock:
-            assert lock.is_held
+        token = await member.tokens.create(ALL_RIGHTS)
+        async with Client(f"127.0.0.1:{member.transport.port}", token) as client:
+            async with Cluster(client).lock("backup") as lock:
+                assert lock.is_held
 """
 
 

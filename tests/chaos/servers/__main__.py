@@ -50,10 +50,11 @@ async def run(directory: Path, seed: int, seconds: float, say: Callable[[str], N
 
     try:
         await asyncio.to_thread(servers.found)
+        token = servers.cluster.token  # before the first backup, so that each restore has it
         async with AsyncExitStack() as stack, asyncio.TaskGroup() as tasks:
             running = []
             for program in (*WRITERS, *READERS):
-                client = Client(servers.cluster.addresses, servers.cluster.key)
+                client = Client(servers.cluster.addresses, token)
                 await stack.enter_async_context(client)
                 running.append(tasks.create_task(program(Cluster(client), seen)))
             await asyncio.to_thread(inject)

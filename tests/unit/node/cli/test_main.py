@@ -127,7 +127,8 @@ OF_MEMBERS = {"aiortc", "importlib.metadata", "rich", "sqlite3", "wraft.core.con
 )
 def test_a_command_imports_only_what_it_needs(arguments: list[str], unneeded: set[str]) -> None:
     code = (
-        "import atexit, os, sys, wraft.cli; os.environ['WRAFT_KEY'] = 'f' * 32; "
+        "import atexit, os, sys, wraft.cli; "
+        f"os.environ['WRAFT_TOKEN'] = 'wraft_{'f' * 12}_{'f' * 64}'; "
         "atexit.register(lambda: print(*sys.modules)); sys.exit(wraft.cli.main())"
     )
     process = subprocess.run(
@@ -143,8 +144,10 @@ KEY = "0123456789abcdef0123456789abcdef"
 @pytest.mark.parametrize(
     "arguments",
     [
-        f"get a --server 127.0.0.1:9 --key-file {KEY}",
-        f"get a --server 127.0.0.1:9 --key-file {KEY[:-1]}",
+        f"status --server 127.0.0.1:9 --key-file {KEY}",
+        f"status --server 127.0.0.1:9 --key-file {KEY[:-1]}",
+        f"get a --server 127.0.0.1:9 --token-file wraft_{KEY[:12]}_{KEY * 2}",
+        f"get a --server 127.0.0.1:9 wraft_{KEY[:12]}_{KEY * 2}",
         f"get a --server 127.0.0.1:9 --key https://example.org/todo/#{KEY}/",
         f"get a --server 127.0.0.1:9 --key https://example.org/todo/?shared%23{KEY}/",
         f"get a --server 127.0.0.1:9 {KEY}",

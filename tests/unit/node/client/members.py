@@ -9,7 +9,7 @@ from typing import Any
 from tests.unit.core.cluster import eventually
 from wraft.coordination import Coordination
 from wraft.core import State
-from wraft.node import Client, Member
+from wraft.node import ALL_RIGHTS, Client, Member
 from wraft.transport.tcp import TcpTransport
 
 KEY = "0123456789abcdef" * 2
@@ -21,6 +21,8 @@ class Members:
     def __init__(self) -> None:
         self.members: list[Member[Any, Any]] = []
         self.addresses: list[str] = []
+        self.token = ""
+        """It has all rights."""
         self._stacks: list[AsyncExitStack] = []
 
     async def add(self, state: State[Any, Any]) -> None:
@@ -46,7 +48,7 @@ class Members:
 
     def client(self, number: int = 0, **options: Any) -> Client:
         """Make a client that knows one member."""
-        return Client(self.addresses[number], KEY, **options)
+        return Client(self.addresses[number], self.token, **options)
 
 
 @asynccontextmanager
@@ -61,6 +63,7 @@ async def cluster(
         statuses = (member.node.status for member in members.members)
         for status in statuses:
             await eventually(lambda s=status: len(s().voters) == size)  # type: ignore[misc]
+        members.token = await members.members[0].tokens.create(ALL_RIGHTS)
         yield members
     finally:
         await members.close()

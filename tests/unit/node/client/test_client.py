@@ -32,10 +32,12 @@ from wraft.core import (
     TooLarge,
     WrongThread,
 )
+from wraft.core.memory import MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import MAX_CLIENTS
-from wraft.node import Client, ClientRefused, Member, NotConnected
+from wraft.node import ALL_RIGHTS, Client, ClientRefused, Member, NotConnected
 from wraft.node.service import client_server
+from wraft.transport.common.client_token import new_token
 
 
 async def test_a_client_has_the_calls_of_a_member() -> None:
@@ -151,12 +153,21 @@ async def test_programs_without_an_event_loop_use_a_thread() -> None:
     async with cluster() as members:
         assert await asyncio.to_thread(program, members.client()) == "red"
         with pytest.raises(NotConnected):
-            await asyncio.to_thread(program, Client(members.addresses[0], "f" * 32))
+            await asyncio.to_thread(program, Client(members.addresses[0], new_token()))
 
 
 async def test_without_a_block_a_client_connects_with_its_first_blocking_call() -> None:
     (port,) = free_ports(1)
-    client = Client(f"127.0.0.1:{port}", KEY, timeout=0.5)
+    storage, node_id = MemoryStorage(), "a" * 16
+
+    def make_member() -> Member[Any, Any]:
+        address = f"127.0.0.1:{port}"
+        return Member(Coordination(), KEY, listen=address, storage=storage, node_id=node_id)
+
+    async with make_member() as member:
+        await member.init(alone=True)
+        token = await member.tokens.create(ALL_RIGHTS)
+    client = Client(f"127.0.0.1:{port}", token, timeout=0.5)
     program = BlockingCluster(client)
     with pytest.raises(NotConnected):
         await asyncio.to_thread(program.get, "n")
@@ -166,8 +177,7 @@ async def test_without_a_block_a_client_connects_with_its_first_blocking_call() 
             with suppress(NotConnected, NoLeader):
                 return await asyncio.to_thread(program.add, "n")
 
-    async with Member(Coordination(), KEY, listen=f"127.0.0.1:{port}") as member:
-        member.node.admin.bootstrap()
+    async with make_member():
         assert sorted(await asyncio.gather(add(), add())) == [1, 2]
         await asyncio.to_thread(client.__exit__, None, None, None)
 
@@ -194,10 +204,11 @@ async def test_members_with_certificates_of_their_own_demand_one_of_the_client(
     address = f"127.0.0.1:{port}"
     async with Member(Coordination(), KEY, listen=address, certificates=files) as member:
         member.node.admin.bootstrap()
-        async with Client(address, KEY, certificates=files) as client:
+        token = await member.tokens.create(ALL_RIGHTS)
+        async with Client(address, token, certificates=files) as client:
             assert await Cluster(client).add("n") == 1
-        with pytest.raises(ClientRefused, match="certificate of another authority"):
-            async with Client(address, KEY):
+        with pytest.raises(ClientRefused, match="demands one of the same authority"):
+            async with Client(address, token):
                 pass
 
 
@@ -207,21 +218,24 @@ async def test_members_with_certificates_of_their_own_demand_one_of_the_client(
 async def test_the_first_connection_says_what_is_wrong() -> None:
     (port,) = free_ports(1)
     with pytest.raises(NotConnected, match=f"127.0.0.1:{port}: Connection refused"):
-        async with Client(f"127.0.0.1:{port}", KEY, timeout=0.3):
+        async with Client(f"127.0.0.1:{port}", new_token(), timeout=0.3):
             pass
     async with cluster(state=KeyValue) as members:
-        with pytest.raises(ClientRefused, match="it has another cluster key"):
-            async with Client(members.addresses[0], "f" * 32):
+        with pytest.raises(ClientRefused, match="it does not know the token"):
+            async with Client(members.addresses[0], new_token()):
                 pass
         with pytest.raises(ClientRefused, match="KeyValue, not Coordination"):
             async with members.client():
                 pass
     with pytest.raises(ValueError, match="give either"):
         Client(members.addresses[0])
+    with pytest.raises(ValueError, match="Clients do not use the cluster key"):
+        Client(members.addresses[0], KEY)
 
 
 async def test_without_a_majority_nothing_is_written_or_read() -> None:
-    async with cluster(3) as members, members.client(0, timeout=0.5) as client:
+    async with cluster(3) as members, members.client(0, timeout=60) as client:
+        client._timeout = 0.5  # only now: a busy machine takes longer to connect
         outside = Cluster(client)
         await members.stop(1)
         await members.stop(2)
@@ -234,7 +248,8 @@ async def test_without_a_majority_nothing_is_written_or_read() -> None:
 
 
 async def test_without_a_member_calls_say_so() -> None:
-    async with cluster() as members, members.client(timeout=0.5) as client:
+    async with cluster() as members, members.client(timeout=60) as client:
+        client._timeout = 0.5
         await members.stop(0)
         with pytest.raises(NoLeader, match=r"no member is connected: .*Connection refused"):
             await Cluster(client).put("k", "v")

@@ -17,7 +17,7 @@ from wraft.coordination import Cluster, Coordination
 from wraft.core import NoLeader
 from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.memory import MemoryStorage
-from wraft.node import Client, Member
+from wraft.node import ALL_RIGHTS, Client, Member
 
 ID = "a" * 16
 
@@ -56,7 +56,7 @@ async def read(client: Client) -> str | None:
 async def test_a_member_without_a_cluster_is_passed_over(address: str) -> None:
     async with cluster() as members, member_at(address, MemoryStorage()):
         await Cluster(members.members[0].node).put("colour", "red")
-        async with Client([address, *members.addresses], KEY) as client:
+        async with Client([address, *members.addresses], members.token) as client:
             assert await Cluster(client).get("colour") == "red"
 
 
@@ -64,15 +64,19 @@ async def test_a_member_without_a_cluster_is_passed_over(address: str) -> None:
 async def test_another_cluster_at_the_same_address_is_refused(
     address: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    own, client = MemoryStorage(), Client(address, KEY, timeout=0.5)
+    own = MemoryStorage()
     async with member_at(address, own) as member:
         first = await member.init(alone=True)
         await Cluster(member.node).put("colour", "red")
+        client = Client(address, await member.tokens.create(ALL_RIGHTS), timeout=60)
+        tokens = member.node.admin.metadata
         await client.__aenter__()
+        client._timeout = 0.5
     try:
         async with member_at(address, MemoryStorage()) as member:
             writing = asyncio.create_task(Cluster(client).put("colour", "blue"))
             second = await member.init(alone=True)
+            await member.node.admin.set_metadata(tokens)  # Otherwise the token keeps it out.
             refusal = f"in the cluster {second}, but this client uses {first}"
             await eventually(lambda: refusal in caplog.text)
             with pytest.raises(NoLeader, match=refusal):
@@ -89,10 +93,12 @@ async def test_another_cluster_at_the_same_address_is_refused(
 async def test_a_forced_cluster_is_followed_and_the_replaced_one_refused(
     address: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    old, client = MemoryStorage(), Client(address, KEY, timeout=0.5)
+    old = MemoryStorage()
     async with member_at(address, old) as member:
         await member.init(alone=True)
+        client = Client(address, await member.tokens.create(ALL_RIGHTS), timeout=60)
         await client.__aenter__()
+        client._timeout = 0.5
     try:
         for colour in "red", "green":  # One backup is restored twice.
             async with member_at(address, await forced_from(old)) as member:

@@ -14,7 +14,7 @@ from tests.unit.node.client.members import KEY
 from wraft.coordination import Cluster, Coordination
 from wraft.core import Config
 from wraft.core.memory import MemoryStorage
-from wraft.node import Client, Member
+from wraft.node import ALL_RIGHTS, Client, Member
 from wraft.node.testing.partitions import PartitionedTransport, Partitions
 from wraft.transport.tcp import TcpTransport
 
@@ -33,12 +33,12 @@ async def test_a_member_that_is_cut_off_from_the_others_is_left(
             tcp = TcpTransport(KEY, listen="127.0.0.1:0", join=addresses)
             member = Member(Coordination(), KEY, transport=PartitionedTransport(tcp, partitions))
             members.append(await stack.enter_async_context(member))
-            member.client_server.start(member.node, [tcp])
             addresses.append(f"127.0.0.1:{tcp.port}")
         first, cut_off, last = members
         first.node.admin.bootstrap()
         await eventually(lambda: all(one.node.status().fault_tolerance for one in members))
-        async with Client(addresses[1], KEY, timeout=60) as client:
+        token = await members[0].tokens.create(ALL_RIGHTS)
+        async with Client(addresses[1], token, timeout=60) as client:
             assert await Cluster(client).add("n") == 1
             partitions.split([[cut_off.node_id], [first.node_id, last.node_id]])
             assert await Cluster(client).add("n") == 2
@@ -65,7 +65,8 @@ async def test_a_member_with_a_slow_disk_is_not_left(caplog: pytest.LogCaptureFi
     storage, tcp = SlowStorage(), TcpTransport(KEY, listen="127.0.0.1:0")
     async with Member(Coordination(), KEY, transport=tcp, storage=storage) as member:
         await member.init(alone=True)
-        async with Client(f"127.0.0.1:{tcp.port}", KEY, timeout=60) as client:
+        token = await member.tokens.create(ALL_RIGHTS)
+        async with Client(f"127.0.0.1:{tcp.port}", token, timeout=60) as client:
             storage.delay = 2.5
             assert await Cluster(client).add("n") == 1
             storage.delay = 0.0
@@ -86,7 +87,8 @@ async def test_a_follower_whose_disk_hangs_is_left() -> None:
             addresses.append(f"127.0.0.1:{tcp.port}")
         members[0].node.admin.bootstrap()
         await eventually(lambda: all(one.node.status().fault_tolerance for one in members))
-        async with Client(addresses[1], KEY, timeout=60) as client:
+        token = await members[0].tokens.create(ALL_RIGHTS)
+        async with Client(addresses[1], token, timeout=60) as client:
             watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
             storages[1].delay = 3600.0
             await Cluster(members[0].node).put("colour", "blue")

@@ -16,12 +16,13 @@ from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import KEY, until
 from wraft.transport.common import AddressFailed
 from wraft.transport.tcp import CertificateFiles, NoMemberFound, TcpClient
+from wraft.transport.tcp.certificates import Certificates
 
 Handle = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
 
 @asynccontextmanager
-async def attacker(certificates: CertificateFiles, handle: Handle) -> AsyncIterator[str]:
+async def attacker(certificates: Certificates, handle: Handle) -> AsyncIterator[str]:
     """Accept connections in place of a member. Yield the address."""
     tasks: set[asyncio.Task[None]] = set()
 

@@ -30,6 +30,7 @@ COMMANDS: Final = {
         "propose": "apply a command to the state",
         "state": "print the replicated state as JSON",
         "members": "list or change the members",
+        "token": "create, list or revoke the tokens of clients",
         "transfer": "make another voter the leader",
         "replace-cluster": "choose this of two clusters with the same key",
         "upgrade": "use a new version of the state",

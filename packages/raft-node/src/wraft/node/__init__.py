@@ -16,6 +16,7 @@ from wraft.node.errors import (
     PermissionDenied,
     UnknownState,
 )
+from wraft.node.service.rights import ALL_RIGHTS, Rights
 
 if TYPE_CHECKING:
     from wraft.node.member.member import Member
@@ -34,6 +35,7 @@ else:
 __version__ = "0.1.0"
 
 __all__ = [
+    "ALL_RIGHTS",
     "Client",
     "ClientRefused",
     "DataDirectoryInUse",
@@ -42,6 +44,7 @@ __all__ = [
     "NodeError",
     "NotConnected",
     "PermissionDenied",
+    "Rights",
     "UnknownState",
     "load_state",
 ]

@@ -6,7 +6,7 @@ NodeError
 |-- DataDirectoryRefused     the data directory belongs to something else, or cannot be used
 |-- RequestFailed            a member has refused the request of a command, or has not responded
 `-- NotConnected             a client has found no member
-    `-- ClientRefused        the members have another cluster key, or another State
+    `-- ClientRefused        the members refuse its token, or have another State
 
 Every message says what to do. Errors of a running member are in `wraft.core.errors`.
 """
@@ -40,7 +40,7 @@ class NotConnected(NodeError):
 
 
 class ClientRefused(NotConnected):
-    """The members have another cluster key than the client, or another State than it needs."""
+    """The members refuse the client's token or certificate, or have another State than it needs."""
 
 
 class RequestFailed(NodeError):

@@ -36,7 +36,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 @subcommand("init", add_arguments)
 def run(options: argparse.Namespace) -> ExitCode:
     """Ask a member to found the cluster."""
-    cluster = _found(find_member(options), options.timeout, alone=options.alone)
+    cluster = _found(find_member(options, takes_token=False), options.timeout, alone=options.alone)
     if options.json:
         write_json({"cluster": cluster})
     else:

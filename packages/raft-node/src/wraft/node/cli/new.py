@@ -3,10 +3,15 @@
 from __future__ import annotations
 
 import argparse
-import os
-from pathlib import Path
 
-from wraft.node.cli.options import InvalidArgument, add_json_option, write_json, write_line
+from wraft.node.cli.options import (
+    InvalidArgument,
+    add_json_option,
+    add_out_option,
+    secret_file,
+    write_json,
+    write_line,
+)
 from wraft.node.cli.subcommand import subcommand
 from wraft.node.errors import ExitCode
 from wraft.transport.common.cluster_key import LINK_QUERY, Durability, new_key
@@ -20,12 +25,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="print a link that opens this page as a member, like https://example.org/todo/. "
         "Default: print the cluster key",
     )
-    parser.add_argument(
-        "--out",
-        type=Path,
-        metavar="FILE",
-        help="write to a new file that only you can read, for --key-file",
-    )
+    add_out_option(parser, "--key-file")
     parser.add_argument(
         "--durability",
         choices=[str(durability) for durability in Durability],
@@ -43,7 +43,8 @@ def run(options: argparse.Namespace) -> ExitCode:
     key = new_key(Durability(options.durability))
     link = None if options.site is None else _link(options.site, key)
     if options.out is not None:
-        _write_secret(options.out, link or key)
+        with secret_file(options.out) as file:
+            file.write(f"{link or key}\n")
     elif options.json:
         write_json({"cluster_key": key, "link": link, "durability": options.durability})
     else:
@@ -57,12 +58,3 @@ def _link(site: str, key: str) -> str:
             f"--site: {site} is not the address of a page, like https://example.org/todo/"
         )
     return f"{site}{'' if '?' in site else LINK_QUERY}#{key}/"
-
-
-def _write_secret(path: Path, text: str) -> None:
-    try:
-        descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
-    except OSError as error:
-        raise InvalidArgument(f"--out: {path} cannot be created: {error.strerror}") from error
-    with os.fdopen(descriptor, "w") as file:
-        file.write(f"{text}\n")

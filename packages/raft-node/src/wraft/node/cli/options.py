@@ -16,9 +16,11 @@ from wraft.node.client.client import Client, connector
 from wraft.node.client.reconnection import Connector
 from wraft.node.errors import NodeError
 from wraft.node.service.control_socket import LocalConnector
+from wraft.transport.common.client_token import ClientToken
 from wraft.transport.common.cluster_key import InvalidInvitationError, parse_invitation
 
 KEY_VARIABLE: Final = "WRAFT_KEY"
+TOKEN_VARIABLE: Final = "WRAFT_TOKEN"  # noqa: S105 - a name
 INTRODUCER_VARIABLE: Final = "WRAFT_INTRODUCER"
 DATA_VARIABLE: Final = "WRAFT_DATA"
 
@@ -43,16 +45,7 @@ def cluster_key(
     if text is not None and file is not None:
         raise InvalidArgument("give --key or --key-file, not both")
     if file is not None:
-        try:
-            text = file.read_text()
-        except OSError as error:
-            # Without the name of the file: it may be the key itself, given by mistake.
-            raise InvalidArgument(
-                f"--key-file: the file cannot be read: {error.strerror}. Give the path of a file "
-                f"that has the key, or the key itself in {KEY_VARIABLE}"
-            ) from None
-        except UnicodeError:
-            raise InvalidArgument(f"--key-file: {file} is not a text file") from None
+        text = _read_secret(file, "key", KEY_VARIABLE)
     elif text == "-":
         text = (stdin or sys.stdin).readline()
     elif text is None:
@@ -66,6 +59,66 @@ def cluster_key(
         return parse_invitation(text)
     except InvalidInvitationError as error:
         raise InvalidArgument(f"the cluster key is invalid: {error}") from error
+
+
+def _token(file: Path | None) -> str:
+    """Return the token from `--token-file` or the environment.
+
+    :raises InvalidArgument: there is none
+    """
+    if file is not None:
+        text = _read_secret(file, "token", TOKEN_VARIABLE)
+    elif not (text := os.environ.get(TOKEN_VARIABLE, "")):
+        raise InvalidArgument(
+            f"--server needs a token: give --token-file FILE, or set {TOKEN_VARIABLE}. `wraft "
+            "token create` makes one"
+        )
+    try:
+        ClientToken(text)
+    except ValueError as error:
+        raise InvalidArgument(f"{'--token-file' if file else TOKEN_VARIABLE}: {error}") from error
+    return text
+
+
+def _read_secret(file: Path, what: str, variable: str) -> str:
+    try:
+        return file.read_text()
+    except OSError as error:
+        # Without the name of the file: it may be the secret itself, given by mistake.
+        raise InvalidArgument(
+            f"--{what}-file: the file cannot be read: {error.strerror}. Give the path of a file "
+            f"that has the {what}, or the {what} itself in {variable}"
+        ) from None
+    except UnicodeError:
+        raise InvalidArgument(f"--{what}-file: {file} is not a text file") from None
+
+
+def add_out_option(parser: argparse.ArgumentParser, reader: str) -> None:
+    """Add `--out FILE`, for a secret that the option `reader` reads."""
+    parser.add_argument(
+        "--out",
+        type=Path,
+        metavar="FILE",
+        help=f"write to a new file that only you can read, for {reader}",
+    )
+
+
+@contextmanager
+def secret_file(path: Path) -> Iterator[TextIO]:
+    """Create the file of `--out`. If the block fails, delete it.
+
+    :raises InvalidArgument: it exists, or cannot be created
+    """
+    try:
+        descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
+    except OSError as error:
+        raise InvalidArgument(f"--out: {path} cannot be created: {error.strerror}") from error
+    try:
+        with os.fdopen(descriptor, "w") as file:
+            yield file
+    except BaseException:
+        path.unlink()
+        raise
 
 
 def add_certificate_options(parser: argparse._ActionsContainer) -> None:
@@ -119,11 +172,19 @@ def add_member_options(parser: argparse.ArgumentParser) -> None:
         help="a member on another machine, in place of --data. It tells the addresses of the "
         f"others (default: ${SERVER_VARIABLE})",
     )
-    parser.add_argument(
+    credential = parser.add_mutually_exclusive_group()
+    credential.add_argument(
+        "--token-file",
+        type=Path,
+        metavar="FILE",
+        help=f"a file with a token, for --server (default: ${TOKEN_VARIABLE})",
+    )
+    credential.add_argument(
         "--key-file",
         type=Path,
         metavar="FILE",
-        help=f"a file with the cluster key, for --server (default: ${KEY_VARIABLE})",
+        help="a file with the cluster key, in place of a token. It also works without a leader, "
+        f"but not for put, get, delete, watch and lock (default without a token: ${KEY_VARIABLE})",
     )
     add_certificate_options(
         parser.add_argument_group("For --server, if the members have certificates of their own")
@@ -192,20 +253,29 @@ def data_directory(options: argparse.Namespace) -> Path:
         return path
     if from_environment := os.environ.get(DATA_VARIABLE):
         return Path(from_environment)
-    other = ", or give --server HOST:PORT and --key-file FILE" if "server" in options else ""
+    other = ", or give --server HOST:PORT and --token-file FILE" if "server" in options else ""
     raise InvalidArgument(f"no data directory: give --data DIR, or set {DATA_VARIABLE}{other}")
 
 
-def find_member(options: argparse.Namespace) -> Connector:
+def find_member(options: argparse.Namespace, *, takes_token: bool = True) -> Connector:
     """Return what connects to the member that the options name.
 
+    :param takes_token: False for a command that no token allows
     :raises InvalidArgument: they are incomplete or exclude each other
     """
     server = _server(options)
     if server is None:
         return LocalConnector(data_directory(options))
+    if options.token_file is not None and not takes_token:
+        raise InvalidArgument("no token allows this command: give --key-file FILE, or --data DIR")
+    has_only_key = KEY_VARIABLE in os.environ and not os.environ.get(TOKEN_VARIABLE)
+    credential: ClientToken | str
+    if options.key_file or not takes_token or (has_only_key and not options.token_file):
+        credential = cluster_key(None, options.key_file)
+    else:
+        credential = ClientToken(_token(options.token_file))
     with _errors_of_server():
-        return connector(server, cluster_key(None, options.key_file), certificate_files(options))
+        return connector(server, credential, certificate_files(options))
 
 
 def make_client(options: argparse.Namespace) -> Client:
@@ -213,9 +283,14 @@ def make_client(options: argparse.Namespace) -> Client:
     server = _server(options)
     if server is None:
         return Client(data_directory=data_directory(options), timeout=options.timeout)
-    key, files = cluster_key(None, options.key_file), certificate_files(options)
+    if options.key_file is not None:
+        raise InvalidArgument(
+            "this command takes a token, not the cluster key: give --token-file FILE. `wraft token "
+            "create` makes one"
+        )
+    token, files = _token(options.token_file), certificate_files(options)
     with _errors_of_server():
-        return Client(server, key, certificates=files, timeout=options.timeout)
+        return Client(server, token, certificates=files, timeout=options.timeout)
 
 
 @contextmanager

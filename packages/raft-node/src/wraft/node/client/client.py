@@ -52,7 +52,7 @@ from wraft.node.service.messages import (
     decode_from_member,
     encode,
 )
-from wraft.transport.common.cluster_key import parse_invitation
+from wraft.transport.common.client_token import ClientToken
 
 T = TypeVar("T")
 
@@ -70,7 +70,7 @@ _log = logging.getLogger("wraft.node")
 class Client:
     """Uses a cluster with the State `Coordination` from a program that is not a member.
 
-        async with Client("db1.example:7400", cluster_key) as client:
+        async with Client("db1.example:7400", token) as client:
             await Cluster(client).put("colour", "red")
 
     Programs without `async` use `BlockingCluster(client)`. It connects with the first call, and
@@ -84,15 +84,18 @@ class Client:
     logs an error for a member of any other cluster, and leaves it. If it finds no other member,
     calls raise `NoLeader` or `OutcomeUnknown` with that reason.
 
+    When its token is revoked or expires, it stops: pending and later calls raise `Stopped`, which
+    says why.
+
     :param server: the address of a member, or several with commas between them
-    :param cluster_key: the cluster key (not the name of its file), or any member's link
+    :param token: from `wraft token create` or `Member.tokens` (not the name of its file)
     :param data_directory: the member of this directory on this machine, in place of an address
     :param certificates: as for `Member`, if the members have certificates of their own
     :param name: that of the `Coordination`, if the members have `NamedStates`
     :param owner: the name under which this program has locks; the default is "host:process id"
     :param timeout: seconds that each call may take, also the first connection. A large answer
         comes in pages, and each has this time
-    :raises ValueError: the address or the cluster key is malformed
+    :raises ValueError: the address or the token is malformed
     :raises OSError: a certificate cannot be used
     """
 
@@ -103,6 +106,7 @@ class Client:
     _process = 0
     """The process in which this client has connected. Another one inherits no thread of it."""
     _is_stopped = True
+    _why_stopped = "this client is not connected: use it in a `with` block"
     _is_served = False
     _access: Access | None = None
     """None: this client has all rights."""
@@ -115,7 +119,7 @@ class Client:
     def __init__(
         self,
         server: str | Sequence[str] | None = None,
-        cluster_key: str | None = None,
+        token: str | None = None,
         *,
         data_directory: str | os.PathLike[str] | None = None,
         certificates: Sequence[str | os.PathLike[str]] | None = None,
@@ -126,11 +130,10 @@ class Client:
         self._connector: Connector
         if data_directory is not None and server is None:
             self._connector = LocalConnector(data_directory)
-        elif data_directory is None and server is not None and cluster_key is not None:
-            key = parse_invitation(cluster_key)
-            self._connector = connector(server, key, certificates, is_patient=False)
+        elif data_directory is None and server is not None and token is not None:
+            self._connector = connector(server, ClientToken(token), certificates, is_patient=False)
         else:
-            raise ValueError("give either server and cluster_key, or data_directory")
+            raise ValueError("give either server and token, or data_directory")
         self._owner = owner
         self._name = name
         self._timeout = timeout
@@ -146,7 +149,7 @@ class Client:
         """Connect.
 
         :raises NotConnected: no member was reached in time
-        :raises ClientRefused: the members have another cluster key, or another State
+        :raises ClientRefused: the members refuse the token, or have another State
         """
         loop = asyncio.get_running_loop()
         if self._process not in {0, os.getpid()}:
@@ -191,13 +194,18 @@ class Client:
         await self._stop()
 
     async def _stop(self) -> None:
-        self._is_stopped = True
-        self._batches.fail_all(lambda: StoppedMeanwhile("this client is closed"))
-        self._queries.fail_all(lambda: Stopped("this client is closed"))
+        self._halt("this client is closed")
+        self._why_stopped = Client._why_stopped
+        if self._running is not None:
+            await asyncio.wait([self._running])
+
+    def _halt(self, reason: str) -> None:
+        self._is_stopped, self._why_stopped = True, reason
+        self._batches.fail_all(lambda: StoppedMeanwhile(reason))
+        self._queries.fail_all(lambda: Stopped(reason))
         self._stay()
         if self._running is not None:
             self._running.cancel()
-            await asyncio.wait([self._running])
 
     def __enter__(self) -> Self:
         """Connect, in a thread of its own. Raises what `__aenter__` raises."""
@@ -308,7 +316,7 @@ class Client:
 
     def _require_running(self) -> None:
         if self._is_stopped or self._process != os.getpid():
-            raise Stopped("this client is not connected: use it in a `with` block")
+            raise Stopped(self._why_stopped)
         if asyncio.get_running_loop() is not self._thread.loop:
             raise errors.WrongThread(
                 "this client runs in another event loop: use `async with` here, or BlockingCluster"
@@ -333,6 +341,8 @@ class Client:
         if getattr(error, "is_final", False):
             kind = NotConnected if isinstance(error, NotRunning) else ClientRefused
             self._give_up(kind(str(error)))
+        if getattr(error, "has_token_ended", False):  # No other refusal comes with a proof.
+            self._halt(str(error))
 
     def _give_up(self, error: NotConnected) -> None:
         """End the first attempt to connect."""
@@ -414,13 +424,14 @@ def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:
 
 def connector(
     server: str | Sequence[str],
-    key: str,
+    credential: ClientToken | str,
     certificates: Sequence[str | os.PathLike[str]] | None,
     *,
     is_patient: bool = True,
 ) -> Connector:
     """Return what connects to members over TCP.
 
+    :param credential: a token, or the cluster key
     :param is_patient: bear a silent member for longer, as a command does that cannot be repeated
     :raises ValueError: an address is malformed
     :raises OSError: a certificate cannot be used
@@ -434,7 +445,7 @@ def connector(
     if not is_patient:
         link = replace(link, ping_interval=_SECONDS_OF_SILENCE / 6, dead_after=_SECONDS_OF_SILENCE)
     return TcpClient(
-        key,
+        credential,
         server,
         certificates=CertificateFiles(*map(Path, certificates)) if certificates else None,
         settings=TcpSettings(link=link),

@@ -19,7 +19,7 @@ from wraft.node.service.messages import (
     decode_from_member,
     encode,
 )
-from wraft.node.service.requests import GetState, GetStatus, Request
+from wraft.node.service.requests import GetState, GetStatus, ListTokens, Request
 
 T = TypeVar("T")
 
@@ -106,7 +106,7 @@ class CommandConnection:
 
 
 def _no_response(request: Request, reason: str) -> RequestFailed:
-    if isinstance(request, GetStatus | GetState):
+    if isinstance(request, GetStatus | GetState | ListTokens):
         return RequestFailed(ExitCode.NOT_RUNNING, "NoAnswer", reason)
     message = f"{reason}: the command may have been applied, or not"
     return RequestFailed(ExitCode.OUTCOME_UNKNOWN, "NoAnswer", message)

@@ -33,7 +33,8 @@ from wraft.node.member.network import (
 )
 from wraft.node.member.state_loader import reference_of
 from wraft.node.service.client_server import ClientServer, refuse_request
-from wraft.node.service.requests import Init, Request
+from wraft.node.service.requests import CreateToken, Init, ListTokens, Request, RevokeToken
+from wraft.node.service.tokens import Tokens
 from wraft.node.stuck_entry import watch_applying
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.common import NAME_DESCRIPTION, is_member_name, new_member_id
@@ -92,6 +93,8 @@ class Member(Generic[Command, Result]):
 
     node: Node[Command, Result]
     node_id: NodeId
+    tokens: Tokens
+    """Creates, lists and revokes the tokens of clients, while the block runs."""
 
     def __init__(
         self,
@@ -187,6 +190,7 @@ class Member(Generic[Command, Result]):
                 checks=self._checks,
                 wall_clock=self._wall_clock,
             )
+            self.tokens = Tokens(self.node)
             await stack.enter_async_context(self.node)
             if directory is not None:  # The class may have a new name, or module.
                 directory.save_identity(replace(identity, state=self.state_reference))
@@ -236,6 +240,8 @@ class Member(Generic[Command, Result]):
     async def _handle(self, request: Request, by: str) -> object:
         if isinstance(request, Init):
             return await self.init(alone=request.alone, by=by, timeout=request.timeout)
+        if isinstance(request, CreateToken | ListTokens | RevokeToken):
+            return await self.tokens.handle(request, by)
         return await refuse_request(request, by)
 
     @property

@@ -21,16 +21,19 @@ from wraft.node.member.member import Member
 from wraft.node.member.network import parts_of, probe_addresses
 from wraft.node.service.requests import (
     ChangeMembers,
+    CreateToken,
     GetState,
     GetStatus,
     Init,
     Keep,
+    ListTokens,
     MakeCode,
     ProbeAddresses,
     Propose,
     ReplaceCluster,
     Report,
     Request,
+    RevokeToken,
     TakeCode,
     TakenCode,
     TakeSnapshot,
@@ -96,6 +99,8 @@ class RequestHandler:
                 return await self._member.node.admin.upgrade_state(by=by, timeout=timeout)
             case TakeSnapshot(timeout):
                 return await self._take_snapshot(timeout)
+            case CreateToken() | ListTokens() | RevokeToken():
+                return await self._member.tokens.handle(request, by)
             case MakeCode():
                 return await make_code(self._member.transport)
             case TakeCode(code):

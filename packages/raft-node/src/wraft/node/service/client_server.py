@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
+from math import inf
+from time import monotonic
 from typing import Any, Final, Protocol, TypeAlias, runtime_checkable
 
 import msgspec
@@ -45,7 +47,9 @@ from wraft.node.service.messages import (
     encode,
 )
 from wraft.node.service.requests import Request
-from wraft.node.service.rights import ALL_RIGHTS, Caller, session_name
+from wraft.node.service.rights import ALL_RIGHTS, Caller, Rights, session_name
+from wraft.node.service.tokens import Tokens
+from wraft.transport.common.client_token import Admission, Verdict
 
 _MAX_QUERIES: Final = 4096
 """How many queries of one client can wait."""
@@ -55,23 +59,44 @@ _MAX_REASON: Final = 200
 _SECONDS_UNTIL_SENT_AGAIN: Final = 0.05
 _decode_request = MsgpackDecoder(Request).decode
 _decode_query = MsgpackDecoder(AnyQuery).decode
-_KEY_HOLDER: Final = Caller("", "a client with the cluster key", ALL_RIGHTS)
+
+TOKEN_LEASE: Final = 10.0
+"""Seconds for which a member trusts what it knows about tokens, from the start of a linearizable
+read. That outlasts an election, and bounds how long a cut-off member serves a revoked token."""
+_RENEW_AFTER: Final = 3.0
+_REVIEW_INTERVAL: Final = 0.5
+_CHECK_TIMEOUT: Final = 5.0
+"""Seconds that a new client waits for a leader: less than `ConnectSettings.timeout`."""
+_RESPONSE_GRACE: Final = 2.0
+"""Seconds for the response to a command whose token has ended. It may have revoked its own."""
 
 Handle: TypeAlias = Callable[[Request, str], Awaitable[object]]
 """Carries out the request of a command, and returns its result. It also gets `Caller.by`."""
+
+
+class RemoteLink(Link, Protocol):
+    """The link of a client that has proved a token, or the cluster key."""
+
+    token: str
+    """The id of the token; "" for the key."""
+    host: str
+
+
+Serve: TypeAlias = Callable[[RemoteLink], "ServedClient"]
+Admit: TypeAlias = Callable[[str], Awaitable[Admission]]
 
 
 @runtime_checkable
 class ServingTransport(Protocol):
     """A transport to which clients can connect."""
 
-    def serve_clients(self, serve: Callable[[Link], ServedClient], /) -> None:
-        """Call `serve` with each client that connects."""
+    def serve_clients(self, serve: Serve, admit: Admit, /) -> None:
+        """Call `serve` with each client that connects. `admit` looks up the id of a token."""
 
 
 async def refuse_request(_request: Request, _by: str) -> object:
     """What a member in a program answers to a command."""
-    text = "this member runs in a program, which takes no requests of the command line but init"
+    text = "this member runs in a program, which takes only the commands init and token"
     raise RequestFailed(ExitCode.FAILED, "Refused", text)
 
 
@@ -89,9 +114,10 @@ class ClientServer:
         self._node = node
         self._leader = _leader_for_clients(node.status())
         node.observe_status(self._on_status)
+        gate = _Gate(node, self.serve, self._served)
         for transport in transports:
             if isinstance(transport, ServingTransport):
-                transport.serve_clients(lambda link: self.serve(link, _KEY_HOLDER))
+                transport.serve_clients(gate.serve, gate.admit)
 
     def serve(self, link: Link, caller: Caller) -> ServedClient:
         """Serve a client that has connected. Before `start`, only commands are served."""
@@ -112,6 +138,87 @@ class ClientServer:
             self._leader = leader
             for served in clients:
                 served.send(LeaderChanged(leader))
+
+
+class _Gate:
+    """Lets clients in over the network, and serves each as long as its token is known to be valid.
+
+    :param served: all clients of the member
+    """
+
+    def __init__(
+        self,
+        node: Node[Any, Any],
+        serve: Callable[[Link, Caller], ServedClient],
+        served: set[ServedClient],
+    ) -> None:
+        self._node = node
+        self._serve = serve
+        self._served = served
+        self._holders: set[ServedClient] = set()
+        """Those of them that came with a token."""
+        self._tokens = Tokens(node)
+        self._confirmed = -inf
+        """This member knows each token that was revoked before this time."""
+        self._renewing: asyncio.Task[bool] | None = None
+        self._timer: asyncio.TimerHandle | None = None
+        node.observe_status(lambda _: self._review_all())
+
+    async def admit(self, token_id: str) -> Admission:
+        """Look up a token. A member that is behind knows neither new nor revoked ones."""
+        is_current = await self._confirm()
+        admission = self._tokens.admission(token_id)
+        if is_current or admission.verdict is Verdict.REVOKED:
+            return admission
+        return Admission(Verdict.UNAVAILABLE, admission.verifier)
+
+    def serve(self, link: RemoteLink) -> ServedClient:
+        """Serve a client that has proved who it is."""
+        if not link.token:
+            return self._serve(link, Caller("", f"the cluster key from {link.host}", ALL_RIGHTS))
+        token = self._tokens.find(link.token)
+        name = f" ({token.name})" if token and token.name else ""
+        by = f"token {link.token}{name} from {link.host}"
+        served = self._serve(link, Caller(link.token, by, token.rights if token else Rights()))
+        self._holders.add(served)
+        self._review(served)
+        if self._timer is None:
+            self._timer = asyncio.get_running_loop().call_later(_REVIEW_INTERVAL, self._tick)
+        return served
+
+    async def _confirm(self) -> bool:
+        """Renew the lease. Return whether that has worked."""
+        started = monotonic()
+        try:
+            await self._tokens.catch_up(_CHECK_TIMEOUT)
+        except RaftError:
+            return False
+        self._confirmed = max(self._confirmed, started)
+        return True
+
+    def _tick(self) -> None:
+        self._timer = None
+        self._review_all()
+        if self._holders:
+            self._timer = asyncio.get_running_loop().call_later(_REVIEW_INTERVAL, self._tick)
+            is_due = monotonic() - self._confirmed >= _RENEW_AFTER
+            if is_due and (self._renewing is None or self._renewing.done()):
+                self._renewing = asyncio.create_task(self._confirm())
+
+    def _review_all(self) -> None:
+        self._holders &= self._served
+        for served in self._holders:
+            self._review(served)
+
+    def _review(self, served: ServedClient) -> None:
+        token_id, lease_ends = served.caller.id, self._confirmed + TOKEN_LEASE
+        verdict, seconds_left = self._tokens.validity(token_id)
+        if verdict is not Verdict.ACCEPTED:
+            served.dismiss(verdict.explain(token_id))
+        elif lease_ends <= monotonic():
+            served.dismiss(Verdict.UNAVAILABLE.explain(token_id))
+        else:
+            served.serve_until(min(lease_ends, monotonic() + seconds_left))
 
 
 def _leader_for_clients(status: Status) -> str | None:
@@ -141,6 +248,8 @@ class ServedClient:
         self._link = link
         self._handle_request = handle
         self._is_closing = False
+        self._until = inf
+        self._dismissal = ""
         self._forget = forget
         self._port: ClientPort | None = None
         self._connection: NodeConnection | None = None
@@ -158,6 +267,21 @@ class ServedClient:
         self._is_closing = True
         if self.is_client or not self._queries:
             self.close("this member stops")
+
+    def serve_until(self, time: float) -> None:
+        """Take messages until this `monotonic` time. No timer runs while a process is frozen."""
+        if not self._dismissal:
+            self._until = time
+
+    def dismiss(self, reason: str) -> None:
+        """Take no more messages, and end the link: that of a command after its response."""
+        if self._dismissal:
+            return
+        self._until, self._dismissal = -inf, reason
+        if self.is_client or not self._queries:
+            self.close(reason)
+        else:
+            asyncio.get_running_loop().call_later(_RESPONSE_GRACE, self.close, reason)
 
     def send(self, message: FromMember) -> None:
         """Send a message, or end the link."""
@@ -181,6 +305,9 @@ class ServedClient:
 
     def on_message(self, message: bytes) -> None:
         """Take a message of the client."""
+        if monotonic() >= self._until:
+            self.close(self._dismissal or "this member has to check the token again")
+            return
         try:
             self._handle(message)
         except msgspec.DecodeError as error:

@@ -8,6 +8,7 @@ import msgspec
 
 from wraft.core import NodeId, Status
 from wraft.core.clients import Count, Name
+from wraft.node.service.rights import Rights
 from wraft.transport.common import PeerStats
 from wraft.transport.keeper import KeeperInfo
 from wraft.transport.webrtc import IntroducerStatus
@@ -119,6 +120,42 @@ class TakenCode(msgspec.Struct, frozen=True):
     """The code for that member; None if its code was an answer itself."""
 
 
+class CreateToken(msgspec.Struct, frozen=True, tag="create-token"):
+    """Calls `Tokens.create`. Returns the token."""
+
+    timeout: Seconds
+    rights: Rights
+    name: str = ""
+    expires: Seconds | None = None
+
+
+class ListTokens(msgspec.Struct, frozen=True, tag="list-tokens"):
+    """Returns a `TokenInfo` for each token."""
+
+    timeout: Seconds
+
+
+class RevokeToken(msgspec.Struct, frozen=True, tag="revoke-token"):
+    """Calls `Tokens.revoke`."""
+
+    timeout: Seconds
+    id: str
+
+
+class TokenInfo(msgspec.Struct, frozen=True, kw_only=True):
+    """A token without its secret."""
+
+    id: str
+    name: str
+    rights: Rights
+    created: float
+    """Unix time."""
+    ends: float | None
+    """The Unix time at which it expires, or was revoked. None: never."""
+    state: str
+    """One of "valid", "expired" and "revoked"."""
+
+
 Request = (
     Init
     | GetStatus
@@ -133,6 +170,9 @@ Request = (
     | TakeSnapshot
     | MakeCode
     | TakeCode
+    | CreateToken
+    | ListTokens
+    | RevokeToken
 )
 
 # Who may send which request. `Propose` and `GetState` need rights to the data: see `Guard`.
@@ -146,6 +186,9 @@ FOR_ADMINS: Final[tuple[type, ...]] = (
     Transfer,
     UpgradeState,
     TakeSnapshot,
+    CreateToken,
+    ListTokens,
+    RevokeToken,
 )
 """These need `Rights.admin`."""
 FOR_KEY_HOLDERS: Final[tuple[type, ...]] = (Init, MakeCode, TakeCode)

@@ -38,6 +38,8 @@ from wraft.core.mistakes import StateChecks
 from wraft.introducer import serve as serve_introducer
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network, keeper_part, parts_of
+from wraft.node.service.rights import ALL_RIGHTS, Rights
+from wraft.node.service.tokens import Tokens
 from wraft.node.testing.partitions import PartitionedTransport, Partitions
 from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.transport.keeper import KeeperTransport
@@ -186,6 +188,11 @@ class Cluster(Generic[Command, Result]):
         return "" if self._server is None else self._server.url
 
     @property
+    def addresses(self) -> tuple[str, ...]:
+        """The TCP addresses of the running members, for a `Client`; none with WebRTC."""
+        return tuple(self._addresses[one] for one in self.running if one in self._addresses)
+
+    @property
     def keepers(self) -> tuple[str, ...]:
         """The addresses of the keepers."""
         return tuple(f"ws://127.0.0.1:{server.port}{KEEPER_PATH}" for server in self._keepers)
@@ -287,6 +294,16 @@ class Cluster(Generic[Command, Result]):
         self._members[number] = running
         if self._server is None:
             self._addresses[number] = f"127.0.0.1:{getattr(parts_of(transport)[0], 'port', 0)}"
+
+    async def create_token(
+        self, rights: Rights = ALL_RIGHTS, *, name: str = "", expires: float | None = None
+    ) -> str:
+        """Return a token for `Client(cluster.addresses, token)`. See `Tokens.create`.
+
+        `Tokens(cluster.leader)` lists and revokes tokens. `advance` makes them expire.
+        """
+        tokens = Tokens(await self.wait_for_leader())
+        return await tokens.create(rights, name=name, expires=expires, timeout=self.timeout)
 
     def advance(self, seconds: float) -> None:
         """Put the members' wall clocks forward, so that a test need not wait for `Context.call_at`.

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from wraft.core import NodeId, SelectiveTransport, Transport
+from wraft.node.member.network import parts_of
+from wraft.node.service.client_server import Admit, Serve, ServingTransport
 
 Deliver = Callable[[NodeId, bytes], None]
 PeersChanged = Callable[[frozenset[NodeId]], None]
@@ -75,6 +77,12 @@ class PartitionedTransport:
         """Let the inner transport connect to these peers only, if it can."""
         if isinstance(self._inner, SelectiveTransport):
             self._inner.choose_peers(needed, accept_others=accept_others)
+
+    def serve_clients(self, serve: Serve, admit: Admit, /) -> None:
+        """Let the inner transport serve clients, if it can. No partition cuts them off."""
+        for part in parts_of(self._inner):
+            if isinstance(part, ServingTransport):
+                part.serve_clients(serve, admit)
 
     def send(self, peer: NodeId, payload: bytes) -> bool:
         """Send a message. Returns True for one that a partition loses."""

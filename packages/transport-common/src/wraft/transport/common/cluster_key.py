@@ -100,7 +100,8 @@ def cluster_name(key: str) -> str:
 
 
 def hide_keys(text: str) -> str:
-    """Return a text for a log or a terminal, without what looks like a cluster key or view key."""
+    """Return a text for a log or a terminal, without what looks like a key or a token."""
+    text = re.sub("wraft_[0-9a-f_]{20,}", "<a token>", text)
     return _KEY_IN_TEXT.sub("<a key>", VIEW_KEY_IN_TEXT.sub("<a key>", text))
 
 

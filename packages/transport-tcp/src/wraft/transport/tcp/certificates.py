@@ -5,8 +5,8 @@ certificate when it starts. So there is nothing to set up, to renew or to copy. 
 valid at any time: a wrong clock keeps no member out. Or a program names files with certificates of
 its own.
 
-The certificates name no member. Who connects learns nothing before it has shown a certificate of
-the same authority.
+The certificates name no member. Who connects learns nothing before it has proved the cluster key or
+a token. A client with a token needs a certificate only if the members have their own.
 """
 
 import datetime as dt
@@ -166,6 +166,19 @@ class CertificateFiles:
         return Tls(server, client, fingerprint, frozenset(authorities))
 
 
+class NoCertificate:
+    """For a client with a token. It accepts any certificate: the token recognizes the member."""
+
+    def __init__(self) -> None:
+        server, client = _contexts()
+        client.verify_mode = ssl.CERT_NONE
+        self._tls = Tls(server, client, hashlib.sha256(b"").digest())
+
+    def current(self) -> Tls:
+        """See `Certificates`."""
+        return self._tls
+
+
 def _read_certificates(file: Path) -> list[bytes]:
     """:raises ValueError: the file has no certificate, or an invalid one"""
     try:
@@ -267,6 +280,7 @@ def _load(
     authority: x509.Certificate, certificate: x509.Certificate, key: ec.EllipticCurvePrivateKey
 ) -> Tls:
     server, client = _contexts()
+    server.verify_mode = ssl.CERT_OPTIONAL  # Clients with a token have none. `Mesh` demands it.
     # The ssl module reads certificates and keys from files only, so the key is encrypted.
     password = secrets.token_hex(16)
     pem = certificate.public_bytes(serialization.Encoding.PEM) + key.private_bytes(

@@ -11,10 +11,11 @@ from typing import Final
 from msgspec.structs import replace
 
 from wraft.transport.common import AddressReport
+from wraft.transport.common.client_token import ClientToken, Verdict
 from wraft.transport.common.framing import FrameError
 from wraft.transport.tcp.address_book import AddressBook
 from wraft.transport.tcp.addresses import Address, parse_address, parse_addresses
-from wraft.transport.tcp.certificates import Certificates, DerivedCertificates
+from wraft.transport.tcp.certificates import Certificates, DerivedCertificates, NoCertificate
 from wraft.transport.tcp.client_link import ClientLink
 from wraft.transport.tcp.connection import TlsConnection, explain
 from wraft.transport.tcp.control_frames import (
@@ -26,6 +27,7 @@ from wraft.transport.tcp.control_frames import (
     decode_info,
 )
 from wraft.transport.tcp.settings import ConnectSettings, TcpSettings
+from wraft.transport.tcp.token_frames import decode_answer, encode_hello
 
 _HEAD_START: Final = 1.0
 """Seconds that an address has to answer before the next one is tried, too."""
@@ -36,10 +38,15 @@ _HEAD_START_AFTER_LOSS: Final = 0.25
 class NoMemberFound(ConnectionError):
     """No member was reached at any address. The message says why, for each of them."""
 
-    def __init__(self, problems: Mapping[Address, str], *, is_final: bool) -> None:
-        super().__init__("; ".join(f"{address}: {why}" for address, why in problems.items()))
-        self.is_final = is_final
-        """Another attempt will not help: who answered has another cluster key."""
+    def __init__(
+        self, problems: Mapping[Address, str], *, is_final: bool, token_ended: str = ""
+    ) -> None:
+        each = "; ".join(f"{address}: {why}" for address, why in problems.items())
+        super().__init__(token_ended or each)
+        self.has_token_ended = bool(token_ended)
+        """A member has proved that it is one, and says that the token is revoked or has expired."""
+        self.is_final = is_final or self.has_token_ended
+        """That, or all addresses have refused the client, which needs no proof."""
 
 
 class TcpClient:
@@ -47,13 +54,14 @@ class TcpClient:
 
     Use it in one event loop. Parameters that are not described here are those of `TcpTransport`.
 
+    :param credential: a token, or the cluster key of an operator
     :param addresses: of members. They are tried in this order, the next one after each failure
     :raises ValueError: an address or the key is malformed
     """
 
     def __init__(
         self,
-        cluster_key: str,
+        credential: ClientToken | str,
         addresses: str | Sequence[str],
         *,
         certificates: Certificates | None = None,
@@ -62,10 +70,15 @@ class TcpClient:
         self._given = parse_addresses(addresses)
         if not self._given:
             raise ValueError("no address: give that of a member, like db1.example:7400")
-        self._certificates = certificates or DerivedCertificates(cluster_key)
+        self._prover: ClientToken | Prover
+        if isinstance(credential, ClientToken):
+            self._prover = credential
+            self._certificates = certificates or NoCertificate()
+        else:
+            self._prover = Prover(credential)
+            self._certificates = certificates or DerivedCertificates(credential)
         self._settings = settings or TcpSettings()
         self._id = secrets.token_hex(8)
-        self._prover = Prover(cluster_key)
         self._book = AddressBook(self._id, None, _ignore)
         self._last: Address | None = None
 
@@ -85,7 +98,7 @@ class TcpClient:
         waiting = iter(addresses)
         attempts: dict[asyncio.Task[ClientLink], _Attempt] = {}
         problems: dict[Address, str] = {}
-        is_refused = False
+        is_refused, token_ended = True, ""
         head_start = _HEAD_START if self._last is None else _HEAD_START_AFTER_LOSS
         try:
             while len(problems) < len(addresses):
@@ -94,23 +107,26 @@ class TcpClient:
                     attempts[asyncio.create_task(attempt.connect(self._certificates))] = attempt
                 done, _ = await asyncio.wait(
                     attempts,
-                    timeout=None if address is None else head_start,
+                    timeout=None if address is None and not token_ended else head_start,
                     return_when=asyncio.FIRST_COMPLETED,
                 )
+                if address is None and not done:
+                    break  # The others had their chance: the clock of one member may be wrong.
                 for task in done:
                     attempt = attempts.pop(task)
                     try:
                         link = task.result()
                     except OSError as error:  # also a TimeoutError
                         problems[attempt.address] = explain(error)
-                        is_refused = is_refused or attempt.is_refused
+                        is_refused = is_refused and attempt.is_refused
+                        token_ended = token_ended or attempt.token_ended
                     else:
                         self._last = attempt.address
                         return link
         finally:
             await _end(attempts)
-        in_order = {address: problems[address] for address in addresses}
-        raise NoMemberFound(in_order, is_final=is_refused)
+        in_order = {address: problems[address] for address in addresses if address in problems}
+        raise NoMemberFound(in_order, is_final=is_refused, token_ended=token_ended)
 
     def _make_attempt(
         self, address: Address, on_message: Callable[[bytes], None], on_ended: Callable[[str], None]
@@ -141,7 +157,7 @@ class _Attempt:
         self,
         address: Address,
         own: str,
-        prover: Prover,
+        prover: ClientToken | Prover,
         settings: TcpSettings,
         *,
         learn: Callable[[Mapping[str, Addresses]], None],
@@ -150,7 +166,9 @@ class _Attempt:
     ) -> None:
         self.address = address
         self.is_refused = False
-        """The member has another cluster key."""
+        """Who answered has another cluster key, or does not know the token."""
+        self.token_ended = ""
+        """Why the token is not valid any more, if a member has said so with its proof."""
         self._own = own
         self._prover = prover
         self._settings = settings
@@ -197,6 +215,9 @@ class _Attempt:
 
     def on_encrypted(self, connection: TlsConnection) -> None:
         """See `ConnectionOwner`."""
+        if isinstance(self._prover, ClientToken):
+            connection.send_control(encode_hello(self._prover, self._own, *connection.ends))
+            return
         identity = Identity(
             role=CLIENT, member=self._own, process=self._own, connection=secrets.token_hex(8)
         )
@@ -207,16 +228,12 @@ class _Attempt:
         if connection.is_proved:
             self._learn(decode_info(frame).book)
             return
-        try:
-            identity = self._prover.decode(frame, *connection.ends)
-        except NotAccepted as error:
-            self.is_refused = True
-            raise FrameError(str(error)) from error
+        member = self._recognize(connection, frame)
         connection.is_proved = True
         self._link = ClientLink(
             connection,
             own=self._own,
-            peer=identity.member,
+            peer=member,
             settings=self._settings.link,
             clock=self._loop.time,
             on_connected=self._connected,
@@ -224,6 +241,27 @@ class _Attempt:
         )
         self._link.on_message = self._on_message
         self._tick()
+
+    def _recognize(self, connection: TlsConnection, frame: bytes) -> str:
+        """Return the member that has sent this first frame.
+
+        :raises FrameError: it is no member, or refuses this client
+        """
+        if not isinstance(self._prover, ClientToken):
+            try:
+                return self._prover.decode(frame, *connection.ends).member
+            except NotAccepted as error:
+                self.is_refused = True
+                raise FrameError(str(error)) from error
+        answer = decode_answer(frame, self._prover, self._own, *connection.ends)
+        if answer.member is not None:
+            return answer.member
+        self._learn(answer.book)
+        problem = answer.verdict.explain(self._prover.id)
+        self.is_refused = answer.verdict is not Verdict.UNAVAILABLE
+        if answer.verdict in {Verdict.REVOKED, Verdict.EXPIRED}:
+            self.token_ended = problem
+        raise FrameError(problem)
 
     def on_lost(self, _connection: TlsConnection, detail: str) -> None:
         """See `ConnectionOwner`."""

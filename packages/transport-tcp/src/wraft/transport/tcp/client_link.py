@@ -1,16 +1,20 @@
 """A link between a client and a member, at either end."""
 
-from collections.abc import Callable
-from typing import Protocol
+import asyncio
+from collections.abc import Awaitable, Callable
+from typing import Protocol, TypeAlias
 
 import msgspec
 
 from wraft.transport.common import LinkSettings, LossReason
-from wraft.transport.common.framing import IncarnationFrame
+from wraft.transport.common.client_token import Admission, Verdict
+from wraft.transport.common.framing import FrameError, IncarnationFrame
 from wraft.transport.common.link import Link
+from wraft.transport.tcp.address_book import AddressBook
 from wraft.transport.tcp.connection import TlsConnection
 from wraft.transport.tcp.control_frames import Addresses, PeerInfo
 from wraft.transport.tcp.settings import TcpSettings
+from wraft.transport.tcp.token_frames import Claim
 
 
 class ClientLink:
@@ -30,7 +34,12 @@ class ClientLink:
         clock: Callable[[], float],
         on_connected: Callable[["ClientLink"], None],
         on_ended: Callable[[str], None],
+        token: str = "",
     ) -> None:
+        self.token = token
+        """At a member: the id of the token that the client has proved. "": the cluster key."""
+        self.host = connection.peer_host()
+        """The IP address of the other end."""
         self.on_message: Callable[[bytes], None] = _ignore
         """Takes each message. Set it in `on_connected`."""
         self.peer = peer
@@ -100,6 +109,15 @@ class Served(Protocol):
         """The client is gone. Not called after `ClientLink.close`."""
 
 
+Admit: TypeAlias = Callable[[str], Awaitable[Admission]]
+"""Looks up the id of a token, for somebody who has proved nothing yet. It must not raise."""
+
+
+async def admit_none(_token: str) -> Admission:
+    """What a member says to each token until it serves clients."""
+    return Admission(Verdict.UNAVAILABLE)
+
+
 class ServedClients:
     """The clients of a member.
 
@@ -109,14 +127,52 @@ class ServedClients:
     def __init__(self, member: str, clock: Callable[[], float], settings: TcpSettings) -> None:
         self.serve: Callable[[ClientLink], Served] | None = None
         """Called with each new client. None: this member serves none."""
+        self.admit: Admit = admit_none
         self._member = member
         self._clock = clock
         self._settings = settings.link
         self._limit = settings.connect.max_clients
         self._links: dict[TlsConnection, ClientLink] = {}
+        self._checks: dict[TlsConnection, asyncio.Task[None]] = {}
 
-    def add(self, connection: TlsConnection, client: str, book: dict[str, Addresses]) -> None:
-        """Take the connection of a client that has proved that it knows the cluster key."""
+    def is_checking(self, connection: TlsConnection) -> bool:
+        """Whether this connection has begun with a token. It gets no second try."""
+        return connection in self._checks
+
+    def check_token(
+        self,
+        connection: TlsConnection,
+        frame: bytes,
+        book: AddressBook,
+        on_proved: Callable[[TlsConnection], None],
+    ) -> None:
+        """Take the first frame of a client with a token. The limits of strangers hold meanwhile.
+
+        :raises FrameError: it is malformed, or not the first
+        """
+        if self.is_checking(connection):
+            raise FrameError("it has sent a second token")
+        claim = Claim(frame, *connection.ends)
+
+        async def check() -> None:
+            admission = await self.admit(claim.hello.token)
+            if connection.settled.done():  # It was closed meanwhile.
+                return
+            verdict, answer = claim.answer(admission, self._member, book.entries)
+            connection.send_control(answer)
+            if verdict is Verdict.ACCEPTED:
+                connection.is_proved = True
+                on_proved(connection)
+                self.add(connection, claim.hello.client, book.entries, claim.hello.token)
+            else:
+                connection.close()
+
+        self._checks[connection] = asyncio.create_task(check())
+
+    def add(
+        self, connection: TlsConnection, client: str, book: dict[str, Addresses], token: str = ""
+    ) -> None:
+        """Take the connection of a client that has proved this token, or else the cluster key."""
 
         def connected(link: ClientLink) -> None:
             if self.serve is None:
@@ -140,6 +196,7 @@ class ServedClients:
             clock=self._clock,
             on_connected=connected,
             on_ended=ended,
+            token=token,
         )
         self._links[connection] = link
         connection.send_control(_encode(book))
@@ -167,6 +224,8 @@ class ServedClients:
     def on_released(self, connection: TlsConnection) -> None:
         """A connection is closed, perhaps by the program that served its client."""
         self._links.pop(connection, None)
+        if (check := self._checks.pop(connection, None)) is not None:
+            check.cancel()
 
     def close(self) -> None:
         """Close all links."""

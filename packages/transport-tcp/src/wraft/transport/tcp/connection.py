@@ -57,7 +57,7 @@ class TlsConnection(asyncio.Protocol):
     ) -> None:
         self.is_server = server
         self.is_proved = False
-        """The other end has proved that it knows the cluster key."""
+        """The other end has proved that it knows the cluster key, or a token."""
         self.on_drained: Callable[[], None] = _do_nothing
         self.settled: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when the connection has a link that is ready, or is closed."""
@@ -126,6 +126,10 @@ class TlsConnection(asyncio.Protocol):
         """Lose the connection if the certificate at the other end is no longer valid."""
         if (problem := self.chain.why_invalid(current)) is not None:
             self._lose(problem)
+
+    def has_certificate(self) -> bool:
+        """Whether the other end has shown a certificate."""
+        return self._tls is not None and self._tls.getpeercert(binary_form=True) is not None
 
     def local_host(self) -> str:
         """Return the IP address of this machine over which the peer was reached."""
@@ -254,6 +258,9 @@ class TlsConnection(asyncio.Protocol):
             return (
                 "the certificate used here has expired, or the clock of the other machine is wrong"
             )
+        if "CERTIFICATE_REQUIRED" in reason:
+            self.is_refused = True
+            return "it has certificates of its own, and demands one of the same authority"
         if "certificate" in reason.lower() or "UNKNOWN_CA" in reason:
             self.is_refused = True
             return f"it has another cluster key, or a certificate of another authority ({reason})"

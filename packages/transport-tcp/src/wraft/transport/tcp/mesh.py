@@ -36,6 +36,7 @@ from wraft.transport.tcp.events import TcpEvent
 from wraft.transport.tcp.listener import PendingConnections
 from wraft.transport.tcp.peer_links import Peering, PeerLinks
 from wraft.transport.tcp.settings import TcpSettings
+from wraft.transport.tcp.token_frames import TOKEN_PREFIX
 
 
 class Mesh:
@@ -235,7 +236,12 @@ class Mesh:
     def on_control(self, connection: TlsConnection, frame: bytes) -> None:
         """See `ConnectionOwner`."""
         if not connection.is_proved:
-            self._on_identity(connection, frame)
+            if connection.is_server and frame.startswith(TOKEN_PREFIX):
+                self.clients.check_token(connection, frame, self.book, self._pending.remove)
+            elif connection.has_certificate() and not self.clients.is_checking(connection):
+                self._on_identity(connection, frame)
+            else:
+                raise FrameError("it has no certificate, and sends no token")
             return
         peering = self._peerings.get(connection)
         if peering is None:

@@ -17,7 +17,7 @@ class ConnectSettings(Settings, frozen=True, kw_only=True):
     patience: float = 3.0
     """A member that is connected to no peer that it needs for this long connects to all."""
     max_pending: int = 256
-    """Accepted connections that have not proved yet that they know the cluster key."""
+    """Accepted connections that have not proved yet that they know the cluster key or a token."""
     max_unproved: int = 64 * 2**10
     """Bytes that such a connection may send."""
     max_clients: int = 1024

@@ -12,7 +12,7 @@ from wraft.transport.tcp.address_book import AddressBook, AddressStore, OwnAddre
 from wraft.transport.tcp.addresses import Address, parse_address, parse_addresses
 from wraft.transport.tcp.certificates import Certificates, DerivedCertificates
 from wraft.transport.tcp.client import probe
-from wraft.transport.tcp.client_link import ClientLink, Served
+from wraft.transport.tcp.client_link import Admit, ClientLink, Served, admit_none
 from wraft.transport.tcp.events import TcpEvent
 from wraft.transport.tcp.listener import Listener, is_any
 from wraft.transport.tcp.mesh import Interest, Mesh
@@ -146,11 +146,17 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         if self._mesh is not None:
             self._mesh.on_interest_changed()
 
-    def serve_clients(self, serve: Callable[[ClientLink], Served]) -> None:
-        """Call `serve` with each `TcpClient` that connects. Call this after `start`."""
+    def serve_clients(
+        self, serve: Callable[[ClientLink], Served], admit: Admit = admit_none
+    ) -> None:
+        """Call `serve` with each `TcpClient` that connects. Call this after `start`.
+
+        :param admit: looks up the id of a token. Without it, clients need the cluster key
+        """
         if self._mesh is None:
             raise RuntimeError("the transport is not started")
         self._mesh.clients.serve = serve
+        self._mesh.clients.admit = admit
 
     async def probe(self, members: Collection[str] = ()) -> list[AddressReport]:
         """Connect to each known address once more, also to this member's own. Say who answers.

@@ -1,0 +1,194 @@
+"""The tokens of a cluster's clients. They are in its replicated metadata, without their secrets."""
+
+from __future__ import annotations
+
+from math import inf
+from typing import Any, Final
+
+import msgspec
+from msgspec.structs import replace
+
+from wraft.core import InvalidConfig, MsgpackDecoder, Node, OperationRefused
+from wraft.core.checks import check_number, check_type
+from wraft.node.service.requests import CreateToken, ListTokens, RevokeToken, TokenInfo
+from wraft.node.service.rights import Rights
+from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
+
+_PREFIX: Final = "token/"
+_MAX_BYTES: Final = 64 * 1024
+"""Of all tokens together. The rest of the metadata is for others, such as a new cluster key."""
+_KEPT_AFTER_END: Final = 32
+"""So many revoked or expired tokens stay, the latest. A member can prove to their clients why."""
+_MAX_NAME: Final = 64
+
+
+class _Record(msgspec.Struct, frozen=True, array_like=True):
+    """Revoking does not change its size, so it works when the metadata is full."""
+
+    verifier: Verifier
+    name: str
+    rights: Rights
+    created: float
+    ends: float
+    is_revoked: bool = False
+
+    def verdict(self, now: float) -> Verdict:
+        if self.is_revoked:
+            return Verdict.REVOKED
+        return Verdict.EXPIRED if self.ends <= now else Verdict.ACCEPTED
+
+
+_decode: Final = MsgpackDecoder(_Record).decode
+_encode: Final = msgspec.msgpack.encode
+
+
+class Tokens:
+    """Creates, lists and revokes the tokens of clients, at any member: `member.tokens`.
+
+    The calls need a leader. They raise what `Node.read` and `Admin.set_metadata` raise. `timeout`
+    is in seconds, and `by` tells the log who has asked.
+    """
+
+    def __init__(self, node: Node[Any, Any]) -> None:
+        self._node = node
+        self._index = -1
+        self._decoded: dict[str, _Record] = {}
+
+    async def create(
+        self,
+        rights: Rights,
+        *,
+        name: str = "",
+        expires: float | None = None,
+        by: str = "",
+        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> str:
+        """Return a new token. It works at once at every member. Nobody can show it again.
+
+        :param name: for people, in `list` and in the log
+        :param expires: after so many seconds. None: never
+        :raises InvalidConfig: an argument is invalid, or there is no right at all
+        :raises OperationRefused: the tokens would take more than 64 KiB, which is about 400 of them
+        """
+        _check(rights, name, expires)
+        await self.catch_up(timeout)
+        text, now = new_token(), self._node.now()
+        token = ClientToken(text)
+        ends = inf if expires is None else now + expires
+        new = _encode(_Record(token.verifier, name, rights, now, ends))
+        records = self._records()
+        ended = [one for one in records if records[one].verdict(now) is not Verdict.ACCEPTED]
+        ended.sort(key=lambda one: records[one].ends)
+        sizes = {one: len(_PREFIX + one) + len(_encode(record)) for one, record in records.items()}
+        size = sum(sizes.values()) + len(_PREFIX + token.id) + len(new)
+        values: dict[str, bytes | None] = {_PREFIX + token.id: new}
+        while len(ended) > _KEPT_AFTER_END or (ended and size > _MAX_BYTES):
+            oldest = ended.pop(0)
+            values[_PREFIX + oldest] = None
+            size -= sizes[oldest]
+        if size > _MAX_BYTES:
+            raise OperationRefused(
+                f"the tokens would take {size} bytes, but may take {_MAX_BYTES}: revoke some first"
+            )
+        await self._node.admin.set_metadata(values, by=by, timeout=timeout)
+        return text
+
+    async def list(self, *, timeout: float | None = None) -> tuple[TokenInfo, ...]:  # noqa: ASYNC109 - as above
+        """Return all valid tokens and the latest that have ended, the oldest first."""
+        await self.catch_up(timeout)
+        found = filter(None, map(self.find, self._records()))
+        return tuple(sorted(found, key=lambda token: token.created))
+
+    async def revoke(
+        self,
+        token_id: str,
+        *,
+        by: str = "",
+        timeout: float | None = None,  # noqa: ASYNC109 - as above
+    ) -> None:
+        """End a token for ever, with its connections and watches. It can be called again.
+
+        :param token_id: the 12 digits after "wraft_" in the token
+        :raises OperationRefused: there is no such token
+        """
+        await self.catch_up(timeout)
+        record = self._records().get(token_id)
+        if record is None:  # Without the argument: it may be a whole token.
+            raise OperationRefused("there is no token with this id: `wraft token list` shows all")
+        if not record.is_revoked:
+            revoked = replace(record, ends=min(record.ends, self._node.now()), is_revoked=True)
+            values = {_PREFIX + token_id: _encode(revoked)}
+            await self._node.admin.set_metadata(values, by=by, timeout=timeout)
+
+    # --- for the server of clients ----------------------------------------------------------------
+
+    async def handle(self, request: CreateToken | ListTokens | RevokeToken, by: str) -> object:
+        """Carry out the request of a command, and return its result."""
+        match request:
+            case CreateToken(timeout, rights, name, expires):
+                return await self.create(rights, name=name, expires=expires, by=by, timeout=timeout)
+            case ListTokens(timeout):
+                return await self.list(timeout=timeout)
+            case RevokeToken(timeout, token_id):
+                await self.revoke(token_id, by=by, timeout=timeout)
+                return None
+
+    async def catch_up(self, seconds: float | None) -> None:
+        """Wait until this member knows each change that was committed before this call."""
+        await self._node.read(lambda _: None, timeout=seconds)
+
+    def find(self, token_id: str) -> TokenInfo | None:
+        """Return what this member knows about a token now."""
+        record = self._records().get(token_id)
+        if record is None:
+            return None
+        verdict = record.verdict(self._node.now())
+        return TokenInfo(
+            id=token_id,
+            name=record.name,
+            rights=record.rights,
+            created=record.created,
+            ends=None if record.ends == inf else record.ends,
+            state="valid" if verdict is Verdict.ACCEPTED else verdict.value,
+        )
+
+    def admission(self, token_id: str) -> Admission:
+        """Return the same for the handshake."""
+        record = self._records().get(token_id)
+        if record is None:
+            return Admission(Verdict.UNKNOWN)
+        return Admission(record.verdict(self._node.now()), record.verifier)
+
+    def validity(self, token_id: str) -> tuple[Verdict, float]:
+        """Return whether a token is valid now, and for how many more seconds."""
+        record, now = self._records().get(token_id), self._node.now()
+        return (
+            (Verdict.UNKNOWN, 0.0) if record is None else (record.verdict(now), record.ends - now)
+        )
+
+    def _records(self) -> dict[str, _Record]:
+        admin = self._node.admin
+        if admin.metadata_index != self._index:
+            self._index = admin.metadata_index
+            self._decoded = {
+                name.removeprefix(_PREFIX): _decode(value)
+                for name, value in admin.metadata.items()
+                if name.startswith(_PREFIX)
+            }
+        return self._decoded
+
+
+def _check(rights: Rights, name: str, expires: float | None) -> None:
+    check_type("rights", rights, Rights, "a Rights")
+    try:
+        # Every member must be able to decode it. And the prefixes "jobs/" are not ("jobs/",).
+        MsgpackDecoder(Rights).decode(_encode(rights))
+    except (TypeError, msgspec.DecodeError) as error:
+        raise InvalidConfig(f"rights is invalid: {error}") from error
+    if rights == Rights():
+        raise InvalidConfig("the token would have no right: give read, write, propose or admin")
+    check_type("name", name, str, "a text")
+    if len(name) > _MAX_NAME or not name.isprintable():
+        raise InvalidConfig(f"name must be one line of at most {_MAX_NAME} characters")
+    if expires is not None:
+        check_number("expires", expires)

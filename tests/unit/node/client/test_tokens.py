@@ -1,0 +1,237 @@
+"""Tokens work at each member from when they are made until they end, and no longer."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from pathlib import Path
+from time import monotonic
+from typing import Any
+
+import pytest
+
+from tests.unit.core.cluster import eventually
+from tests.unit.node.client.members import cluster
+from tests.unit.node.client.test_cluster_identity import forced_from, member_at
+from tests.unit.transport.tcp.ports import free_ports
+from wraft.coordination import Cluster, Coordination
+from wraft.core import InvalidConfig, OperationRefused, Stopped
+from wraft.core.memory import MemoryStorage
+from wraft.node import ALL_RIGHTS, Client, ClientRefused, Rights, testing
+from wraft.node.client.client import connector
+from wraft.node.client.command_connection import CommandConnection
+from wraft.node.errors import RequestFailed
+from wraft.node.service import client_server, tokens
+from wraft.node.service.requests import CreateToken, ListTokens, RevokeToken
+from wraft.node.service.tokens import Tokens
+from wraft.transport.common import LinkSettings
+from wraft.transport.common.client_token import ClientToken
+from wraft.transport.tcp import NoMemberFound, TcpClient, TcpSettings
+
+Servers = testing.Cluster[Any, Any]
+
+
+@pytest.fixture
+async def servers(tmp_path: Path) -> AsyncIterator[Servers]:
+    async with testing.Cluster(Coordination, directory=tmp_path, checked=False) as running:
+        yield running
+
+
+@asynccontextmanager
+async def staying_at(address: str, token: str) -> AsyncIterator[list[str]]:
+    """Connect like a changed client, which never leaves by itself. Yield why the link has ended."""
+    ends: list[str] = []
+    patient = TcpSettings(link=LinkSettings(dead_after=3600))
+    client = TcpClient(ClientToken(token), address, settings=patient)
+    link = await client.connect(lambda _: None, ends.append)
+    try:
+        yield ends
+    finally:
+        link.close("the test has ended")
+
+
+def id_of(token: str) -> str:
+    return ClientToken(token).id
+
+
+def contents_of(directory: Path) -> bytes:
+    return b"".join(file.read_bytes() for file in directory.iterdir() if file.is_file())
+
+
+def cut_off_a_follower(servers: Servers) -> int:
+    number = (servers.leader_number + 1) % 3
+    servers.partition([number], {0, 1, 2} - {number})
+    return number
+
+
+@pytest.mark.slow
+async def test_a_member_that_is_behind_does_not_refuse_a_new_token(servers: Servers) -> None:
+    behind = cut_off_a_follower(servers)
+    token = await servers.create_token()
+    asyncio.get_running_loop().call_later(0.5, servers.heal)
+    async with Client(servers.addresses[behind], token, timeout=60) as client:
+        assert await Cluster(client).add("n") == 1
+
+
+@pytest.mark.slow
+async def test_revoking_ends_connections_and_watches_at_each_member(servers: Servers) -> None:
+    token, other = await servers.create_token(), await servers.create_token()
+    one, two, three = servers.addresses
+    async with (
+        staying_at(one, token) as first,
+        staying_at(two, token) as second,
+        staying_at(three, token) as third,
+        Client(one, token, timeout=60) as client,
+        Client(one, other, timeout=60) as other_client,
+    ):
+        watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
+        change = asyncio.ensure_future(anext(watch))
+        await Tokens(await servers.wait_for_leader()).revoke(id_of(token))
+        await Cluster(other_client).put("colour", "blue")
+        reason = f"the token {id_of(token)} was revoked. An operator makes a new one"
+        with pytest.raises(Stopped, match=reason):
+            await asyncio.wait_for(change, 60)
+        with pytest.raises(Stopped, match=reason):
+            await Cluster(client).put("colour", "green")
+        await servers.wait_for(lambda: first and second and third, "the end of all links")
+        assert all(reason in ends[0] for ends in (first, second, third))
+        with pytest.raises(ClientRefused, match=reason):
+            async with Client(two, token, timeout=60):
+                pass
+
+
+@pytest.mark.slow
+async def test_a_token_that_expires_ends_its_watches(tmp_path: Path) -> None:
+    async with testing.Cluster(Coordination, directory=tmp_path, size=1) as servers:
+        token = await servers.create_token(expires=3600)
+        async with Client(servers.addresses, token, timeout=60) as client:
+            watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
+            servers.advance(3600)
+            with pytest.raises(Stopped, match="has expired"):
+                await asyncio.wait_for(anext(watch), 60)
+        assert [one.state for one in await Tokens(servers.leader).list()] == ["expired"]
+
+
+@pytest.mark.slow
+async def test_a_member_that_is_cut_off_stops_serving_also_after_a_restart(
+    servers: Servers, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    token = await servers.create_token()
+    number = servers.leader_number
+    async with staying_at(servers.addresses[number], token) as ends:
+        servers.partition([number], {0, 1, 2} - {number})
+        monkeypatch.setattr(client_server, "TOKEN_LEASE", 0.5)
+        monkeypatch.setattr(client_server, "_CHECK_TIMEOUT", 0.2)
+        await servers.wait_for(lambda: ends, "the end of the link")
+        assert "cannot check a token" in ends[0]
+    await servers.kill(number)
+    await servers.restart(number)
+    alone = TcpClient(ClientToken(token), servers.addresses[number])
+    with pytest.raises(NoMemberFound, match="cannot check a token") as refused:
+        await alone.connect(print, print)
+    assert not refused.value.is_final
+
+
+@pytest.mark.slow
+async def test_a_client_is_served_beyond_the_lease_while_its_member_has_a_leader(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    now = 0.0
+    monkeypatch.setattr(client_server, "monotonic", lambda: now)
+    async with cluster() as members, staying_at(members.addresses[0], members.token) as ends:
+        (served,) = members.members[0].client_server._served
+        for _ in range(2):
+            now += 0.6 * client_server.TOKEN_LEASE
+            renewed = now + client_server.TOKEN_LEASE
+            await eventually(lambda until=renewed: served._until == until)  # type: ignore[misc]
+        assert not ends
+
+
+async def test_a_member_that_was_frozen_takes_no_request_before_it_checks_the_token(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """What waits in its socket comes before any timer."""
+    monkeypatch.setattr(client_server, "_REVIEW_INTERVAL", 3600.0)
+    async with cluster() as members:
+        member = connector(members.addresses[0], ClientToken(members.token), None)
+        async with CommandConnection(member) as command:
+            await command.call(ListTokens(60), object)
+            later = monotonic() + client_server.TOKEN_LEASE
+            monkeypatch.setattr(client_server, "monotonic", lambda: later)
+            with pytest.raises(RequestFailed, match="check"):
+                await command.call(ListTokens(60), object)
+
+
+async def test_a_token_that_revokes_itself_gets_the_response_and_nothing_more(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(client_server, "_RESPONSE_GRACE", 3600.0)
+    async with cluster() as members:
+        token = ClientToken(members.token)
+        async with CommandConnection(connector(members.addresses[0], token, None)) as command:
+            await command.call(RevokeToken(60, token.id), object)
+            with pytest.raises(RequestFailed, match="was revoked"):
+                await command.call(CreateToken(60, ALL_RIGHTS), str)
+        assert len(await members.members[0].tokens.list()) == 1
+
+
+async def test_no_file_of_a_member_has_the_secret(tmp_path: Path) -> None:
+    async with testing.Cluster(Coordination, directory=tmp_path, size=1) as servers:
+        token = await servers.create_token(name="a name to find")
+    stored = contents_of(tmp_path / "member-0")
+    secret = token.rpartition("_")[2]
+    assert b"a name to find" in stored
+    for form in secret.encode(), bytes.fromhex(secret), ClientToken(token)._client_key:
+        assert form not in stored
+
+
+async def test_a_restore_brings_back_the_tokens_of_the_backup() -> None:
+    address, storage = f"127.0.0.1:{free_ports(1)[0]}", MemoryStorage()
+    async with member_at(address, storage) as member:
+        await member.init(alone=True)
+        old = await member.tokens.create(ALL_RIGHTS)
+    backup = await forced_from(storage)
+    async with member_at(address, storage) as member:
+        await member.tokens.revoke(id_of(old))
+        await member.tokens.create(ALL_RIGHTS)
+    async with member_at(address, backup) as member:
+        assert [(one.id, one.state) for one in await member.tokens.list()] == [
+            (id_of(old), "valid")
+        ]
+
+
+async def test_tokens_that_have_ended_make_room_and_valid_ones_never(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(tokens, "_KEPT_AFTER_END", 1)
+    async with cluster() as members:
+        store = members.members[0].tokens
+        for name in "abc":
+            await store.revoke(id_of(await store.create(ALL_RIGHTS, name=name)))
+        assert [one.name for one in await store.list()] == ["", "b", "c"]
+        large = Rights(read=("x" * 40_000,))
+        first = await store.create(large, name="first")
+        with pytest.raises(OperationRefused, match="revoke some first"):
+            await store.create(large)
+        await store.revoke(id_of(first))
+        await store.create(large, name="second")
+        assert [one.name for one in await store.list()] == ["", "second"]
+
+
+async def test_invalid_arguments_change_nothing() -> None:
+    text: Any = "jobs/"
+    async with cluster() as members:
+        store = members.members[0].tokens
+        for problem, call in {
+            "no right": store.create(Rights()),
+            "rights is invalid": store.create(Rights(write=text)),
+            "one line": store.create(ALL_RIGHTS, name="a\nforged line of the log"),
+            "above 0": store.create(ALL_RIGHTS, expires=0),
+        }.items():
+            with pytest.raises(InvalidConfig, match=problem):
+                await call
+        with pytest.raises(OperationRefused, match="there is no token with this id") as unknown:
+            await store.revoke(members.token)
+        assert members.token not in str(unknown.value)
+        assert [one.state for one in await store.list()] == ["valid"]

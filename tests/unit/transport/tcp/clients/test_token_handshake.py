@@ -1,0 +1,200 @@
+"""A client and a member prove a token to each other. Nobody else gets in, or learns anything."""
+
+import asyncio
+import hashlib
+import ssl
+from base64 import b64encode
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
+
+import msgspec
+import pytest
+
+from tests.unit.transport.tcp.clients.test_tcp_client import Echo
+from tests.unit.transport.tcp.conftest import StartMember
+from tests.unit.transport.tcp.members import KEY, TIMEOUT, Member, until
+from tests.unit.transport.tcp.ports import free_ports
+from tests.unit.transport.tcp.test_man_in_the_middle import attacker
+from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
+from wraft.transport.tcp import ClientLink, ConnectSettings, NoMemberFound, TcpClient, TcpSettings
+from wraft.transport.tcp.certificates import DerivedCertificates, NoCertificate
+from wraft.transport.tcp.control_frames import CONTROL, LENGTH, Identity, Prover
+from wraft.transport.tcp.token_frames import TokenAnswer, decode_answer, encode_hello
+
+TOKEN = ClientToken(new_token())
+NAME = "c" * 16
+
+
+def serve(member: Member, verdict: Verdict, verifier: Verifier | None) -> list[Echo]:
+    """Let a member find this for each token. Return its clients."""
+    served: list[Echo] = []
+
+    def serve(link: ClientLink) -> Echo:
+        served.append(Echo(link))
+        return served[-1]
+
+    async def admit(_token: str) -> Admission:
+        return Admission(verdict, verifier)
+
+    member.transport.serve_clients(serve, admit)
+    return served
+
+
+class Stranger:
+    """A connection without a certificate, which sends what a test likes."""
+
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self.reader, self.writer = reader, writer
+        tls: ssl.SSLObject = writer.get_extra_info("ssl_object")
+        handshake = tls.get_channel_binding("tls-unique") or b""
+        certificate = tls.getpeercert(binary_form=True) or b""
+        self.ends = (
+            b"client" + hashlib.sha256(b"").digest() + handshake,
+            b"server" + hashlib.sha256(certificate).digest() + handshake,
+        )
+
+    def send(self, frame: bytes) -> None:
+        self.writer.write(LENGTH.pack(CONTROL | len(frame)) + frame)
+
+    async def frame(self) -> bytes:
+        (size,) = LENGTH.unpack(await self.reader.readexactly(LENGTH.size))
+        return await self.reader.readexactly(size ^ CONTROL)
+
+    async def rest(self) -> bytes:
+        """Return all that comes until the member closes the connection."""
+        with suppress(OSError):
+            return await self.reader.read()
+        return b""
+
+
+@asynccontextmanager
+async def stranger(member: Member) -> AsyncIterator[Stranger]:
+    async with asyncio.timeout(TIMEOUT):
+        tls = NoCertificate().current().client
+        streams = await asyncio.open_connection("127.0.0.1", member.transport.port, ssl=tls)
+        try:
+            yield Stranger(*streams)
+        finally:
+            streams[1].transport.abort()
+
+
+def as_member(ends: tuple[bytes, bytes]) -> bytes:
+    return Prover(KEY).encode(Identity(member=NAME, process=NAME, connection=NAME), *ends)
+
+
+def test_the_keys_are_those_of_scram() -> None:
+    """The example of RFC 7677, section 3. Its salted password is the secret."""
+    salt = bytes.fromhex("5b6d99689d12358eeca04b141236fa81")
+    secret = hashlib.pbkdf2_hmac("sha256", b"pencil", salt, 4096)
+    nonce = b"r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0"
+    message = b"n=user,r=rOprNGfwEbeRWgbNEkqO,%s,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096,c=biws,%s"
+    message %= nonce, nonce
+    token = ClientToken(f"wraft_{'0' * 12}_{secret.hex()}")
+    assert b64encode(token.prove(message)) == b"dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ="
+    signature = token.verifier.sign(message)
+    assert b64encode(signature) == b"6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="
+
+
+async def test_a_token_opens_a_link(start: StartMember) -> None:
+    member = await start(1)
+    served = serve(member, Verdict.ACCEPTED, TOKEN.verifier)
+    received: list[bytes] = []
+    link = await TcpClient(TOKEN, member.address).connect(received.append, print)
+    link.send(b"echo")
+    await until(lambda: received, "the echo")
+    assert link.peer == member.node_id
+    assert (served[0].link.token, served[0].link.host) == (TOKEN.id, "127.0.0.1")
+    link.close("done")
+
+
+@pytest.mark.parametrize("verdict", list(Verdict))
+async def test_what_members_store_is_no_token_and_a_stranger_learns_nothing(
+    start: StartMember, verdict: Verdict
+) -> None:
+    member = await start(1)
+    served = serve(member, verdict, TOKEN.verifier)
+    thief = ClientToken(new_token())
+    thief.id, thief.verifier, thief._client_key = (
+        TOKEN.id,
+        TOKEN.verifier,
+        TOKEN.verifier.stored_key,
+    )
+    async with stranger(member) as connection:
+        connection.send(encode_hello(thief, NAME, *connection.ends))
+        told = "unavailable" if verdict is Verdict.UNAVAILABLE else "unknown"
+        assert await connection.frame() == bytes(32) + b'{"verdict":"%s"}' % told.encode()
+        assert await connection.rest() == b""
+    assert not served
+
+
+async def test_a_proof_is_worthless_on_another_connection(start: StartMember) -> None:
+    """So whoever answers at an address cannot pass it on to a member."""
+    member = await start(1)
+    serve(member, Verdict.ACCEPTED, TOKEN.verifier)
+    async with stranger(member) as one, stranger(member) as other:
+        hello = encode_hello(TOKEN, NAME, *one.ends)
+        for connection in one, other:
+            connection.send(hello)
+        answer = await one.frame()
+        assert decode_answer(answer, TOKEN, NAME, *one.ends).member == member.node_id
+        assert decode_answer(answer, TOKEN, NAME, *other.ends) == TokenAnswer(Verdict.UNKNOWN)
+        assert (await other.frame()).endswith(b'{"verdict":"unknown"}')
+
+
+async def test_without_a_certificate_nobody_becomes_a_member(start: StartMember) -> None:
+    """Not even with the proof of a member, neither in place of a token nor after one."""
+    member = await start(1)
+    serve(member, Verdict.ACCEPTED, TOKEN.verifier)
+    async with stranger(member) as connection:
+        connection.send(as_member(connection.ends))
+        assert await connection.reader.read(1) == b""
+    async with stranger(member) as connection:
+        connection.send(encode_hello(TOKEN, NAME, *connection.ends))
+        await connection.frame()
+        connection.send(as_member(connection.ends))
+        connection.writer.write(LENGTH.pack(2**30))  # It is too large, and ends the connection.
+        assert b'"process"' not in await connection.rest()
+    assert member.changes == []
+
+
+@pytest.mark.parametrize("lie", [Verdict.ACCEPTED, Verdict.REVOKED])
+async def test_a_client_believes_nobody_who_does_not_know_its_token(
+    start: StartMember, lie: Verdict
+) -> None:
+    async def answer(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        await reader.read(1)
+        frame = bytes(32) + msgspec.json.encode(TokenAnswer(lie, NAME))
+        writer.write(LENGTH.pack(CONTROL | len(frame)) + frame)
+        await reader.read()
+
+    member = await start(1)
+    serve(member, Verdict.ACCEPTED, TOKEN.verifier)
+    (port,) = free_ports(1)
+    async with attacker(DerivedCertificates("f" * 32), answer) as address:
+        for others, is_final in ((), True), ((f"127.0.0.1:{port}",), False):
+            with pytest.raises(NoMemberFound, match="does not know the token") as refused:
+                await TcpClient(TOKEN, [address, *others]).connect(print, print)
+            assert (refused.value.is_final, refused.value.has_token_ended) == (is_final, False)
+        link = await TcpClient(TOKEN, [address, member.address]).connect(print, print)
+        assert link.peer == member.node_id
+        link.close("done")
+
+
+async def test_who_waits_for_a_verdict_is_limited_like_any_stranger(start: StartMember) -> None:
+    member = await start(1, settings=TcpSettings(connect=ConnectSettings(max_pending=1)))
+    checks: list[asyncio.Future[Admission]] = []
+
+    def admit(_token: str) -> asyncio.Future[Admission]:
+        checks.append(asyncio.get_running_loop().create_future())
+        return checks[-1]
+
+    member.transport.serve_clients(Echo, admit)
+    async with stranger(member) as first:
+        first.send(encode_hello(TOKEN, NAME, *first.ends))
+        await until(lambda: checks, "the check")
+        async with stranger(member) as second:
+            await until(checks[0].cancelled, "the first has lost its place")
+            for _ in range(2):
+                second.send(encode_hello(TOKEN, NAME, *second.ends))
+            assert await second.rest() == b""
+    assert len(checks) <= 2
