@@ -2,6 +2,7 @@
 
 import asyncio
 import shutil
+from copy import deepcopy
 
 import pytest
 from msgspec.structs import replace
@@ -151,6 +152,31 @@ async def test_a_copy_that_is_left_over_is_deleted_later(room: Room) -> None:
         )
         await ann.keep()
     assert await room.add("bob", "eggs") == ["milk", "eggs"]
+
+
+async def test_a_copy_is_deleted_whose_change_was_lost_in_a_crash(room: Room) -> None:
+    keeper = await room.add_keeper()
+    replies: list[frames.KeeperFrame] = []
+
+    def hold_replies(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
+        if isinstance(frame, frames.Raft):
+            replies.append(frame)
+            return []
+        return [frame]
+
+    async with room.visit("ann", bootstrap=True) as ann:
+        await ann.node.propose("milk")
+        on_disk = deepcopy(room.storages["ann"])  # A leader sends before it has stored.
+        keeper.tamper = hold_replies
+        keeping = asyncio.create_task(ann.keep())
+        await until(lambda: replies)
+        keeping.cancel()
+    room.storages["ann"], keeper.tamper = on_disk, lambda frame: [frame]
+    async with room.visit("ann") as ann:
+        assert ann.node.status().learners == ()
+        await until(lambda: ann.transport.keepers[0].keeper_id)
+        await ann.transport.stop_keeping(ann.node.admin)
+        assert ann.transport.keepers[0].keeper_id is None
 
 
 async def test_a_full_copy_is_a_problem_until_a_write_fits_again(room: Room) -> None:

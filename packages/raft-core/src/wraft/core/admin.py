@@ -89,7 +89,8 @@ class Admin:
         demoted first transfers its role. A removed member stops with ``Removed``.
 
         :param add: become voters; they need not be members yet
-        :param remove: are removed, and can never return with the same id
+        :param remove: are removed, and can never return with the same id. A keeper that has no vote
+            can be among them: it deletes its copy
         :param replace: maps old voters to new ones. The old ones are removed
         :param promote: learners that become voters
         :param demote: voters that become learners

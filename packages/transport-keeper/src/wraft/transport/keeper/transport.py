@@ -214,7 +214,8 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
     ) -> None:
         """Return the votes to the members, and wait until the copies of this cluster are deleted.
 
-        A leader has them deleted whenever it meets one, so also if this call is interrupted.
+        A leader has them deleted whenever it meets one, so also if this call is interrupted. Only a
+        copy whose `keep` was lost in a crash needs this call to reach its keeper.
         The relay ends with the copies, so the members need another transport from then on.
 
         :param admin: that of this transport's node. That member becomes the first voter
@@ -231,6 +232,8 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
                 async with _answer_of(keeper, timeout):
                     copy = await keeper.inquire()
                     if copy is not None and copy[1].cluster and not _is_other(mesh.header, copy[1]):
+                        # If a crash has lost the change that added it, no leader knows this copy.
+                        await admin.change_members(remove=[copy[0]], by=by)
                         await keeper.wait_deleted(copy[0])
             except OperationRefused as error:
                 return str(error)

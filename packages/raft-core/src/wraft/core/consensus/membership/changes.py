@@ -363,13 +363,15 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
     others = change.target_size is not None or change.replace_clusters or change.upgrade_state
     if not named and not others and not change.metadata and change.keepers is None:
         return "the change is empty"
-    if any(map(is_keeper, named)) or not all(map(is_keeper, change.keepers or ())):
+    # A keeper can have a copy from a change that was lost, and so be in no configuration.
+    spare = set(filter(is_keeper, change.remove)) - configuration.all_voters
+    if any(map(is_keeper, named.keys() - spare)) or not all(map(is_keeper, change.keepers or ())):
         return "keepers are changed all at once, and apart from members: use set_keepers"
     if configuration.is_kept and change.keepers is None and (change.add or change.promote):
         return "keepers vote in this cluster: a member can vote only without them"
     if change.target_size is not None and change.target_size < 0:
         return f"the target size must not be negative: {change.target_size}"
-    known = configuration.members | set(configuration.tombstones)
+    known = configuration.members | set(configuration.tombstones) | spare
     for members, reason in (
         ({member for member, times in named.items() if times > 1}, "named more than once"),
         (
