@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gzip
+import json
 import socket
 import ssl
 from http.client import HTTPResponse, HTTPSConnection
@@ -10,8 +11,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.deploy.web_servers import Setup
+from tests.deploy.web_servers import SERVERS, Setup, run_web_server
+from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.certificates import self_signed
 from tools.harness.keeper_client import KeeperClient
+from tools.harness.repository import ROOT
+from tools.harness.site import build_site
 from wraft.web.builder.serve import IMMUTABLE, REVALIDATE
 
 pytestmark = pytest.mark.slow
@@ -78,6 +83,34 @@ def test_compressed_files_are_sent_to_browsers_that_accept_them(served: Setup) -
     assert "accept-encoding" in (response.getheader("Vary") or "").lower()
     assert content == Path(f"{file}.gz").read_bytes()
     assert gzip.decompress(content).startswith(b"\0asm")
+
+
+@pytest.fixture(scope="module")
+def published() -> Path:
+    """The site of the other tests is built with `--local`, so it has no brotli."""
+    return build_site(ROOT / "build/startup-site", "apps/todo", is_local=False)
+
+
+@pytest.mark.parametrize("server", sorted(SERVERS))
+def test_all_that_a_first_visit_loads_is_sent_in_5_mb(
+    server: str, published: Path, tmp_path: Path
+) -> None:
+    worker = (published / "sw.js").read_text(encoding="utf-8")
+    files = json.loads(worker.partition("FILES = ")[2].partition(";")[0])
+    setup = Setup(published, self_signed(tmp_path, HOST), *free_ports(2))
+    total = 0
+    with run_web_server(server, tmp_path, setup):
+        for name in ("index.html", "todo/index.html", "check/index.html", "sw.js", *files):
+            path = f"/{name}".removesuffix("index.html")
+            response, content = get(setup, path, **{"Accept-Encoding": "gzip, deflate, br, zstd"})
+            suffix = {"br": ".br", "gzip": ".gz", None: ""}[response.getheader("Content-Encoding")]
+            assert content == (published / f"{name}{suffix}").read_bytes()
+            assert not suffix or "Accept-Encoding" in response.getheader("Vary", "")
+            if name.endswith(".wasm"):
+                assert response.getheader("Content-Type") == "application/wasm"
+                assert response.getheader("Cache-Control") == IMMUTABLE
+            total += len(content)
+    assert total <= 5_000_000
 
 
 def test_a_missing_file_is_not_cached(served: Setup) -> None:
