@@ -106,14 +106,17 @@ def test_without_a_network_tracebacks_work_and_an_import_says_how_to_include_its
     code = """
 import traceback
 try:
-    import tomllib
-except ImportError:
+    {}
+except (ImportError, LookupError):
     text = traceback.format_exc()
 text
 """
-    assert "write `import tomllib` anywhere in the app" in run(python_page, code)
+    euro = "b'\\x80'.decode('cp1252')"
+    assert "write `import tomllib` anywhere" in run(python_page, code.format("import tomllib"))
+    assert "write `import encodings.cp1252` anywhere" in run(python_page, code.format(euro))
     python_page.unroute(ZIPS)
     assert run(python_page, "import tomllib; tomllib.__name__") == "tomllib"
+    assert run(python_page, euro) == "€"
 
 
 @pytest.mark.parametrize(

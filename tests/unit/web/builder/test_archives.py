@@ -25,6 +25,13 @@ def test_the_imports_of_an_app_are_found_without_running_it(tmp_path: Path) -> N
     assert imports_of(wheel) == ["from email import utils", "import csv"]
 
 
+def test_a_call_that_names_a_codec_or_a_module_counts_as_an_import(tmp_path: Path) -> None:
+    source = "a.encode('Windows-1252'); open(b, encoding='koi8-r'); import_module('csv'); f('x')"
+    assert imports_of(make_wheel(tmp_path, "app", {"app/a.py": source})) == [
+        *("import csv", "import encodings.cp1252", "import encodings.koi8_r")
+    ]
+
+
 @pytest.mark.slow
 def test_pages_get_what_they_import_and_each_app_gets_its_own(
     pyodide: Pyodide, tmp_path: Path

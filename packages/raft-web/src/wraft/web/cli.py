@@ -74,6 +74,10 @@ def _build(options: argparse.Namespace) -> None:
     sizes = build(what, _say)
     print("\nThe first visit downloads:\n", *sizes, sep="\n")
     print(
+        "\nA page downloads any other module of Python when it needs it. To have one also without\n"
+        "a network, write `import NAME` anywhere in the app."
+    )
+    print(
         f"\nTo try it, run `wraft web serve {options.out}`. To publish it, copy the folder to any\n"
         "static host with HTTPS."
     )

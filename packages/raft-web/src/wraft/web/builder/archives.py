@@ -12,6 +12,7 @@ The app's own wheels, and those that only it needs, stay whole.
 from __future__ import annotations
 
 import ast
+import encodings.aliases
 import gzip
 import hashlib
 import io
@@ -19,7 +20,7 @@ import json
 import re
 import tempfile
 import zipfile
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path, PurePosixPath
 from typing import Final, NamedTuple
 
@@ -112,7 +113,7 @@ def pack(pyodide: Pyodide, shell: Program, apps: Sequence[Program]) -> Archives:
 def imports_of(wheel: Path) -> list[str]:
     """Return the import statements of a wheel, also those in functions, but not of itself.
 
-    So the builder runs no code of an app.
+    So the builder runs no code of an app. A call that names a codec or a module counts as one.
     """
     with zipfile.ZipFile(wheel) as archive:
         sources = {name: archive.read(name) for name in archive.namelist() if name.endswith(".py")}
@@ -128,7 +129,23 @@ def imports_of(wheel: Path) -> list[str]:
                 found |= {f"import {one.name}" for one in node.names if one.name not in own}
             elif isinstance(node, ast.ImportFrom) and not node.level and node.module not in own:
                 found |= {f"from {node.module} import {one.name}" for one in node.names}
+            elif isinstance(node, ast.Call):
+                found |= {f"import {name}" for name in _imported_by(node) if name not in own}
     return sorted(found)
+
+
+def _imported_by(call: ast.Call) -> Iterator[str]:
+    """The modules of calls like `text.encode("cp1252")` and `import_module("csv")`."""
+    function = getattr(call.func, "attr", None) or getattr(call.func, "id", "")
+    named = [(one.arg, one.value) for one in call.keywords]
+    for keyword, value in (*((None, one) for one in call.args), *named):
+        if not (isinstance(value, ast.Constant) and isinstance(value.value, str)):
+            continue
+        if function in {"import_module", "__import__"}:
+            yield value.value
+        elif keyword == "encoding" or function in {"encode", "decode"}:
+            codec = encodings.normalize_encoding(value.value.lower())
+            yield f"encodings.{encodings.aliases.aliases.get(codec, codec)}"
 
 
 def unpackable(pyodide: Pyodide, wheels: Sequence[Path], more: Mapping[str, bytes]) -> bytes:

@@ -27,6 +27,7 @@ class LeftOut:
         """Return the module from its zip; None if no zip has it.
 
         :raises ModuleNotFoundError: the zip cannot be downloaded
+        :raises LookupError: likewise, for a codec
         """
         if name not in self._zips:
             return None
@@ -35,11 +36,14 @@ class LeftOut:
             try:
                 __import__("wraft_left_out").fetchTo(path)
             except Exception as error:  # noqa: BLE001  (JavaScript may raise anything)
-                raise ModuleNotFoundError(
+                text = (
                     f"This page has no module {name!r}, and cannot download it now ({error}). "
-                    f"To include it, write `import {name}` anywhere in the app, and build again.",
-                    name=name,
-                ) from None
+                    f"To include it, write `import {name}` anywhere in the app, and build again."
+                )
+                if name.startswith("encodings."):
+                    # Python would hide an ImportError, and never look for this codec again.
+                    raise LookupError(text) from None
+                raise ModuleNotFoundError(text, name=name) from None
         return zipimport.zipimporter("/".join([path, *name.split(".")[:-1]])).find_spec(name)
 
 
