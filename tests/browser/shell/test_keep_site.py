@@ -29,6 +29,12 @@ INSTALLATIONS = """async () => {
     });
 }"""
 
+INSTALL = """async () => {
+    const { installing } = await navigator.serviceWorker.register("/sw.js");
+    if (!installing) return "redundant";
+    return new Promise((done) => { installing.onstatechange = () => done(installing.state); });
+}"""
+
 
 @pytest.fixture
 def browser_with_workers(
@@ -70,6 +76,17 @@ def test_a_second_visit_needs_no_network(
     expect(second.get_by_role("link", name="counter")).to_be_visible()
 
 
+def test_a_site_that_does_not_fit_takes_no_space(
+    browser_with_workers: BrowserContext, site: Site
+) -> None:
+    page = browser_with_workers.new_page()
+    devtools = browser_with_workers.new_cdp_session(page)
+    devtools.send("Storage.overrideQuotaForOrigin", {"origin": site.origins[0], "quotaSize": 3e6})
+    page.goto(site.origins[0])
+    assert page.evaluate(INSTALL) == "redundant"
+    assert page.evaluate("caches.keys()") == []
+
+
 def publish(folder: Path, title: str) -> str:
     """Write a service worker for a new version of the counter; return its page, not written yet."""
     page = folder / "counter/index.html"
@@ -94,8 +111,10 @@ def test_a_new_version_is_used_when_it_is_complete_and_the_user_wants_it(
     with serve(folder) as site:
         page = open_kept(browser_with_workers, site)
         other = browser_with_workers.new_page()
-        other.goto(site.url("#overview"), wait_until="commit")
-        wait_for(other, "overview")
+        (folder / "site.json").unlink()
+        with site.without("/site.json"):  # The browser has kept that, too.
+            other.goto(site.url("#overview"), wait_until="commit")
+            wait_for(other, "overview")
 
         text = publish(folder, "newer")  # half of it: the page is still the old one
         page.evaluate(UPDATE)

@@ -23,6 +23,12 @@ async function install() {
   await skipWaiting();
 }
 
+// A part of the site is of no use, and must not take the last space from the user's data.
+async function giveUp(error) {
+  if (error.name === "QuotaExceededError") await caches.delete(name);
+  throw error;
+}
+
 async function tellWindows() {
   for (const window of await clients.matchAll({ includeUncontrolled: true })) {
     window.postMessage({ version: VERSION });
@@ -41,13 +47,11 @@ async function removeUnused() {
 // The owner of the site may change its settings without a new version.
 async function settings(request) {
   const cache = await caches.open(name);
-  try {
-    const response = await fetch(request, { signal: AbortSignal.timeout(3000) });
-    if (response.ok) await cache.put(request, response.clone());
-    return response;
-  } catch (error) {
-    return (await cache.match(request)) ?? Promise.reject(error);
-  }
+  const signal = AbortSignal.timeout(3000);
+  const response = await fetch(request, { signal }).catch(() => Response.error());
+  if (!response.ok) return (await cache.match(request)) ?? response;
+  await cache.put(request, response.clone()).catch(() => {}); // the storage may be full
+  return response;
 }
 
 const kept = async (request, from) => (await from.match(request)) ?? fetch(request);
@@ -62,7 +66,7 @@ async function versioned(request) {
   return response;
 }
 
-addEventListener("install", (event) => event.waitUntil(install()));
+addEventListener("install", (event) => event.waitUntil(install().catch(giveUp)));
 addEventListener("activate", (event) => event.waitUntil(tellWindows()));
 addEventListener("fetch", (event) => {
   const { request } = event;
