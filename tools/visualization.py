@@ -22,10 +22,10 @@ from visualization.lessons.lesson import Course
 from visualization.story.words import KINDS
 from wraft.web.builder import BuildError, Say
 from wraft.web.builder.archives import Program
-from wraft.web.builder.pages import preload, static_part
+from wraft.web.builder.pages import static_part
 from wraft.web.builder.project import sources
 from wraft.web.builder.pyodide import open_pyodide
-from wraft.web.builder.site import app_program, python_preloads, write_python
+from wraft.web.builder.site import app_program, write_python
 from wraft.web.builder.site_folder import SiteFolder
 from wraft.web.builder.wheels import LOCK, Wheelhouse
 
@@ -49,7 +49,7 @@ def build(folder: Path, say: Say, root: Path = ROOT) -> None:
         (config,) = write_python(out, pyodide, Program([], []), [app], is_local=True).configs
     static = write_static(out)
     python = {"script": f"{static}python.mjs", **config}
-    files = [python["script"], *python_preloads(config)]
+    files = [python["script"], f"{config['pyodide']}pyodide.mjs", *config["sizes"]]
     html = page(
         static=static,
         preloads="\n".join(map(preload, files)),
@@ -58,6 +58,13 @@ def build(folder: Path, say: Say, root: Path = ROOT) -> None:
     )
     out.write("index.html", html)
     out.finish()
+
+
+def preload(url: str) -> str:
+    """Let the browser fetch a file before a script needs it."""
+    if url.endswith(".mjs") and not url.endswith(".asm.mjs"):  # `python.mjs` fetches that
+        return f'<link rel="modulepreload" href="{url}">'
+    return f'<link rel="preload" href="{url}" as="fetch" crossorigin>'
 
 
 def write_static(out: SiteFolder) -> str:

@@ -41,10 +41,16 @@ FOLLOW = """() => new Promise((resolve) => {
     document.body.append(link);
     link.click();
 })"""
+FROM_A_BLOB = """() => new Promise((resolve) => {
+    const src = URL.createObjectURL(new Blob([""], { type: "text/javascript" }));
+    const events = { onload: () => resolve("ran"), onerror: () => resolve("refused") };
+    document.body.append(Object.assign(document.createElement("script"), { src, ...events }));
+})"""
 
 
 @pytest.mark.slow
-def test_a_javascript_link_does_not_run(context: BrowserContext, site: Site) -> None:
+def test_neither_a_javascript_link_nor_a_blob_runs(context: BrowserContext, site: Site) -> None:
     page = context.new_page()
     page.goto(site.url())
     assert page.evaluate(FOLLOW) == "refused"
+    assert page.evaluate(FROM_A_BLOB) == "refused"

@@ -17,19 +17,27 @@ from tests.browser.browsers import TIMEOUT
 from tests.browser.console import collect_errors
 from tests.browser.shell.conftest import wait_for
 from tests.browser.shell.test_snapshot import from_snapshot
+from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
 from tools.harness.site import HOST, build_site
 from wraft.web.builder.serve import SiteHandler, SiteServer
 
 pytestmark = pytest.mark.slow
 
-SETTINGS = {"/site.json": json.dumps({"introducer": "/v1", "hosts": [], "target_size": 1}).encode()}
 STORED = "performance.getEntriesByName('raft-snapshot-stored').length"
 KEPT = "navigator.serviceWorker.ready.then(() => 0)"
 DAMAGE = """async () => {
     const cache = await caches.open(location.origin + "/snapshot/");
     for (const request of await cache.keys()) await cache.put(request, new Response("garbage"));
 }"""
+
+NOTE_THE_VIEW = """new MutationObserver(() => { window.shownAt ??= performance.now(); })
+    .observe(document, { subtree: true, attributeFilter: ["data-last-view"] })"""
+ASKED_FOR_EARLIER = """performance.getEntries()
+    .filter((entry) => "encodedBodySize" in entry && entry.startTime < shownAt)
+    .reduce((sum, entry) => sum + entry.encodedBodySize, 0)"""
+LINK_TO_VIEW = f"?shared#view{'a' * 80}/"
+UNREADABLE = ("-webkit-text-fill-color", "rgba(0, 0, 0, 0)")
 
 
 @pytest.fixture(scope="module")
@@ -38,7 +46,9 @@ def folder() -> Path:
 
 
 @contextmanager
-def host(folder: Path, *, compresses: bool = True) -> Iterator[tuple[str, list[tuple[str, int]]]]:
+def host(
+    folder: Path, *, compresses: bool = True, introducer: str = "/v1"
+) -> Iterator[tuple[str, list[tuple[str, int]]]]:
     """Serve the site; yield the address of todo, and the path and size of each file sent."""
     sent: list[tuple[str, int]] = []
 
@@ -55,7 +65,8 @@ def host(folder: Path, *, compresses: bool = True) -> Iterator[tuple[str, list[t
     class Server(SiteServer):
         handler = Handler
 
-    with Server(folder, HOST, 0, extra=SETTINGS) as server:
+    settings = json.dumps({"introducer": introducer, "hosts": [], "target_size": 1})
+    with Server(folder, HOST, 0, extra={"/site.json": settings.encode()}) as server:
         threading.Thread(target=server.serve_forever, args=[0.05]).start()
         try:
             yield f"http://localhost:{server.port}/todo/", sent
@@ -126,35 +137,116 @@ def test_a_private_window_loads_6_5_mb_from_a_host_that_compresses_nothing(
     assert errors == []
 
 
-@pytest.mark.both
-def test_what_is_typed_before_python_runs_is_applied(profile: BrowserContext, folder: Path) -> None:
-    errors: list[str] = []
+@contextmanager
+def python_held(page: Page) -> Iterator[None]:
+    """Python does not arrive during the block."""
     held: list[Route] = []
 
     def hold(route: Route) -> None:
         held.append(route)
 
-    def visit(address: str, *keys: str) -> None:
-        page.route("**/*.wasm", hold)
-        page.goto(address, wait_until="commit")
-        expect(page.locator("[data-last-view] .new-todo")).to_be_focused()
-        expect(page.locator("h1 button")).to_have_css("filter", "opacity(0.45)")
-        page.keyboard.type("\n".join(keys))
-        expect(page.get_by_test_id("last-view")).to_contain_text(f"Waiting: “{keys[0]}”")
-        page.unroute("**/*.wasm")
-        while held:
-            with suppress(Error):  # `unroute` has let it go on
-                held.pop().continue_()
-        wait_for(page, "running")
+    page.route("**/*.wasm", hold)
+    yield
+    page.unroute("**/*.wasm")
+    for route in held:
+        with suppress(Error):  # `unroute` has let it go on, or its page is gone
+            route.continue_()
 
+
+def type_early(page: Page, *texts: str) -> None:
+    """Submit all texts but the last one, which stays in the field."""
+    expect(page.locator("[data-last-view] .new-todo")).to_be_focused()
+    expect(page.locator("h1 button")).to_have_css("filter", "opacity(0.45)")
+    page.keyboard.type("\n".join(texts))
+    expect(page.get_by_test_id("typed-early")).to_contain_text(f"Waiting: “{texts[0]}”")
+
+
+@pytest.mark.both
+def test_what_is_typed_before_python_runs_is_applied_once_also_after_a_reload(
+    profile: BrowserContext, folder: Path
+) -> None:
+    errors: list[str] = []
     with host(folder) as (address, _), profile.new_page() as page:
-        collect_errors(page, errors)
-        visit(address, "milk", "eggs", "bre")
-        expect(page.locator(".todo-list li")).to_have_text(["milk", "eggs"])
+        items = page.locator(".todo-list li")
+        with python_held(page):
+            page.goto(address, wait_until="commit")
+            type_early(page, "milk", "eggs", "bre")
+            expect(page.locator("h1 button")).not_to_have_css(*UNREADABLE)
+            page.reload(wait_until="commit")
+            expect(page.locator(".new-todo")).to_have_value("bre")
+            collect_errors(page, errors)
+        wait_for(page, "running")
+        expect(items).to_have_text(["milk", "eggs"])
         page.keyboard.type("ad\n")
-        expect(page.locator(".todo-list li")).to_have_text(["milk", "eggs", "bread"])
-        if page.evaluate("'setHTML' in document.body"):  # or else there is no last view
-            page.goto("about:blank")
-            visit(address, "tea", "")
-            expect(page.locator(".todo-list li")).to_have_text(["milk", "eggs", "bread", "tea"])
+        expect(items).to_have_text(["milk", "eggs", "bread"])
+        page.goto("about:blank")
+        with python_held(page):
+            page.goto(address, wait_until="commit")
+            type_early(page, "tea", "")
+        wait_for(page, "running")
+        expect(items).to_have_text(["milk", "eggs", "bread", "tea"])
     assert errors == []
+
+
+def test_a_link_shows_the_view_within_100_kb_and_keeps_what_is_typed_until_the_list_is_here(
+    profile: BrowserContext, folder: Path, introducer: IntroducerProcess
+) -> None:
+    with (
+        host(folder, introducer=introducer.page_url) as (address, _),
+        profile.new_page() as ann,
+        profile.new_page() as ben,
+    ):
+        ann.goto(address, wait_until="commit")
+        wait_for(ann, "running")
+        ann.locator(".new-todo").fill("milk")
+        ann.keyboard.press("Enter")
+        expect(ann.locator(".todo-list li:not(.pending)")).to_have_text("milk")
+        link = ann.evaluate("location.href")
+        ann.goto("about:blank")
+
+        ben.add_init_script(NOTE_THE_VIEW)
+        with python_held(ben):
+            ben.goto(link.replace("//localhost", "//ben.localhost"), wait_until="commit")
+            type_early(ben, "eggs", "b")
+        wait_for(ben, "opening")
+        assert 20_000 < ben.evaluate(ASKED_FOR_EARLIER) <= 100_000
+        expect(ben.get_by_test_id("opening")).to_contain_text("Nobody who has this list is here")
+        expect(ben.get_by_test_id("gone-for-good")).to_be_in_viewport()
+        expect(ben.locator("h1 button")).to_have_css(*UNREADABLE)
+        expect(ben.locator(".new-todo")).not_to_have_css(*UNREADABLE)
+        ben.keyboard.type("re")
+
+        ann.goto(link, wait_until="commit")
+        wait_for(ben, "running")
+        ben.keyboard.type("ad\n")
+        expect(ann.locator(".todo-list li")).to_have_text(["milk", "eggs", "bread"])
+
+
+def test_a_link_to_view_invites_no_typing_and_another_address_gets_none_of_it(
+    profile: BrowserContext, folder: Path
+) -> None:
+    with host(folder) as (address, _), profile.new_page() as page, python_held(page):
+        page.goto(f"{address}?shared#{'0' * 32}/", wait_until="commit")
+        expect(page.get_by_test_id("last-view")).to_have_text("Opening the shared list…")
+        type_early(page, "private", "")
+        page.evaluate(f"location.hash = '{'1' * 32}/'")
+        expect(page.get_by_test_id("typed-early")).to_be_empty()
+        page.goto("about:blank")
+        page.goto(address + LINK_TO_VIEW, wait_until="commit")
+        expect(page.locator("[data-last-view] h1 button")).to_have_css(*UNREADABLE)
+        expect(page.locator("#app-root input")).to_have_count(0)
+
+
+def test_a_text_for_which_the_app_has_no_field_is_shown(
+    profile: BrowserContext, folder: Path
+) -> None:
+    with host(folder) as (address, _), profile.new_page() as page:
+        original = (folder / "todo/index.html").read_text(encoding="utf-8")
+        changed = original.replace('name="title"', 'name="gone"')
+        page.route("**/todo/", lambda route: route.fulfill(body=changed, content_type="text/html"))
+        with python_held(page):
+            page.goto(address, wait_until="commit")
+            type_early(page, "milk", "bre")
+        expect(page.get_by_test_id("not-entered")).to_contain_text("typed: “milk”, “bre”")
+        page.get_by_role("button", name="Dismiss").click()
+        expect(page.get_by_test_id("not-entered")).to_be_hidden()

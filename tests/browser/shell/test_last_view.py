@@ -54,6 +54,7 @@ def test_the_app_replaces_its_last_view(
     expect(page.get_by_test_id("total")).to_have_text("1")
     expect(page.get_by_test_id("last-view")).to_have_text(re.compile(r"^As of .*\d.*\. Opening…$"))
     expect(page.locator("[data-screen=loading]")).to_be_hidden()
+    expect(page.get_by_role("progressbar")).to_be_visible()
     assert page.get_by_test_id("add-1").evaluate("button => button.closest('[inert]') !== null")
     held[0].continue_()
     wait_for(page, "running")

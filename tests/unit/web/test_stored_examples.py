@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 
 from wraft.web.builder import BuildError
+from wraft.web.builder.inspection import Findings, inspect_app, record_examples
 from wraft.web.builder.project import read_app
-from wraft.web.builder.stored import check_stored, record_stored
 from wraft.web.development.new import create_app
 from wraft.web.stored_examples import FILE, find_misfit, with_examples
 
@@ -114,12 +114,21 @@ def test_the_fields_are_checked_also_where_no_valid_value_can_be_made_up() -> No
 def test_the_builder_imports_the_state_of_an_app(tmp_path: Path) -> None:
     create_app(tmp_path / "groceries")
     app, said = read_app(tmp_path / "groceries"), list[str]()
-    record_stored(app, str(check_stored(app, said.append)), said.append)
+    found = inspect_app(app, said.append, compare=True, draw=True)
+    assert "<h1>Groceries</h1>" in found.view
+    record_examples(app, found, said.append)
     assert said.pop().endswith(f"{FILE} now has examples of what this build stores: commit it")
+    with (app.folder / "pyproject.toml").open("a") as project:
+        project.write('[project.entry-points."wraft.states"]\nitems = "groceries.state:Items"\n')
+    (app.folder / "src/groceries/page.py").write_text("import js")
+    app = read_app(app.folder)
+    only_state = inspect_app(app, said.append, compare=True, draw=True)
+    assert only_state == Findings(examples=found.examples)
+    assert "no view was drawn (ModuleNotFoundError: No module named 'js')" in said.pop()
     state = app.folder / "src/groceries/state.py"
     state.write_text(state.read_text().replace("last", "latest"))
     with pytest.raises(BuildError, match="Items has no field `last`"):
-        check_stored(app, said.append)
+        inspect_app(app, said.append, compare=True, draw=True)
     state.write_text("import js")
-    assert check_stored(app, said.append) is None
+    assert inspect_app(app, said.append, compare=True, draw=False) == Findings()
     assert "No module named 'js'" in said.pop()

@@ -20,7 +20,7 @@ from wraft.web.builder.project import App
 
 APP = App(Path("/apps/x"), "x", "x", "x:X", "A <b> & c", 'Says "hello"', ())
 
-EARLY = ["../static/aa/python.mjs", "../packages/aa/modules.zip"]
+EARLY = ["../static/aa/python.mjs", "../pyodide/1/pyodide.mjs"]
 
 
 class Reader(html.parser.HTMLParser):
@@ -103,11 +103,7 @@ def test_the_configuration_is_escaped() -> None:
 def test_files_are_preloaded() -> None:
     links = [found for tag, found in Reader(page()).elements if tag == "link"]
     early = [link for link in links if str(link["rel"]).endswith("preload")]
-    assert early == [
-        {"rel": "modulepreload", "href": EARLY[0]},
-        # In the mode of `fetch`: with another one the browser would fetch it twice.
-        {"rel": "preload", "href": EARLY[1], "as": "fetch", "crossorigin": None},
-    ]
+    assert early == [{"rel": "modulepreload", "href": url} for url in EARLY]
 
 
 def test_the_apps_styles_are_off_at_first() -> None:

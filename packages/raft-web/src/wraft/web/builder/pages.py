@@ -55,6 +55,7 @@ def app_page(
     :param static: the URL of the folder with the static files; all URLs are relative
     :param config: for `static/boot.mjs`, and the page's part of `wraft.web.page.settings.Settings`
     :param imports: the URLs of JavaScript modules that Python code imports by name
+    :param preloads: the URLs of small modules. Large files would delay the first view
     :param empty_view: the HTML that a first visit shows until Python runs
     """
     links = "\n".join(
@@ -73,7 +74,9 @@ def app_page(
         static=html.escape(static),
         manifest=html.escape(manifest),
         styles=links,
-        preloads="\n".join(preload(url) for url in preloads),
+        preloads="\n".join(
+            f'<link rel="modulepreload" href="{html.escape(url)}">' for url in preloads
+        ),
         scripts=code,
         imports=_import_map(imports),
         config=_script(config),
@@ -151,24 +154,16 @@ def service_worker(version: str, pages: Mapping[str, str], files: Sequence[str])
     return _fill("sw.js", version=version, pages=json.dumps(digests), files=json.dumps(files))
 
 
-def preload(url: str) -> str:
-    """Let the browser fetch a file before a script needs it."""
-    is_module = url.endswith(".mjs") and not url.endswith(".asm.mjs")  # `python.mjs` fetches that
-    kind = "modulepreload" if is_module else "preload"
-    how = "" if kind == "modulepreload" else ' as="fetch" crossorigin'
-    return f'<link rel="{kind}" href="{html.escape(url)}"{how}>'
-
-
 def _policy(imports: Mapping[str, str], trusted_origins: Sequence[str] = ()) -> str:
     """Return the Content-Security-Policy: text that gets into a page's HTML cannot run or load.
 
-    Pyodide needs `eval`, and its script comes from a blob, which only a script can make.
+    Pyodide needs `eval`. The MQTT client makes a worker from a blob, which only a script can start.
     Connections may go anywhere, because `site.json` can name any introducer without a new build.
     """
     own = " ".join(["'self'", *trusted_origins])
     return (
         f"default-src {own} data: blob:; "
-        f"script-src {own} blob: 'unsafe-eval' 'wasm-unsafe-eval' "
+        f"script-src {own} 'unsafe-eval' 'wasm-unsafe-eval' "
         f"'{_integrity(_import_map(imports))}'; "
         f"style-src {own} 'unsafe-inline'; worker-src 'self' blob:; frame-src {own}; "
         f"connect-src * ws: wss: data: blob:; form-action {own}; object-src 'none'; base-uri 'none'"

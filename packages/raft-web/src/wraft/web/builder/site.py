@@ -23,7 +23,7 @@ from wraft.web.builder.archives import (
     pack,
     snapshot_name,
 )
-from wraft.web.builder.empty_view import empty_view
+from wraft.web.builder.inspection import inspect_app, record_examples
 from wraft.web.builder.licences import licences_text, npm_package_of, npm_part, wheel_part
 from wraft.web.builder.pages import (
     PARTS,
@@ -37,7 +37,6 @@ from wraft.web.builder.pages import (
 from wraft.web.builder.project import App, default_cache, find_app, find_root, read_app, sources
 from wraft.web.builder.pyodide import Pyodide, npm_package, open_pyodide
 from wraft.web.builder.site_folder import SiteFolder
-from wraft.web.builder.stored import check_stored, record_stored
 from wraft.web.builder.wheels import LOCK, Wheelhouse
 from wraft.web.page.settings import site_json
 
@@ -108,7 +107,10 @@ def build(options: Options, say: Say) -> list[str]:
     names = [app.name for app in apps]
     if len(set(names)) != len(names):
         raise BuildError(f"Two apps have the same name: {', '.join(sorted(names))}")
-    stored = [(app, check_stored(app, say)) for app in apps if options.is_release]
+    found = {
+        app.name: inspect_app(app, say, compare=options.is_release, draw=not options.is_local)
+        for app in apps
+    }
     cache = (options.cache or default_cache(root)).resolve()
     with open_pyodide(root, cache, say) as pyodide:
         out = SiteFolder(options.out.resolve())
@@ -127,7 +129,7 @@ def build(options: Options, say: Say) -> list[str]:
         qr_reader = npm_package("qr", root, cache, say)
         preact = npm_package("preact", root, cache, say)
         static = _write_static(out, qr_reader, preact)
-        views = {app.name: empty_view(app, say) for app in apps if not options.is_local}
+        views = {name: one.view for name, one in found.items()}
         visited = [*_write_pages(out, apps, python, views, mqtt=mqtt, static=static), "index.html"]
         # Pages do not keep what is written after them. But `site.json` may name a broker later.
         out.write(mqtt, script)
@@ -135,9 +137,8 @@ def build(options: Options, say: Say) -> list[str]:
         out.write("licences.txt", _licences(npm_files, wheels, apps))
         out.write("site.json", site)
         out.finish()
-    for app, examples in stored:
-        if examples is not None:
-            record_stored(app, examples, say)
+    for app in apps:
+        record_examples(app, found[app.name], say)
     seconds = time.monotonic() - start
     changed = f"{out.changed} files changed" if out.changed else "nothing changed"
     say(f"the site is in {options.out}: {', '.join(names)} ({changed}, {seconds:.1f} s)")
@@ -227,11 +228,6 @@ def write_python(
     return PythonFiles(configs, left_out)
 
 
-def python_preloads(config: Mapping[str, Any]) -> list[str]:
-    """Return the files that a page fetches to start Python."""
-    return [f"{config['pyodide']}pyodide.mjs", *config["sizes"]]
-
-
 def _write_pages(
     out: SiteFolder,
     apps: Sequence[App],
@@ -269,8 +265,8 @@ def _write_pages(
             manifest=f"../{manifest}",
             styles=[f"../{_write_file(out, app, style)}" for style in app.styles],
             scripts=[f"../{_write_file(out, app, script)}" for script in app.scripts],
-            preloads=[f"../{name}" for name in (*modules, *python_preloads(files))],
-            empty_view=views.get(app.name, ""),
+            preloads=[f"../{name}" for name in (*modules, f"{files['pyodide']}pyodide.mjs")],
+            empty_view=views[app.name],
         )
     pages["check/"] = check_page(f"../{static}", imports)
     pictures = {app.name: _write_file(out, app, app.picture) for app in apps if app.picture}

@@ -166,6 +166,7 @@ const onRejection = ({ reason }) => stopLoading(missing(reason?.message ?? reaso
 
 try {
   checkBrowser();
+  await window.lastViewShown; // on a slow network, its styles must not wait for the large files
   if (root.dataset.lastView) await painted();
   addEventListener("unhandledrejection", onRejection);
   const read = downloadAll(files.sizes, stopLoading);

@@ -1,5 +1,5 @@
 // Shows what the app showed last on this device until Python runs, and keeps it for the next visit.
-// A first visit shows the empty view of the app instead. What is typed into its forms is kept.
+// Without that, it shows the view of an empty state. What is typed into either is kept.
 // This is no module, because those run only after the first paint.
 "use strict";
 
@@ -7,6 +7,7 @@
   const MAX_HEIGHT = 3000; // pixels: nobody scrolls further while the page opens
   const MAX_LENGTH = 100_000; // code units of the local storage that journals need too
   const QUIET = 2000; // milliseconds between a change and the next copy
+  const LINK_TO_VIEW = /^#view[a-z2-7]{80}(\/|$)/i;
   const SANITIZER = {
     removeElements: ["base", "link", "meta", "style"],
     removeAttributes: ["autofocus"],
@@ -15,17 +16,23 @@
   const root = document.documentElement;
   const app = document.getElementById("app-root");
   const part = (name) => document.querySelector(`[data-part="${name}"]`);
-  const { name } = JSON.parse(document.getElementById("raft-config").textContent);
+  const { name, noun } = JSON.parse(document.getElementById("raft-config").textContent);
 
-  // Finds the bookmark (storage/cluster_store.py) of what this address opens.
-  function bookmark() {
+  // Returns the key in the address, or "" if it opens what was used last, or else undefined.
+  function keyInAddress() {
     const [, key, rest] = /^#?([0-9a-f]{32}(?=\/|$))?(.*)/i.exec(location.hash);
     // Without a key, a query may be what is left of a damaged link (page/urls.py).
     if (!key && (rest || location.search) && !rest.startsWith("/")) return undefined;
+    return key?.toLowerCase() ?? "";
+  }
+
+  // Finds the bookmark (storage/cluster_store.py) of what this address opens.
+  function bookmark() {
+    const key = keyInAddress();
     return Object.keys(localStorage)
       .filter((place) => place.startsWith(`raft-web/${name}/`) && !place.endsWith("/view"))
       .map((place) => ({ place, ...JSON.parse(localStorage[place]) }))
-      .filter((one) => !key || one.key === key.toLowerCase())
+      .filter((one) => key === "" || (key && one.key === key))
       .sort((one, other) => other.used - one.used)[0];
   }
 
@@ -36,93 +43,40 @@
   }
 
   async function show() {
+    const key = keyInAddress();
     const found = bookmark();
     const kept = found && app.setHTML && JSON.parse(localStorage.getItem(`${found.place}/view`));
     const empty = document.getElementById("raft-empty-view").content;
-    // What a link opens is not empty.
-    const isNew = !found && !location.hash && !location.search && empty.hasChildNodes();
-    if (!kept && !isNew) return;
+    const onlyViews = LINK_TO_VIEW.test(location.hash);
+    if ((key === undefined && !onlyViews) || !(kept || empty.hasChildNodes())) return;
     const view = document.createElement("div");
     view.style.display = "contents";
     if (kept) view.setHTML(kept.html, { sanitizer: SANITIZER }); // never runs a script
     else view.append(empty);
+    // The view, and what is typed into it, belong to this address.
+    addEventListener("hashchange", () => root.dataset.raft === "loading" && location.reload());
     await Promise.all(setStyles("all").map(loaded));
-    if (root.dataset.raft !== "loading") return;
+    // Only a new state is empty. Of any other, shell.css blurs what the view says.
+    const kind = kept ? "last" : found || key !== "" ? "unknown" : "empty";
+    const bar = part("last-view");
+    if (kept) bar.lastChild.style.minHeight = `${kept.lineHeight}px`;
+    part("last-view-text").textContent = kept
+      ? `As of ${timeText(kept.time)}. Opening…`
+      : `Opening ${kind === "empty" ? "a new" : key === "" ? "your" : "the shared"} ${noun}…`;
+    part("last-view-text").after(...document.querySelectorAll("#raft-shell progress, [data-field=amount]"));
     app.append(view);
-    app.hidden = false;
+    root.dataset.lastView = kind;
+    app.hidden = bar.hidden = false;
     part("page").hidden = true;
-    const line = part("last-view").firstChild;
-    if (kept) {
-      line.style.minHeight = `${kept.lineHeight}px`;
-      line.textContent = `As of ${timeText(kept.time)}. Opening…`;
-    } else {
-      line.append("Opening…", ...part("page").querySelectorAll("progress, [data-field=amount]"));
-      line.lastChild.ariaHidden = true; // a screen reader would read out each percent
-    }
-    part("last-view").hidden = false;
-    root.dataset.lastView = "shown";
     replace(view);
-    keepTyping(view, line);
+    if (!onlyViews) return keepTyping(view, `raft-web-typed/${name}/${key}`);
+    for (const control of view.querySelectorAll("form, input, textarea")) control.remove();
+    disableAllBut([], view);
   }
 
-  // The text fields of forms, by what tells each from all others.
-  function fieldsIn(place) {
-    const fields = new Map();
-    for (const field of place.querySelectorAll("form :is(input, textarea)[name]")) {
-      const key = JSON.stringify([field.name, field.ariaLabel ?? field.placeholder]);
-      fields.set(key, /^text/.test(field.type) && !fields.has(key) ? field : undefined);
-    }
-    return new Map([...fields].filter(([, field]) => field));
-  }
-
-  // Lets only those fields work, and gives their texts to the app once it runs.
-  function keepTyping(view, line) {
-    const fields = [...fieldsIn(view)];
-    const disable = (node) => {
-      if (!fields.some(([, field]) => node.contains(field))) node.inert = true;
-      else for (const child of node.children) disable(child);
-    };
-    disable(view);
-    const typed = (form) =>
-      fields
-        .filter(([, field]) => (!form || field.form === form) && field.value !== field.defaultValue)
-        .map(([key, field]) => [key, field.value]);
-    const submitted = [];
-    const note = document.createElement("span");
-    view.addEventListener("submit", (event) => {
-      event.preventDefault();
-      if (!typed(event.target).length) return;
-      submitted.push(typed(event.target));
-      HTMLFormElement.prototype.reset.call(event.target);
-      note.textContent = ` Waiting: ${submitted.flat().map(([, text]) => `“${text}”`).join(", ")}`;
-      line.append(note);
-    });
-    let focused;
-    for (const [key, field] of fields) field.onfocus = () => (focused = key);
-    fields.find(([, field]) => "autofocus" in field.dataset)?.[1].focus({ preventScroll: true });
-
-    // Returns the form, unless it still had a text: the app has not taken that, and it must stay.
-    const enter = (texts) => {
-      let form;
-      for (const [key, text] of texts) {
-        const field = fieldsIn(app).get(key);
-        if (!field) continue;
-        const rest = entered.has(key) && field.value;
-        field.value = rest ? `${rest} ${text}` : text;
-        field.dispatchEvent(new Event("input", { bubbles: true }));
-        entered.add(key);
-        if (!rest) form = field.form;
-      }
-      return form;
-    };
-    const entered = new Set();
-    const observer = new MutationObserver(() => {
-      if (root.dataset.raft !== "running") return;
-      observer.disconnect();
-      for (const texts of submitted) enter(texts)?.requestSubmit();
-      enter(typed());
-      fieldsIn(app).get(focused)?.focus({ preventScroll: true });
-    });
+  // Calls `react` with each screen of the shell before it is painted, until it returns true.
+  function onScreen(react) {
+    const observer = new MutationObserver(() => react(root.dataset.raft) && observer.disconnect());
     observer.observe(root, { attributeFilter: ["data-raft"] });
   }
 
@@ -136,25 +90,137 @@
   const loaded = (style) =>
     style.sheet || new Promise((done) => (style.onload = style.onerror = done));
 
-  // Removes the view in the same frame in which the shell shows a screen or the app.
+  // Removes the view when the shell shows a screen or the app. While a newcomer waits for the data,
+  // it stays: somebody may be typing. The bar then has the screen that says what takes so long.
   function replace(view) {
+    const opening = document.querySelector('[data-screen="opening"]');
     let top = scrollY;
     const onScroll = () => (top = scrollY);
     addEventListener("scroll", onScroll);
-    const observer = new MutationObserver(() => {
-      observer.disconnect();
+    onScreen((screen) => {
+      const stays = screen === "opening" && root.dataset.lastView === "unknown";
+      const showsApp = stays || screen === "running";
+      app.hidden = !showsApp;
+      part("page").hidden = showsApp;
+      setStyles(showsApp ? "all" : "not all");
+      part(stays ? "last-view" : "page").prepend(opening);
+      if (stays) return false;
       removeEventListener("scroll", onScroll);
       view.remove();
       part("last-view").hidden = true;
       delete root.dataset.lastView;
-      const running = root.dataset.raft === "running";
-      app.hidden = !running;
-      part("page").hidden = running;
-      setStyles(running ? "all" : "not all");
-      if (running) scrollTo(0, top); // the app may have focused an element elsewhere
+      if (showsApp) scrollTo(0, top); // the app may have focused an element elsewhere
+      return true;
     });
-    observer.observe(root, { attributeFilter: ["data-raft"] });
   }
+
+  // --- typing -----------------------------------------------------------------------------------
+
+  // The text fields of forms, by what tells each from all others.
+  function fieldsIn(place) {
+    const fields = new Map();
+    for (const field of place.querySelectorAll("form :is(input, textarea)[name]")) {
+      const id = JSON.stringify([field.name, field.ariaLabel ?? field.placeholder]);
+      const works = /^text/.test(field.type) && !field.readOnly && !field.matches(":disabled");
+      fields.set(id, works && !fields.has(id) ? field : undefined);
+    }
+    return new Map([...fields].filter(([, field]) => field));
+  }
+
+  function disableAllBut(controls, node) {
+    for (const child of node.children) {
+      if (controls.some((control) => child.contains(control))) {
+        if (!controls.includes(child)) disableAllBut(controls, child);
+      } else child.inert = true;
+    }
+  }
+
+  const quoted = (texts) => texts.map((text) => `“${text}”`).join(", ");
+
+  // Lets only those fields work, and gives their texts to the app once it runs. Until then they are
+  // in the tab's storage under `place`, so that a reload loses nothing.
+  function keepTyping(view, place) {
+    const fields = fieldsIn(view);
+    const forms = [...fields.values()].map((field) => field.form);
+    const buttons = forms.flatMap((form) =>
+      [...form.elements].filter((one) => one.type === "submit" && !one.name),
+    );
+    disableAllBut([...fields.values(), ...buttons], view);
+    for (const form of forms) form.dataset.works = "";
+
+    // Texts by the id of their field: for each submitted form, and those that are still in fields.
+    const { submitted = [], typed = {} } = JSON.parse(sessionStorage.getItem(place)) ?? {};
+    const showWaiting = () => {
+      const texts = submitted.flatMap(Object.values);
+      part("waiting").textContent = texts.length ? `Waiting: ${quoted(texts)}` : "";
+    };
+    const store = () => attempt(() => sessionStorage.setItem(place, JSON.stringify({ submitted, typed })));
+    let focused;
+    for (const [id, field] of fields) {
+      field.value = typed[id] ?? field.value;
+      field.onfocus = () => (focused = id);
+      field.oninput = () => {
+        typed[id] = field.value;
+        if (field.value === field.defaultValue) delete typed[id];
+        store();
+      };
+    }
+    view.addEventListener("submit", (event) => {
+      event.preventDefault();
+      const ids = Object.keys(typed).filter((id) => fields.get(id)?.form === event.target);
+      if (!ids.length) return;
+      submitted.push(Object.fromEntries(ids.map((id) => [id, typed[id]])));
+      for (const id of ids) delete typed[id];
+      HTMLFormElement.prototype.reset.call(event.target);
+      store();
+      showWaiting();
+    });
+    showWaiting();
+    [...fields.values()].find((field) => "autofocus" in field.dataset)?.focus({ preventScroll: true });
+
+    onScreen((screen) => {
+      if (screen !== "running") return screen !== "opening";
+      sessionStorage.removeItem(place);
+      enter(submitted, typed);
+      const [before, field] = [fields.get(focused), fieldsIn(app).get(focused)];
+      field?.focus({ preventScroll: true });
+      if (field && field.value === before.value) {
+        field.setSelectionRange(before.selectionStart, before.selectionEnd);
+      }
+      return true;
+    });
+  }
+
+  // Types into the running app. The person can copy a text for which it has no field.
+  function enter(submitted, typed) {
+    const entered = new Set();
+    const homeless = [];
+    // Returns the form, unless it still had a text: the app has not taken that, and it must stay.
+    const fill = (texts) => {
+      let form;
+      for (const [id, text] of Object.entries(texts)) {
+        const field = fieldsIn(app).get(id);
+        if (!field) {
+          homeless.push(text);
+          continue;
+        }
+        const rest = entered.has(id) && field.value;
+        field.value = rest ? `${rest} ${text}` : text;
+        field.dispatchEvent(new Event("input", { bubbles: true }));
+        entered.add(id);
+        if (!rest) form = field.form;
+      }
+      return form;
+    };
+    for (const texts of submitted) fill(texts)?.requestSubmit();
+    fill(typed);
+    const notice = part("not-entered");
+    notice.hidden = !homeless.length;
+    notice.firstChild.textContent = `This ${noun} has no place for what you typed: ${quoted(homeless)}`;
+    notice.lastChild.onclick = () => (notice.hidden = true);
+  }
+
+  // --- the copy for the next visit --------------------------------------------------------------
 
   // Copies a node down to MAX_HEIGHT. It does not visit the rest of a long list.
   function copyTop(node) {
@@ -196,5 +262,5 @@
   new MutationObserver(keepSoon).observe(app, observed);
   addEventListener("pagehide", () => attempt(keep));
   document.addEventListener("visibilitychange", () => document.hidden && attempt(keep));
-  attempt(show);
+  window.lastViewShown = attempt(show); // for boot.mjs
 }

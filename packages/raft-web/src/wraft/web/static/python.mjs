@@ -43,9 +43,13 @@ async function plain(response) {
 
 const bytesOf = async (response) => new Uint8Array(await (await plain(response)).arrayBuffer());
 
-async function importFrom(response) {
-  const url = URL.createObjectURL(new Blob([await bytesOf(response)], { type: "text/javascript" }));
-  return import(url).finally(() => URL.revokeObjectURL(url));
+// Runs pyodide.asm.mjs, and returns its export. It may arrive with gzip, so `import` cannot read it;
+// and the Content-Security-Policy allows no script from a blob.
+async function evaluate(response) {
+  const source = (await (await plain(response)).text())
+    .replaceAll("import.meta.url", '""') // only for Node.js, and for a default that Pyodide replaces
+    .replace("export default ", "return ");
+  return { default: Function(`"use strict";${source}`)() };
 }
 
 // Splits an archive: a line of JSON with names and sizes, then the contents.
@@ -99,7 +103,7 @@ async function load({ pyodide, abi }, shared, read, options) {
   const inNode = globalThis.process?.versions?.node; // there Pyodide reads its own folder
   const [{ loadPyodide }, { default: create }, wasm] = await Promise.all([
     import(`${pyodide}pyodide.mjs`),
-    inNode ? import(`${pyodide}pyodide.asm.mjs`) : read(`${pyodide}pyodide.asm.mjs`).then(importFrom),
+    inNode ? import(`${pyodide}pyodide.asm.mjs`) : read(`${pyodide}pyodide.asm.mjs`).then(evaluate),
     inNode ? undefined : read(url).then(plain),
   ]);
   // Pyodide has no option for the WebAssembly. It fetches it before it calls createPyodideModule.
