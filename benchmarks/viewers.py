@@ -1,8 +1,8 @@
 """What viewers cost the member that serves them, in a cluster without keepers.
 
 It is the worst case: the only member leads, stores in memory, and serves all viewers. These are
-real ones, over WebRTC, but all in one other process. The member's processor time is counted, so the
-ratio holds also if the machine is busy.
+real ones, over WebRTC, but all in one other process. The member's processor time is counted. On a
+busy machine the ratio is too high: the writes get less time, and the viewers do not.
 """
 
 import argparse

@@ -134,7 +134,7 @@ HEARTBEAT: Final = 4.0
 # A member pauses after all that it does for viewers, so they get a fixed share of it. More viewers,
 # or more writes, make the answers rarer.
 ROUND_PAUSE: Final = 0.1
-_MESSAGE_PAUSE: Final = 0.005
+_MESSAGE_PAUSE: Final = 0.01
 _BYTES_PER_SECOND: Final = 2**20
 _PAUSE_FACTOR: Final = 20
 """Seconds of pause for a second of encoding."""
