@@ -18,7 +18,7 @@ import msgspec
 from wraft.core import Config, State, Status, name_of
 from wraft.core.observability.events import Event, Halted
 from wraft.core.observability.metrics import Metrics
-from wraft.node.data_directory import ADDRESSES, DataDirectory, read_identity
+from wraft.node.data_directory import DataDirectory, read_identity
 from wraft.node.errors import DataDirectoryRefused, ExitCode
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network
@@ -111,11 +111,8 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
     member: Member[Any, Any] = Member(
         settings.state,
         settings.cluster_key,
-        transport=settings.network.make_transport(
-            settings.cluster_key,
-            addresses=settings.data_directory / ADDRESSES,
-            on_event=shutdown.on_transport_event,
-        ),
+        **msgspec.structs.asdict(settings.network),
+        on_event=shutdown.on_transport_event,
         data_directory=settings.data_directory,
         name=settings.name,
         config=settings.config,

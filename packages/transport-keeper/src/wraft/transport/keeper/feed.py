@@ -353,7 +353,8 @@ _MAX_PATIENCE: Final = 16 * PATIENCE
 _MAX_WAITING: Final = 32
 """So many viewers wait in the room for a member. The others come back later, or they would fill it,
 and no member could enter."""
-_COME_BACK_SECONDS: Final = 5.0, 15.0
+_COME_BACK_SECONDS: Final = 5.0, 60.0
+"""The first delay, and the longest."""
 
 _NO_CONNECTION: Final = "This device cannot connect to those who have the data."
 _NO_LEADER: Final = "Too few of those who can make changes are here."
@@ -417,10 +418,9 @@ class _Follower:
             if self._status.is_live or self._status.problem == _NO_LEADER:
                 self._update(is_live=False, problem="")
             self._failures += 1
-            if not member:
-                await asyncio.sleep(self._rng.uniform(*_COME_BACK_SECONDS))
-            elif not self._status.is_replaced:
-                await asyncio.sleep(retry_delay(self._rng, self._failures, 0.3, 5.0))
+            if not self._status.is_replaced:
+                delays = (0.3, 5.0) if member else _COME_BACK_SECONDS
+                await asyncio.sleep(retry_delay(self._rng, self._failures, *delays))
 
     async def _choose(self, transport: RoomTransport) -> str | None:
         """Wait for a member. Prefer one that has not failed, then one that does not lead."""
