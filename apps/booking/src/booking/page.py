@@ -13,11 +13,12 @@ def view(plan: Plan, room: Room[Plan]) -> h.Element:
         value=plan.title, on_change=room.do.rename, placeholder=hint, aria_label="Title"
     )
     entry = h.input(name="label", placeholder=example, aria_label="New slot", maxlength=MAX_LENGTH)
+    empty = "Name the plan, add what people can take, then invite them."
     return h.main(
-        h.h1(h.span(plan.title, aria_hidden="true"), title),
+        h.h1((h.span(plan.title, aria_hidden="true"), title) if room.can_write else plan.title),
         h.ul((card(room, number, slot) for number, slot in plan.slots.items()), class_="slots"),
-        not plan.slots and h.p("Name the plan, add what people can take, then invite them."),
-        h.form(entry, h.button("Add"), on_submit=room.do.add, class_="add"),
+        not plan.slots and h.p(empty if room.can_write else "The plan is still empty."),
+        room.can_write and h.form(entry, h.button("Add"), on_submit=room.do.add, class_="add"),
         class_="booking",
     )
 
@@ -46,7 +47,7 @@ def card(room: Room[Plan], number: int, slot: Slot) -> h.Element:
         buttons.append(h.button("✕", on_click=remove, aria_label=f"Remove: {slot.label}"))
     texts = h.strong(slot.label), h.div(holder, class_="holder", aria_live="polite")
     # Until a new slot is saved, its number may change.
-    return h.li(texts, buttons if saved else None, key=number, class_=look)
+    return h.li(texts, buttons if saved and room.can_write else None, key=number, class_=look)
 
 
 def missing_items(plan: Plan, other: Plan) -> list[tuple[str, object]]:

@@ -33,25 +33,27 @@ def view(state: TodoState, room: Room[TodoState]) -> h.Child:
     room.set_title(state.name, (todo.title for todo in todos.values()))
     room.set_activity(window.edit.id if window.edit else "")
     empty = not todos and not window.edit
+    toggle_all = h.input(
+        class_="toggle-all",
+        id="toggle-all",
+        type="checkbox",
+        checked=completed > 0 and active == 0,
+        on_change=room.do.set_all_completed,
+    )
     items = h.section(
-        h.input(
-            class_="toggle-all",
-            id="toggle-all",
-            type="checkbox",
-            checked=completed > 0 and active == 0,
-            on_change=room.do.set_all_completed,
-        ),
-        h.label("Mark all as complete", for_="toggle-all"),
+        room.can_write and (toggle_all, h.label("Mark all as complete", for_="toggle-all")),
         h.ul(
             window.rows,
             class_=["todo-list", len(window.rows) > LONG and "long"],
-            on_mount=partial(actions.allow_dragging, room),
+            on_mount=partial(actions.allow_dragging, room) if room.can_write else None,
         ),
         class_="main",
         hidden=empty,
     )
-    paper = h.div(header(room), items, empty or footer(active, completed, room), class_="paper")
-    return h.main(heading(state.name, room), paper, class_="todoapp"), CREDITS
+    top = header(room) if room.can_write else empty and h.p("The list is empty.", class_="empty")
+    paper = h.div(top, items, empty or footer(active, completed, room), class_="paper")
+    look = ["todoapp", not room.can_write and "read-only"]
+    return h.main(heading(state.name, room), paper, class_=look), CREDITS
 
 
 def heading(name: str, room: Room[TodoState]) -> h.Element:
@@ -61,6 +63,8 @@ def heading(name: str, room: Room[TodoState]) -> h.Element:
     if window.name is None:
         text = name or "todos"
         size = f"--length: {len(text)}"
+        if not room.can_write:
+            return h.h1(h.span(text, style=size))
         return h.h1(
             button(text, title="Name this list", style=size, on_click=lambda: set_name(name))
         )
@@ -159,8 +163,8 @@ def row(
     return h.li(
         h.div(
             toggle,
-            h.label(todo.title, dir="auto", on_dblclick=edit),
-            None if note.problem else destroy,
+            h.label(todo.title, dir="auto", on_dblclick=edit if room.can_write else None),
+            destroy if room.can_write and not note.problem else None,
             note == SAVED or h.div(remark(room, id, todo, note), class_="note", id=f"note-{id}"),
             class_="view",
             on_key={"F2": edit, "Alt+ArrowUp": up, "Alt+ArrowDown": down},
@@ -225,7 +229,9 @@ def footer(active: int, completed: int, room: Room[TodoState]) -> h.Element:
     return h.footer(
         h.span(h.strong(active), f" item{'' if active == 1 else 's'} left", class_="todo-count"),
         h.ul(links, class_="filters"),
-        completed > 0 and button("Clear completed", class_="clear-completed", on_click=clear),
+        room.can_write
+        and completed > 0
+        and button("Clear completed", class_="clear-completed", on_click=clear),
         class_="footer",
     )
 

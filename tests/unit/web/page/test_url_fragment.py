@@ -4,6 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from wraft.transport.common.view_key import ViewKey
 from wraft.web.page.urls import Fragment, format_fragment, parse_fragment, repair_link
 
 KEY = "0123456789abcdef0123456789abcdef"
@@ -87,3 +88,23 @@ def test_a_whole_link_stays_as_it_is(query: str, fragment: str) -> None:
 @pytest.mark.parametrize("query", ["", "?utm_source=chat", f"?id={KEY}"])
 def test_the_address_of_the_app_is_no_damaged_link(query: str) -> None:
     assert repair(query) == ""
+
+
+VIEW = ViewKey(bytes(range(16)), bytes(32))
+
+
+def test_a_link_to_view_has_no_cluster_key() -> None:
+    assert parse_fragment(f"#{VIEW}/active") == Fragment(None, "/active", view_key=VIEW)
+    assert repair(f"?shared#{VIEW}/active") == f"#{VIEW}/active"
+
+
+@pytest.mark.parametrize(
+    "end", ["#{}/).", "#{}.", "#{}%2F", "?shared%23{}/", "?shared%2523{}%252F", "#{}/%3E"]
+)
+def test_a_damaged_link_to_view_is_repaired(end: str) -> None:
+    assert repair(end.format(VIEW)) == f"#{VIEW}/"
+
+
+@pytest.mark.parametrize("key", [str(VIEW)[:-1], "view", str(VIEW).replace("viewa", "viewb")])
+def test_a_link_to_view_that_lacks_a_part_opens_nothing(key: str) -> None:
+    assert repair(f"?shared#{key}/") is None

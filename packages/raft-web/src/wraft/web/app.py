@@ -149,7 +149,11 @@ class Room(Protocol[T_co]):
 
     @property
     def can_write(self) -> bool:
-        """Whether this member runs. If it has stopped, changes wait for its next start."""
+        """False if the page was opened with a link to view: hide what changes the state.
+
+        All buttons and fields are disabled then, and `propose` is refused. A viewer is no member:
+        it sees no `people`, and gets no messages.
+        """
 
     def propose(self, command: Any) -> Awaitable[Any]:
         """Replicate `command`; gives what `apply` returned, once this member has applied it.
@@ -314,6 +318,9 @@ class Page(Protocol):
     have a method `missing_items(state, other)`, which returns what `other` has and `state` lacks,
     and changes neither. Each item is a text for the user, and the command that adds it to `state`
     or None. The shell then shows the items that differ, and offers to take over those of the other.
+
+    A page that needs only a `Room` may have `viewable = True`. Its invitation then also has a link
+    to view.
     """
 
     def make_state(self) -> Any:

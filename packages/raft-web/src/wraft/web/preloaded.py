@@ -32,6 +32,7 @@ import wraft.web.services
 import wraft.web.shell.code_dialog
 import wraft.web.shell.member_runner
 import wraft.web.shell.overview
+import wraft.web.shell.viewing
 import wraft.web.view
 
 anyio.get_available_backends()  # imports the backend for asyncio, which is a private module

@@ -142,6 +142,7 @@ class Encoder:
 class _ViewPage:
     """The `Page` of an `App`."""
 
+    viewable = True
     _room: FullRoom[Any]
     _show: Callable[[str], None]
 

@@ -53,6 +53,5 @@ def silent_keepers(keepers: Sequence[KeeperInfo], noun: str, seconds: float) -> 
 def expiry_text(keepers: Sequence[KeeperInfo], noun: str) -> str:
     """Say when the keepers delete their copies; "" if that is unknown."""
     days = min((one.days for one in keepers if one.keeper_id and one.days), default=0)
-    return (
-        f"The server deletes its copy if nobody opens the {noun} for {days} days." if days else ""
-    )
+    unused = f"if nobody opens the link to edit for {days} days"
+    return f"The server deletes its copy of the {noun} {unused}." if days else ""

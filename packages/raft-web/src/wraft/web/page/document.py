@@ -143,6 +143,10 @@ class ShellDocument:
         self.listen(self._root, "submit", submitted)
         self.listen(self._root, "change", changed)
 
+    def follow(self, fragment: str) -> None:
+        """Go to a fragment, as a link to it does."""
+        self._document.location.hash = fragment
+
     def download(self, text: str) -> None:
         """Let the browser save JSON as a file, named after the title of the page."""
         window = self._document.defaultView

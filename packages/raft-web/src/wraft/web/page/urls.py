@@ -1,7 +1,8 @@
 """Reads and writes the page's address, and makes the URLs of other pages and of the introducers.
 
 The cluster key is in the fragment, which browsers never send to a server. A connection code stands
-behind the key (`wraft.transport.webrtc.connection_codes`).
+behind the key (`wraft.transport.webrtc.connection_codes`). A link to view has a view key in the
+place of the cluster key.
 
 Messengers damage links. So a link has `LINK_QUERY` before its fragment: `/todo/?shared#<key>/`. If
 the fragment is cut off, the page knows that there was one. If the `#` is escaped, the key is in the
@@ -23,6 +24,7 @@ from wraft.transport.common.cluster_key import (
     parse_invitation,
     unescape,
 )
+from wraft.transport.common.view_key import ViewKey
 from wraft.transport.webrtc import CodeText, find_code
 
 # --- the fragment ---------------------------------------------------------------------------------
@@ -39,6 +41,7 @@ class Fragment(NamedTuple):
     invalid: bool = False  # neither a key nor a route
     overview: bool = False  # the user asks for `OVERVIEW`
     code: str = ""  # a connection code of another device
+    view_key: ViewKey | None = None  # of a link to view, which has no `key`
 
 
 def parse_fragment(fragment: str) -> Fragment:
@@ -58,9 +61,19 @@ def parse_fragment(fragment: str) -> Fragment:
     if found is not None and len(str(found)) == len(text):
         return Fragment(found.key, code=found.code)
     head, slash, tail = text.partition("/")
+    if (view_key := find_view_key(head)) and str(view_key) == head.lower():
+        return Fragment(None, slash + tail or "/", view_key=view_key)
     if not is_key(head):
         return Fragment(None, invalid=True)
     return Fragment(head.lower(), slash + tail or "/")
+
+
+def find_view_key(text: str) -> ViewKey | None:
+    """Return the view key in a text, such as a pasted link; None if it has no whole one."""
+    try:
+        return ViewKey.parse(unescape(text))
+    except ValueError:
+        return None
 
 
 def repair_link(query: str, fragment: str) -> str | None:
@@ -72,14 +85,16 @@ def repair_link(query: str, fragment: str) -> str | None:
         if a part of its key is missing
     """
     parsed = parse_fragment(fragment)
-    if parsed.key is not None:
+    if key := parsed.key or parsed.view_key:
         is_junk = parsed.route != "/" and all(map(_is_punctuation, unescape(parsed.route)))
-        return format_fragment(parsed.key, "/") if is_junk else fragment
+        return format_fragment(str(key), "/") if is_junk else fragment
     if fragment.removeprefix("#") and not parsed.invalid:
         return fragment
     _, mark, text = unescape(query + fragment).partition("#")
     if found := find_code(text):
         return format_code(*found)
+    if view_key := find_view_key(text):
+        return format_fragment(str(view_key), "/")
     try:
         return format_fragment(parse_invitation(text), "/")
     except InvalidInvitationError:

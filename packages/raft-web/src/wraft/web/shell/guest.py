@@ -317,6 +317,8 @@ def _invitation_in_address() -> tuple[str | None, str]:
     if repaired is None and query == LINK_QUERY:
         raise CannotJoin("This link is not complete: its end was cut off. Ask for it again.")
     fragment = parse_fragment(repaired or "")
+    if fragment.view_key is not None:
+        raise CannotJoin("This page cannot open a link to view. Ask for the link to edit.")
     return fragment.key, "/" if fragment.key is None else fragment.route
 
 

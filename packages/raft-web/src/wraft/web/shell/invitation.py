@@ -7,11 +7,14 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
+from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import PROCESS, is_keeper
 from wraft.transport.common.cluster_key import cluster_name
+from wraft.transport.keeper import view_key_of
+from wraft.transport.keeper.platform import Platform, Unsupported
 from wraft.web.page.urls import introducer_urls, other_links, own_link
 
 if TYPE_CHECKING:
@@ -37,14 +40,29 @@ _LOCAL_NAME: Final = re.compile(r"//[^/:]+\.localhost\b")
 
 
 class Invitation:
-    """The elements of the dialog, for the cluster with this key."""
+    """The elements of the dialog, for the cluster with this key.
 
-    def __init__(self, services: Services, key: str) -> None:
+    :param platform: derives the link to view; without it the dialog offers none
+    :param on_view_link: called whenever the dialog shows the link to view
+    """
+
+    def __init__(
+        self,
+        services: Services,
+        key: str,
+        platform: Platform | None = None,
+        on_view_link: Callable[[], object] = lambda: None,
+    ) -> None:
         settings, address = services.settings, services.address
         self._document = document = services.document
-        self._link = link = own_link(address, key, settings.link)
-        self._call_later = services.call_later
-        self._has_code = False
+        link = own_link(address, key, settings.link)
+        self._services = services
+        self._key = key
+        self._on_view_link = on_view_link
+        self._url = self._edit_url = link.url
+        self._view_url = ""
+        self._code_url = ""
+        """The link in the QR code."""
         command = keep_command(settings, key, introducer_urls(settings.introducer, address))
         others = other_links(address, settings.hosts, key)  # where this browser can open it again
         document.show_part("share", shown=services.can_share)
@@ -54,8 +72,10 @@ class Invitation:
         document.set_text("keep-command", command)
         document.find("testid", "copy-command").dataset.text = command
         document.show_part("other-links", shown=bool(others))
-        document.find("testid", "invite-link").value = link.url
-        document.find("testid", "copy-link").dataset.text = link.url
+        document.show_part("link-kinds", shown=False)
+        self._show(link.url)
+        if platform is not None:
+            services.spawn(self._offer_view_link(platform))
         document.fill("other-links", others, lambda: [_item(document, one) for one in others])
 
     def open(self) -> None:
@@ -66,15 +86,37 @@ class Invitation:
         dialog: Any = self._document.find("part", "invite")
         dialog.showModal()
         dialog.scrollTop = 0  # What to know before sending the link is at the top.
-        if not self._has_code:
-            self._has_code = True
-            self._call_later(_CODE_DELAY, self._draw_code)
+        self._services.call_later(_CODE_DELAY, self._draw_code)
+
+    async def _offer_view_link(self, platform: Platform) -> None:
+        with suppress(Unsupported):  # An old browser still has the link to edit.
+            view_key = await view_key_of(self._key, platform)
+            self._view_url = own_link(self._services.address, str(view_key)).url
+            self._document.show_part("link-kinds", shown=True)
+
+    def choose(self, *, to_view: bool) -> None:
+        """Show the link to view, or the link to edit."""
+        self._show(self._view_url if to_view else self._edit_url)
+        self._draw_code()
+        if to_view:
+            self._on_view_link()
+
+    def _show(self, url: str) -> None:
+        """With the link to view, the stylesheet hides all that has the cluster key."""
+        document, self._url = self._document, url
+        kind = "edit" if url == self._edit_url else "view"
+        document.find("part", "invite").dataset.link = kind
+        document.find("testid", f"link-to-{kind}").checked = True
+        document.find("testid", "invite-link").value = url
+        document.find("testid", "copy-link").dataset.text = url
 
     def _draw_code(self) -> None:
         import segno  # noqa: PLC0415  (a page needs it only when the dialog is opened)
 
-        image = segno.make_qr(self._link.url, error="m").svg_data_uri(border=2, omitsize=True)
-        self._document.find("field", "code").setAttribute("src", image)
+        if self._code_url != self._url:
+            self._code_url = self._url
+            image = segno.make_qr(self._url, error="m").svg_data_uri(border=2, omitsize=True)
+            self._document.find("field", "code").setAttribute("src", image)
 
     def close(self) -> None:
         """Close the dialog."""

@@ -61,6 +61,7 @@ from wraft.web.storage.data_file import encode_file
 if TYPE_CHECKING:
     from wraft.transport.keeper import KeeperEvent, KeeperTransport
     from wraft.transport.keeper.feed import Feed
+    from wraft.transport.keeper.platform import Platform
     from wraft.transport.webrtc import TransportEvent
     from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.web.app import Page
@@ -84,6 +85,7 @@ class MemberRunner:
     :param connect: makes the `BrowserTransport`
     :param connect_keepers: makes the transport to the site's keepers, if it has any
     :param make_feed: makes what serves the holders of a link to view
+    :param platform: derives the link to view; without it there is none
     """
 
     def __init__(
@@ -97,6 +99,7 @@ class MemberRunner:
         connect: Callable[..., BrowserTransport],
         connect_keepers: Callable[..., KeeperTransport],
         make_feed: Callable[[Node[Any, Any]], Feed],
+        platform: Platform | None = None,
     ) -> None:
         self.key = store.key
         self.route = route
@@ -108,6 +111,7 @@ class MemberRunner:
         self._connect_keepers = connect_keepers
         self._make_feed = make_feed
         self._feed: Feed | None = None
+        self._platform = platform if getattr(page, "viewable", False) else None
         self._keepers: KeeperTransport | None = None
         self._node: Node[Any, Any]
         self._member: WindowMember
@@ -263,7 +267,7 @@ class MemberRunner:
             transport=transport,
             panel=self._panel,
             connection=self._connection,
-            invitation=Invitation(self._services, self.key),
+            invitation=Invitation(self._services, self.key, self._platform, self._invite_viewers),
             keeping=keeping,
             is_new=is_new,
             on_shown=self._on_shown,
@@ -340,6 +344,8 @@ class MemberRunner:
             self._save_file()
         elif action == "invite":
             self._display.open_invitation()
+        elif action in {"link-to-edit", "link-to-view"}:
+            self._display.invitation.choose(to_view=action == "link-to-view")
         elif action == "close-invite":
             self._display.invitation.close()
         elif not (self._display.keeping and self._display.keeping.act(action)):
@@ -421,6 +427,10 @@ class MemberRunner:
         self._panel.on_status(status)
         if self._display is not None:
             self._display.on_status()
+
+    def _invite_viewers(self) -> None:
+        if self._feed is not None:
+            self._feed.invite()
 
     def _on_peer_state(self) -> None:
         if self._display is not None:

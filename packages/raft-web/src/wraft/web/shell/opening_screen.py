@@ -95,7 +95,7 @@ def describe_opening(
     # The server has a copy, but no majority: somebody has begun to change where the data is stored.
     needs_device = not all(map(is_keeper, (*status.voters, *status.outgoing)))
     if is_stuck and needs_device and all(map(is_keeper, status.connected)):
-        return Opening(_nobody(noun), may_last=True)
+        return Opening(nobody_text(noun), may_last=True)
     if status.peers_in_cluster or (status.voters and status.connected):
         source = "the server" if any(map(is_keeper, status.connected)) else "another device"
         return Opening(f"Getting the {noun} from {source}…", may_last=is_stuck)
@@ -108,10 +108,11 @@ def describe_opening(
     if not is_stuck:
         return Opening(f"Looking for the {noun}…")
     waiting = f" {_waiting(len(peers))}" if peers else ""
-    return Opening(_nobody(noun) + waiting, may_last=True, offers_start=True)
+    return Opening(nobody_text(noun) + waiting, may_last=True, offers_start=True)
 
 
-def _nobody(noun: str) -> str:
+def nobody_text(noun: str) -> str:
+    """Say why nothing is shown."""
     return f"Nobody who has this {noun} is here. It appears as soon as one of them opens it."
 
 

@@ -18,6 +18,7 @@ from wraft.transport.common.cluster_key import (
     parse_invitation,
 )
 from wraft.web.page.messages import Question, error_text, size_text
+from wraft.web.page.urls import find_view_key, format_fragment
 from wraft.web.storage.cluster_store import (
     ClusterStore,
     StoredCluster,
@@ -127,6 +128,9 @@ class Overview:
 
     def _join(self) -> None:
         field, messages = self._document.find("testid", "join-input"), self._services.messages
+        if view_key := find_view_key(str(field.value)):
+            self._document.follow(format_fragment(str(view_key), "/"))
+            return
         try:
             key = parse_invitation(str(field.value))
         except InvalidInvitationError:

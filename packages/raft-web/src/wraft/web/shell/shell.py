@@ -64,7 +64,10 @@ class Shell:
         self._services = self._tab.services
         self._messages = self._services.messages
         self._codes = CodeDialog(
-            self._services, lambda: self._tab.runner, follow=_follow, scanner=QrScanner()
+            self._services,
+            lambda: self._tab.runner,
+            follow=shell_document.follow,
+            scanner=QrScanner(),
         )
         self._area: Area
         self._browser: Browser
@@ -80,8 +83,9 @@ class Shell:
         self._services.spawn(self._begin())
 
     async def _begin(self) -> None:
-        self._area, self._browser = local_area(), this_browser()
         text = repair_link(str(location.search), str(location.hash))
+        if not parse_fragment(text or "").view_key:  # A viewer needs no storage.
+            self._area, self._browser = local_area(), this_browser()
         if text is None:
             self._messages.show(
                 "This link is not complete: its end was cut off. Copy the whole link and paste it "
@@ -97,6 +101,9 @@ class Shell:
             await self._run(
                 fragment.key, fragment.route, bootstrap=False, entered=self._use_code_in_address
             )
+        elif fragment.view_key is not None:
+            history.replaceState(None, "", _with_query(text))
+            await self._tab.view(_load(self._settings.entry), fragment.view_key, fragment.route)
         elif fragment.overview:
             await self._show_overview()
         else:
@@ -200,8 +207,11 @@ class Shell:
     def _on_hash_change(self, _event: Any) -> None:
         text = str(location.hash)
         fragment = parse_fragment(text)
-        runner = self._tab.runner
-        if runner is None or fragment.key not in {None, runner.key}:
+        runner, viewing = self._tab.runner, self._tab.viewing
+        if viewing is not None and (fragment.view_key == viewing.key or text.startswith("#/")):
+            history.replaceState(None, "", format_fragment(str(viewing.key), fragment.route))
+            viewing.set_route(fragment.route)
+        elif runner is None or fragment.view_key or fragment.key not in {None, runner.key}:
             location.reload()
         elif fragment.code:
             self._use_code_in_address()
@@ -236,10 +246,6 @@ class Shell:
 def _with_query(fragment: str) -> str:
     """Return the address to show. People also send that, in place of the invitation."""
     return (str(location.search) or LINK_QUERY) + fragment
-
-
-def _follow(fragment: str) -> None:
-    location.hash = fragment
 
 
 def _date_text(seconds: float) -> str:

@@ -20,9 +20,11 @@ from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import MemberLock, local_area, lock_member
 from wraft.transport.common import LinkSettings
 from wraft.transport.common.cluster_key import new_key
+from wraft.transport.common.view_key import ViewKey
+from wraft.transport.keeper import follow
 from wraft.transport.keeper.browser import BrowserKeeperTransport, BrowserPlatform
-from wraft.transport.keeper.feed import Feed
-from wraft.transport.webrtc import SERVING_VIEWERS, MeshSettings
+from wraft.transport.keeper.feed import Feed, follow_members
+from wraft.transport.webrtc import SERVING_VIEWERS, VIEWING, MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.web.app import Page
 from wraft.web.dom import JsElement
@@ -33,6 +35,7 @@ from wraft.web.page.urls import PageAddress, introducer_urls
 from wraft.web.services import Services
 from wraft.web.shell.member_runner import MemberRunner
 from wraft.web.shell.old_versions import OldVersions
+from wraft.web.shell.viewing import Source, Viewing
 from wraft.web.storage.cluster_store import ClusterStore, last_bookmark
 from wraft.web.storage.storage_manager import StorageManager
 
@@ -93,6 +96,7 @@ class Tab:
             can_share=hasattr(navigator, "share"),
         )
         self.runner: MemberRunner | None = None
+        self.viewing: Viewing | None = None
         self.listeners = Listeners()
         self.other_tabs: OtherTabs
         """Those with the cluster that was given to `run` last."""
@@ -160,6 +164,7 @@ class Tab:
                 connect=partial(BrowserTransport, settings=TRANSPORT_SETTINGS, access_token=token),
                 connect_keepers=partial(BrowserKeeperTransport, token=token),
                 make_feed=partial(Feed, cluster_key=key, connect=serve, platform=BrowserPlatform()),
+                platform=BrowserPlatform(),
             )
             self._old_versions = self.runner.old_versions
             if await self.runner.run(bootstrap=bootstrap, entered=entered):
@@ -168,6 +173,24 @@ class Tab:
         finally:
             self.runner = None
             lock.release()
+
+    async def view(self, page: Page, key: ViewKey, route: str) -> None:
+        """Show the data of a link to view until the page is closed."""
+        settings, address, platform = (
+            self.services.settings,
+            self.services.address,
+            BrowserPlatform(),
+        )
+        token = partial(_fetch_token, settings.token_url) if settings.token_url else None
+        keepers = introducer_urls(settings.keepers if settings.may_keep else (), address)
+        introducers = introducer_urls(settings.introducer, address)
+        connect = partial(BrowserTransport, introducers, settings=VIEWING, access_token=token)
+        sources: list[Source] = [
+            lambda viewer, on: follow(viewer, key, keepers, platform, report=on, token=token),
+            lambda viewer, on: follow_members(key, viewer, on, connect, platform),
+        ]
+        self.viewing = Viewing(self.services, page, key, route)
+        await self.viewing.run(sources)
 
     def _leave_to_other_tab(self) -> None:
         if self.runner is not None:
@@ -178,6 +201,8 @@ class Tab:
         if self.runner is not None:
             self.runner.poll()
             self._on_poll()
+        if self.viewing is not None:
+            self.viewing.poll()
         interval = HIDDEN_POLL_INTERVAL if self._document.is_hidden() else POLL_INTERVAL
         self._next_poll = asyncio.get_event_loop().call_later(interval, self._poll)
 

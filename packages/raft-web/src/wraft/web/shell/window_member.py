@@ -51,6 +51,32 @@ class _Guess(Context):
         raise LookupError("Any guess would show the wrong numbers for a moment")
 
 
+class Countdowns:
+    """`Room.seconds_until`, on the clock `now`."""
+
+    def __init__(self, now: Callable[[], float], refresh: Callable[[], None]) -> None:
+        self._now = now
+        self._refresh = refresh
+        self._tick: asyncio.TimerHandle | None = None
+
+    def seconds_until(self, when: float) -> int:
+        """The whole seconds that are left. The app is drawn again when they change."""
+        left = when - self._now()
+        if left <= 0:
+            return 0
+        loop = asyncio.get_running_loop()
+        changes_at = loop.time() + left - (ceil(left) - 1) + _TICK_MARGIN
+        if self._tick is None or changes_at < self._tick.when():  # One timer for all countdowns.
+            if self._tick is not None:
+                self._tick.cancel()
+            self._tick = loop.call_at(changes_at, self._on_tick)
+        return ceil(left)
+
+    def _on_tick(self) -> None:
+        self._tick = None
+        self._refresh()
+
+
 class WindowMember:
     """A `wraft.web.app.FullRoom` on a running node. `FullRoom` documents the methods.
 
@@ -64,6 +90,8 @@ class WindowMember:
     :param known_name: returns the last name of a person who is not here
     :param keeps_refused: the app shows refused changes, and discards them
     """
+
+    can_write = True
 
     presence: People
     """Set this before the app is mounted."""
@@ -99,7 +127,7 @@ class WindowMember:
         self._known_name = known_name
         self._locals: dict[object, Any] = {}
         self._not_guessed: set[QueuedCommand] = set()
-        self._tick: asyncio.TimerHandle | None = None
+        self.seconds_until = Countdowns(node.now, on_refresh).seconds_until
         self.confirm = confirm
         self.refresh = on_refresh
         self.do: Any = Commands(type(node.state), self.propose)
@@ -144,11 +172,6 @@ class WindowMember:
     def config(self) -> Config:
         """The node's settings."""
         return self._node.config
-
-    @property
-    def can_write(self) -> bool:
-        """Whether this member runs."""
-        return self._node.status().problem is None
 
     @property
     def changes(self) -> Sequence[QueuedCommand]:
@@ -224,23 +247,6 @@ class WindowMember:
         if kind not in self._locals:
             self._locals[kind] = kind()
         return cast("L", self._locals[kind])
-
-    def seconds_until(self, when: float) -> int:
-        """The whole seconds that are left. The app is drawn again when they change."""
-        left = when - self._node.now()
-        if left <= 0:
-            return 0
-        loop = asyncio.get_running_loop()
-        changes_at = loop.time() + left - (ceil(left) - 1) + _TICK_MARGIN
-        if self._tick is None or changes_at < self._tick.when():  # One timer for all countdowns.
-            if self._tick is not None:
-                self._tick.cancel()
-            self._tick = loop.call_at(changes_at, self._on_tick)
-        return ceil(left)
-
-    def _on_tick(self) -> None:
-        self._tick = None
-        self.refresh()
 
     def report(self, error: Exception) -> None:
         """Show an error of the app's code. The user has already seen why a proposal failed."""

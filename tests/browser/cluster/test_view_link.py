@@ -1,0 +1,120 @@
+"""A link to view shows the data live, and gives its holder nothing else."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import expect
+
+from tests.browser.accessible import violations
+from tests.browser.cluster.test_booking import take
+from tests.browser.cluster.test_keepers import MakeWorld, make_world  # noqa: F401  (a fixture)
+from tests.browser.cluster.window import Window
+
+pytestmark = pytest.mark.slow
+
+# ruff: noqa: F811  (tests name the fixture)
+
+
+def link_to_view(window: Window) -> str:
+    """Return the fragment of the link to view. The dialog must show no other key with it."""
+    key = window.fragment.strip("#/")
+    window.by_id("invite").click()
+    window.by_id("link-to-view").click()
+    window.picture("invitation")
+    link = window.by_id("invite-link").input_value()
+    expect(window.by_id("copy-link")).to_have_attribute("data-text", link)
+    expect(window.by_id("other-windows")).to_be_hidden()
+    assert key not in link
+    window.by_id("close-invite").click()
+    return link[link.index("#") :]
+
+
+@pytest.mark.both
+def test_a_neighbour_sees_the_list_live_and_stores_nothing(make_world: MakeWorld) -> None:
+    world = make_world()
+    ann, neighbour, *_ = world.phones
+    world.open(ann).add("Bread")
+    world.share(ann)
+    fragment = link_to_view(ann)
+    neighbour.open(f"?shared%23{fragment[1:]}).")  # as a messenger damages it
+    neighbour.expect_titles("Bread")
+    assert neighbour.fragment == fragment
+    bar = neighbour.by_id("view-bar")
+    expect(bar).to_have_text("You can only look. Changes appear as they are made.")
+    expect(neighbour.page.locator(":is(input, button):enabled:visible")).to_have_count(0)
+
+    ann.add("Milk")
+    ann.page.get_by_label("Completed: Bread").check()
+    expect(neighbour.page.get_by_label("Completed: Bread")).to_be_checked()
+    ann.close()
+    neighbour.expect_titles("Bread", "Milk")
+    neighbour.picture("wide")
+    assert violations(neighbour.page, 360, "dark") == []
+    neighbour.page.evaluate("document.querySelector('.raft-read-only').disabled = false")
+    neighbour.page.get_by_label("Completed: Milk").click()
+    expect(neighbour.by_id("message")).to_contain_text("You can only look at this list.")
+    expect(neighbour.page.get_by_label("Completed: Milk")).not_to_be_checked()
+    neighbour.page.get_by_role("link", name="Active").click()
+    neighbour.expect_titles("Milk")
+    stored = neighbour.page.evaluate("async () => [localStorage, await indexedDB.databases()]")
+    assert "Bread" not in str(stored)
+    assert "todo" not in str(stored)
+
+    world.keepers[0].process.kill()
+    expect(bar).to_contain_text("It may be out of date.")
+    neighbour.picture("not-live")
+    world.keepers[0].start()
+    expect(bar).to_contain_text("Changes appear")
+
+
+def test_a_pasted_link_to_view_shows_who_has_booked_what(make_world: MakeWorld) -> None:
+    world = make_world(3, app="booking")
+    organiser, guest, *_ = world.phones
+    world.open(organiser)
+    for label in "Ladder", "Drill":
+        organiser.page.get_by_label("New slot").fill(label)
+        organiser.page.get_by_label("New slot").press("Enter")
+    world.share(organiser)
+    fragment = link_to_view(organiser)
+    world.keepers[0].process.kill()
+    guest.open(f"?shared{fragment[:60]}")
+    guest.page.set_viewport_size({"width": 390, "height": 760})
+    expect(guest.by_id("message")).to_contain_text("This link is not complete")
+    guest.by_id("join-input").fill(f"Look: https://example.org/booking/?shared{fragment}")
+    guest.by_id("join").click()
+    expect(guest.page.locator(".holder")).to_have_text(["Free", "Free"])
+    take(organiser, "Ladder", "Ada")
+    expect(guest.page.locator(".holder")).to_have_text(["Ada", "Free"])
+    expect(guest.by_id("view-bar")).to_contain_text("Changes appear")
+    expect(guest.page.locator(":is(input, button):visible")).to_have_count(0)
+    guest.picture("plan")
+
+
+def test_it_goes_on_when_keeping_is_turned_on_and_off(make_world: MakeWorld) -> None:
+    world = make_world()
+    ann, neighbour, *_ = world.phones
+    world.open(ann).add("Bread")
+    ann.by_id("invite").click()
+    ann.by_id("keep-on-devices").click()
+    ann.by_id("close-invite").click()
+    neighbour.open(link_to_view(ann))
+    titles = ["Bread"]
+    neighbour.expect_titles(*titles)
+    for choice, title in ("keep-on-server", "Milk"), ("keep-on-devices", "Eggs"):
+        ann.by_id("invite").click()
+        ann.by_id(choice).click()
+        if choice == "keep-on-devices":
+            ann.by_id("confirm").click()
+            expect(ann.by_id("keeping-state")).to_be_hidden()
+        else:
+            expect(ann.by_id("keeping-state")).to_contain_text("days")
+        ann.by_id("close-invite").click()
+        ann.add(title)
+        titles.append(title)
+        neighbour.expect_titles(*titles)
+        expect(neighbour.by_id("view-bar")).to_contain_text("Changes appear")
+    ann.close()
+    expect(neighbour.by_id("view-bar")).to_contain_text("Nobody who has this list is here.")
+    neighbour.reload()
+    expect(neighbour.by_id("opening")).to_contain_text("Nobody who has this list is here.")
+    neighbour.picture("nobody")
