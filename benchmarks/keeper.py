@@ -258,13 +258,13 @@ async def measure_viewers(process: Process, count: int, seconds: float) -> None:
             cores = [0.0, 0.0]
             for turn in range(6):
                 which = turn % 2
-                end, used = time.monotonic() + seconds, process.processor_time()
+                end, used = time.monotonic() + seconds / 3, process.processor_time()
                 while (began := time.monotonic()) < end:
                     await (alone, seen)[which].append(bytes(ENTRY_BYTES))
                     times[which].append(time.monotonic() - began)
                     await asyncio.sleep(pause)
-                cores[which] += (process.processor_time() - used) / (3 * seconds)
-                await asyncio.sleep(seconds / 5)  # The viewers catch up.
+                cores[which] += (process.processor_time() - used) / seconds
+                await asyncio.sleep(seconds / 10)  # The viewers catch up.
             without, with_viewers = (1000 * statistics.mean(each) for each in times)
             print(
                 f"{name}: a write takes {without:.2f} ms, and {with_viewers:.2f} ms with {count}"

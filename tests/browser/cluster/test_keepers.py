@@ -203,7 +203,9 @@ def test_the_choice_can_be_changed_in_both_directions(make_world: MakeWorld) -> 
     expect(ann.by_id("together")).to_be_visible()
     ann.picture("devices")
     ann.by_id("keep-on-server").click()
-    expect(ann.by_id("keeping-state")).to_contain_text("if nobody opens the link to edit for 365 days")
+    expect(ann.by_id("keeping-state")).to_contain_text(
+        "if nobody opens the link to edit for 365 days"
+    )
     assert [violations(ann.page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
     world.open(bob).by_id("invite").click()
     expect(bob.by_id("keep-on-server")).to_be_checked()

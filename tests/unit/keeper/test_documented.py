@@ -56,3 +56,11 @@ def test_the_benchmark_runs() -> None:
     command = [sys.executable, "-m", "benchmarks.keeper", *options]
     output = subprocess.check_output(command, cwd=ROOT, text=True, timeout=300)
     assert "a million lists" in output
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(sys.platform != "linux", reason="it reads /proc")
+def test_the_benchmark_of_viewers_runs() -> None:
+    command = [sys.executable, "-m", "benchmarks.keeper", "--viewers", "3", "--seconds", "1"]
+    output = subprocess.check_output(command, cwd=ROOT, text=True, timeout=300)
+    assert output.count("with 3 viewers") == 2

@@ -1,9 +1,12 @@
 """A viewer reads the log. Whatever else it sends changes nothing, and members do not notice it."""
 
+import asyncio
 import time
 from collections.abc import Callable
+from contextlib import AsyncExitStack
 from pathlib import Path
 from types import SimpleNamespace
+from unittest.mock import Mock
 
 import pytest
 
@@ -20,7 +23,7 @@ from wraft.core.wire.messages import (
     Removal,
     RequestVote,
 )
-from wraft.keeper import group_commit
+from wraft.keeper import group_commit, viewers
 from wraft.transport.keeper import frames
 
 Attempt = Callable[[KeeperClient], frames.MemberFrame]
@@ -139,3 +142,28 @@ async def test_a_viewer_does_not_keep_a_copy_from_expiring(
     set_day(140)
     async with keeper(tmp_path, "--keep-days", "30") as server:
         await until(lambda: server.metrics.keeper["expired"] == 1)
+
+
+@pytest.mark.slow
+async def test_viewers_that_wait_for_the_same_entry_share_one_read(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async with (
+        keeper(tmp_path) as server,
+        KeeperClient(server.port) as ann,
+        AsyncExitStack() as all_,
+    ):
+        await ann.enter()
+        crowd = [await all_.enter_async_context(KeeperClient(server.port)) for _ in range(20)]
+        for viewer in crowd:
+            await viewer.watch()
+        await asyncio.gather(*(viewer.fetch() for viewer in crowd))
+        for viewer in crowd:
+            await viewer.send(frames.Fetch(0, waits=True))
+            await (await viewer.socket.ping())  # The keeper has the request.
+        reads = Mock(wraps=viewers._read)
+        monkeypatch.setattr(viewers, "_read", reads)
+        await ann.append(b"milk")
+        for viewer in crowd:
+            assert (await viewer.reply(FetchReply)).last_index == 1
+        assert reads.call_count == 1

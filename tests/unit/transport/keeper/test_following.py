@@ -152,9 +152,9 @@ async def test_it_begins_anew_with_another_history(room: Room, change: str) -> N
             if change != "rollback":
                 await member.keep(replace=True)
             for item in "one", "two", "three":
-                items = await member.node.propose(item)
-        assert "lost" not in items
-        await watcher.sees(*items)
+                await member.node.propose(item)
+        assert "lost" not in member.items
+        await watcher.sees(*member.items)
 
 
 async def test_it_takes_nothing_forged_and_says_so(room: Room) -> None:

@@ -163,7 +163,7 @@ def _position(copy: StoredCopy | None) -> _Position:
 
 def _read(request: FetchLog, copy: StoredCopy | None) -> tuple[_Position, bytes | None]:
     # A `Keeper` of its own: that of the members remembers their leader.
-    reply = copy and Keeper().answer(copy, "", NO_HEADER, request, 0)
+    reply = None if copy is None else Keeper().answer(copy, "", NO_HEADER, request, 0)
     if copy is None or reply is None:
         return None, None
     payload = encode_message(reply, encode_header(copy.state.header))
