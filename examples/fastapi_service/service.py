@@ -45,8 +45,8 @@ async def clean_up(cluster: Cluster, lock: Lock) -> None:
         # Your work goes here.
         now = datetime.now(UTC).isoformat(timespec="seconds")
         with suppress(RaftError):  # Without a majority, go on and do not record it.
-            # A worker that was paused has an old token, and cannot overwrite a newer time.
-            await cluster.transaction(Holds(lock.name, lock.token), Put("cleaned-up", now))
+            # A worker that was paused has an old fencing token, so it overwrites no newer time.
+            await cluster.transaction(Holds(lock.name, lock.token), Put("clean-up/at", now))
         await asyncio.sleep(60)
 
 
@@ -71,4 +71,4 @@ async def show_job(request: Request) -> dict[str, str | list[str] | None]:
     """Tell which worker runs the job, and when it last did."""
     cluster: Cluster = request.state.cluster
     holders = await cluster.holders("clean-up")
-    return {"workers": [holder.owner for holder in holders], "at": await cluster.get("cleaned-up")}
+    return {"workers": [holder.owner for holder in holders], "at": await cluster.get("clean-up/at")}

@@ -43,6 +43,6 @@ def fetch_price() -> str:
         if price is None:
             with urlopen(SUPPLIER) as answer:
                 price = answer.read().decode()
-            # A worker that was paused has an old token, and cannot overwrite a newer price.
+            # A worker that was paused has an old fencing token, so it overwrites no newer price.
             cluster.transaction(Holds(lock.name, lock.token), Put("price", price, ttl=3600))
         return price

@@ -2,21 +2,29 @@
 
 from __future__ import annotations
 
+import shlex
 import subprocess
 import sys
+from pathlib import Path
 
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import TIMEOUT, Cluster
+from tests.headless.processes import TIMEOUT, Cluster, wraft
 from tests.unit.test_documents import ROOT, blocks
+from wraft.node.errors import ExitCode
 
 pytestmark = only_tcp
 
 
-def test_the_program_of_the_readme_uses_a_running_cluster(new_cluster: Cluster) -> None:
+def test_the_program_of_the_readme_uses_a_running_cluster(
+    new_cluster: Cluster, tmp_path: Path
+) -> None:
     member = new_cluster.start_single("a")
-    (code,) = blocks(ROOT / "packages/coordination/README.md", "python")
+    readme, token = ROOT / "packages/coordination/README.md", str(tmp_path / "app.token")
+    (create,) = blocks(readme, "sh")
+    member.run(*shlex.split(create.replace("app.token", token).partition("--data")[0])[1:])
+    (code,) = blocks(readme, "python")
     code = code.replace("db1.example:7400,db2.example:7400", new_cluster.address_of(member))
-    code = code.replace("cluster.key", str(new_cluster.key_file))
+    code = code.replace("app.token", token)
     program = subprocess.run(
         [sys.executable, "-W", "error", "-c", code],
         check=False,
@@ -27,3 +35,11 @@ def test_the_program_of_the_readme_uses_a_running_cluster(new_cluster: Cluster) 
     assert program.returncode == 0, program.stderr
     assert program.stdout.startswith("red\nonly one program does this")
     assert member.run("get", "config/colour") == "red\n"
+
+    remote = "--server", new_cluster.address_of(member), "--token-file", token
+    assert wraft("get", "config/colour", *remote).out == "red\n"
+    beyond = "get a", "put a 1", "delete --prefix config", "watch", "state", "members list"
+    for command in beyond:
+        refused = wraft(*command.split(), *remote)
+        assert refused.code == ExitCode.PERMISSION_DENIED, refused
+        assert refused.error.startswith("wraft: this token may not"), refused
