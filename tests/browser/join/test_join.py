@@ -224,5 +224,15 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
     expect(ben.locator("#status")).to_contain_text("Saved on a server.")
     expect(ben.locator("#claps")).to_have_text("4")
     assert python(ben, "room.me.id") != before
+
+    # It moves to a new link in the same way, also if the page names the old one again.
+    for name in "panel-toggle", "new-link", "make-link":
+        ben.get_by_test_id(name).click()
+    expect(ben.get_by_test_id("message")).to_contain_text("This is the new link.")
+    assert (new_key := python(ben, "room.key")) != key
+    python(ben, f"await room.close()\nroom = await {join}, key='{key}', bar=True)")
+    assert python(ben, "room.key") == new_key
+    python(ben, "room.observe(draw)\nawait room.do.clap()")
+    expect(ben.locator("#claps")).to_have_text("5")
     python(ben, "await room.close()")
     expect(ben.locator("wraft-bar")).to_have_count(0)

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
-from wraft.core import Config, InvalidConfig, InvalidState, Node
+from wraft.core import CLOSED, Config, InvalidConfig, InvalidState, Node
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
 from wraft.core.types import name_of
@@ -46,6 +46,15 @@ async def test_three_members_form_a_cluster() -> None:
     assert two.peer_stats() == {}
     assert two.command_type == KeyValueCommand
     assert two.state_reference == "wraft.core.state_machine.keyvalue:KeyValue"
+
+
+@pytest.mark.slow
+async def test_a_member_stops_and_says_why_after_a_page_has_made_a_new_link() -> None:
+    async with make_member() as member:
+        await member.init(alone=True)
+        await member.node.admin.set_metadata({CLOSED: b""})
+        await until(lambda: member.node.status().problem is not None, "the stop", 60)
+        assert "Ask for the new link" in str(member.node.status().problem)
 
 
 async def test_the_same_storage_and_id_are_the_same_member() -> None:

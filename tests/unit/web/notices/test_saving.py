@@ -123,7 +123,7 @@ def test_the_state_of_another_device_is_marked() -> None:
 def test_each_row_of_the_table_has_an_example() -> None:
     facts = [_facts(make_status(**changes), is_borrowed=False) for changes, _, _ in EXAMPLES]
     facts += [_facts(make_status(), is_borrowed=True), _facts(make_status(), is_refused=True)]
-    facts.append(_facts(make_status(), is_slow=True))
+    facts += [_facts(make_status(), is_slow=True), _facts(make_status(), is_closed=True)]
     used = {next(row.state for row in SENTENCES if row.applies(one)) for one in facts}
     assert used == {row.state for row in SENTENCES}
 

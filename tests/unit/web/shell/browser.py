@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+from collections import defaultdict
 from collections.abc import Callable, Mapping
 from types import SimpleNamespace
 from typing import Any
 
 import anyio
 import msgspec
+from cryptography.hazmat.primitives import serialization as forms
+from cryptography.hazmat.primitives.asymmetric import ec
 
 from tests.unit.web.fake_page import FakePage
 from wraft.core import Context, Refused
@@ -19,6 +22,7 @@ from wraft.transport.common import PeerStats
 from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.transport.keeper.feed import Feed
 from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
+from wraft.transport.keeper.platform import Cipher
 from wraft.web.page.settings import Settings
 from wraft.web.page.urls import PageAddress
 from wraft.web.services import Services
@@ -84,6 +88,34 @@ class Transport(MemoryTransport):
         return {}
 
 
+class PartTransport(Transport):
+    """One that can be combined with the transport to keepers."""
+
+    def set_incarnation(self, *_: object) -> None: ...
+    def choose_peers(self, *_: object, accept_others: bool) -> None: ...
+
+
+class Crypto:
+    """What a page has from WebCrypto."""
+
+    async def generate(self) -> tuple[bytes, bytes]:
+        key = ec.generate_private_key(ec.SECP256R1())
+        return (
+            key.private_bytes(forms.Encoding.DER, forms.PrivateFormat.PKCS8, forms.NoEncryption()),
+            key.public_key().public_bytes(
+                forms.Encoding.X962, forms.PublicFormat.UncompressedPoint
+            ),
+        )
+
+    async def agree(self, private: bytes, public: bytes, info: bytes) -> Cipher | None:
+        own: Any = forms.load_der_private_key(private, None)
+        try:
+            peer = ec.EllipticCurvePublicKey.from_encoded_point(ec.SECP256R1(), public)
+        except ValueError:
+            return None
+        return NativePlatform().cipher(own.exchange(ec.ECDH(), peer), info)
+
+
 class Browser:
     """A browser's storages, and the page that is open in it."""
 
@@ -113,7 +145,9 @@ class Browser:
             SimpleNamespace(),
             tab_area=self.tab_area,
         )
-        store = ClusterStore(self.area, fake_browser(self.databases), "counter", self.key)
+        store = self.store = ClusterStore(
+            self.area, fake_browser(self.databases), "counter", self.key
+        )
         self.runner = MemberRunner(
             self.services,
             self.app,
@@ -123,13 +157,15 @@ class Browser:
             connect=self._connect,
             connect_keepers=NativeKeeperTransport,
             make_feed=lambda node: Feed(node, self.key, self._connect_viewers, NativePlatform()),
+            crypto=Crypto(),
         )
 
     def _connect_viewers(self, key: str, /, *, on_event: Callable[[Any], None]) -> Any:
         return MemoryNetwork().transport()
 
     def _connect(self, _url: str, _key: str, *, on_event: Callable[[Any], None]) -> Any:
-        self.transport = Transport(self.network, 1024 * 1024)
+        kind = PartTransport if self.settings.keepers else Transport
+        self.transport = kind(self.network, 1024 * 1024)
         self.transport_event = on_event
         return self.transport
 
@@ -169,12 +205,15 @@ class Devices:
     def __init__(self) -> None:
         self.key = new_key(Durability.DISK)
         self.network = MemoryNetwork()
+        self.keepers: tuple[str, ...] = ()
+        self._later_networks: defaultdict[str, MemoryNetwork] = defaultdict(MemoryNetwork)
         self.tasks: dict[Browser, asyncio.Task[bool]] = {}
 
     async def add(self, *, bootstrap: bool = False, target_size: int = 1) -> Browser:
         """Open the link in a new browser, and wait for the app."""
         browser = Browser(target_size=target_size)
         browser.key, browser.network = self.key, self.network
+        browser.settings = msgspec.structs.replace(browser.settings, keepers=self.keepers)
         await self.reload(browser, bootstrap=bootstrap)
         await browser.until(lambda: browser.page.shell.screen == "running")
         return browser
@@ -195,4 +234,10 @@ class Devices:
         """Wait until its member asks for a new start, and make that."""
         await browser.until(self.tasks[browser].done)
         assert self.tasks[browser].result()
+        await self.open(browser, browser.store.newest_key())
+
+    async def open(self, browser: Browser, key: str) -> None:
+        """Let it open the link with this key."""
+        browser.key = key
+        browser.network = self.network if key == self.key else self._later_networks[key]
         await self.reload(browser)

@@ -253,4 +253,5 @@ async def test_a_removed_member_clears_its_data_and_joins_again(window: Browser)
     await window.until(lambda: window.runner._display is None)
     await window.until(lambda: window.databases.stored == {})
     # The person's name is for all clusters. The new member sends the changes that wait.
-    await window.until(lambda: window.area.items.keys() == {"raft-person", change})
+    keys = f"raft-web-devices/counter/{window.runner._store.name}"
+    await window.until(lambda: window.area.items.keys() == {"raft-person", change, keys})

@@ -243,6 +243,13 @@ class StoredCopy:
         incoming = self.state.incoming
         return self.size - (0 if incoming is None else incoming.received)
 
+    def close(self) -> None:
+        """Delete all but a mark. It expires as a copy does."""
+        self._execute("DELETE FROM keeper_entries WHERE number = ?", (self.number,))
+        self._execute("DELETE FROM keeper_chunks WHERE number = ?", (self.number,))
+        self._transaction.free_space(self.size)
+        self.state, self.size = KeeperState(is_closed=True), 0
+
     def changed_row(self) -> tuple[bytes, int, int, int] | None:
         if (self.state, self.size, self.day) == self._stored:
             return None

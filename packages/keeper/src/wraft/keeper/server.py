@@ -88,7 +88,7 @@ class Statistics(Struct):
 
 
 class _Room:
-    __slots__ = ("keeper", "keeper_id", "members", "name", "term")
+    __slots__ = ("is_closed", "keeper", "keeper_id", "members", "name", "term")
 
     def __init__(self, name: bytes) -> None:
         self.name = name
@@ -97,6 +97,7 @@ class _Room:
         """Only the thread of the database uses it."""
         self.keeper_id: NodeId | None = None
         """Of the copy that the members know."""
+        self.is_closed = False
         self.term: Term | None = None
         """In which the last transaction of this process has left that copy."""
 
@@ -110,6 +111,7 @@ class _Outcome(NamedTuple):
     term: Term | None = None
     answer: bytes | RefusalError | None = None
     has_changed: bool = False
+    is_closed: bool = False
 
 
 class KeeperServer:
@@ -237,12 +239,20 @@ class KeeperServer:
             if receiver is not None and receiver.is_greeted and room.keeper_id is not None:
                 self._statistics.relayed_bytes += len(frame.data)
                 receiver.link.send(encode_frame(frames.Relay(connection.member, frame.data)))
-        elif isinstance(frame, frames.Create):
-            self._add(connection, room, partial(self._create, room.name, connection.address))
-        elif isinstance(frame, frames.Delete):
-            self._add(connection, room, partial(_delete, room.name, frame.keeper_id))
         else:
-            self._add(connection, room, partial(_look, room.name))
+            self._add(connection, room, self._job_for(frame, room.name, connection.address))
+
+    def _job_for(
+        self, frame: frames.MemberFrame, room: bytes, address: str | None
+    ) -> Callable[[Transaction], _Outcome]:
+        """Return the work for a frame whose answer is `Copy`."""
+        if isinstance(frame, frames.Create):
+            return partial(self._create, room, address)
+        if isinstance(frame, frames.Close):
+            return partial(self._close, room, address)
+        if isinstance(frame, frames.Delete):
+            return partial(_delete, room, frame.keeper_id)
+        return partial(_look, room)
 
     def _on_viewer_frame(self, connection: "MemberConnection", frame: frames.MemberFrame) -> None:
         """A viewer is in no room of members, and its frames reach no other code."""
@@ -309,7 +319,7 @@ class KeeperServer:
         def work(transaction: Transaction) -> _Outcome:
             copy = transaction.find(room.name)
             is_needless = connection.is_closed and isinstance(request, FetchLog)
-            if copy is None or copy.keeper_id != keeper_id or is_needless:
+            if copy is None or _describe(copy).keeper_id != keeper_id or is_needless:
                 return _describe(copy)
             before = copy.state
             try:
@@ -349,6 +359,12 @@ class KeeperServer:
                 self._created[address] += 1
         return _describe(copy)
 
+    def _close(self, room: bytes, address: str | None, transaction: Transaction) -> _Outcome:
+        self._create(room, address, transaction)  # A mark has the limits of a copy.
+        if (copy := transaction.find(room)) is not None:
+            copy.close()
+        return _describe(copy)._replace(has_changed=True)
+
     # --- answers ----------------------------------------------------------------------------------
 
     def _add(
@@ -379,20 +395,26 @@ class KeeperServer:
 
     def _note(self, room: _Room, outcome: _Outcome, asker: "MemberConnection | None") -> None:
         """Send `Copy` to the member that asked for it, or to all if the copy is another one."""
-        is_other = outcome.keeper_id != room.keeper_id
+        is_other = (outcome.keeper_id, outcome.is_closed) != (room.keeper_id, room.is_closed)
         if not is_other and outcome.term_before != room.term:
             # Another process has members of this room, too. They could neither reach these ones
             # nor know their leader. The load balancer brings all together.
             self._close_room(room, _CONNECT_AGAIN, "the room has moved: connect again")
             return
-        room.keeper_id, room.term = outcome.keeper_id, outcome.term
+        room.keeper_id, room.is_closed, room.term = (
+            outcome.keeper_id,
+            outcome.is_closed,
+            outcome.term,
+        )
         receivers = [one for one in room.members.values() if one.is_greeted] if is_other else []
         if asker is not None and not asker.is_closed and asker not in receivers:
             receivers.append(asker)
         if not receivers:
             return
         limits = self._limits
-        copy = frames.Copy(outcome.keeper_id, outcome.used_bytes, limits.copy_bytes, limits.days)
+        copy = frames.Copy(
+            outcome.keeper_id, outcome.used_bytes, limits.copy_bytes, limits.days, room.is_closed
+        )
         for member in receivers:
             member.link.admit(None if outcome.keeper_id is None else frames.MAX_FRAME_BYTES)
             member.link.send(encode_frame(copy))
@@ -527,7 +549,8 @@ def _delete(
     removal: tuple[Header, Removal] | None = None,
 ) -> _Outcome:
     copy = transaction.find(room)
-    if copy and copy.keeper_id == keeper_id and (not removal or is_removed(copy.state, *removal)):
+    is_named = _describe(copy).keeper_id == keeper_id  # Nothing deletes a mark.
+    if copy and is_named and (not removal or is_removed(copy.state, *removal)):
         transaction.delete(room)
     return _look(room, transaction)
 
@@ -539,6 +562,8 @@ def _look(room: bytes, transaction: Transaction) -> _Outcome:
 def _describe(copy: StoredCopy | None, refusal: RefusalError | None = None) -> _Outcome:
     if copy is None:
         return _Outcome()
+    if copy.state.is_closed:
+        return _Outcome(is_closed=True)
     return _Outcome(copy.keeper_id, copy.used_bytes, copy.state.term, copy.state.term, refusal)
 
 

@@ -31,6 +31,9 @@ _LOOK_INTERVAL: Final = 2.0
 
 _Position: TypeAlias = tuple[NodeId, Term, Index, Term, Index] | None
 """What a viewer learns of a copy beside its entries; None without a copy."""
+_CLOSED: Final[_Position] = ("", 0, 0, 0, 0)
+"""That of the mark of a replaced link."""
+_NEW_LINK: Final = encode_frame(frames.Refused("new-link", frames.NEW_LINK))
 
 
 class ViewerConnection:
@@ -119,12 +122,14 @@ class Viewers:
     async def _round(self, room: bytes, audience: _Audience) -> int:
         """Answer the requests that are due, and return their number."""
         position = audience.position = await self._run(room, _position)
-        heartbeat = encode_frame(frames.Copy(position and position[0], 0, 0, 0))
+        is_closed = position == _CLOSED
+        keeper_id = position and position[0]
+        heartbeat = _NEW_LINK if is_closed else encode_frame(frames.Copy(keeper_id, 0, 0, 0))
         now = self._loop.time()
         due: defaultdict[FetchLog, list[ViewerConnection]] = defaultdict(list)
         for viewer in tuple(audience.viewers):
             request, is_other = viewer.request, viewer.position != position
-            if request and position and (is_other or not request.waits):
+            if request and keeper_id and (is_other or not request.waits):
                 due[FetchLog(request.after, MAX_FETCH_BYTES, request.offset)].append(viewer)
             elif request and (is_other or now - viewer.sent_at >= frames.VIEWER_HEARTBEAT):
                 viewer.position, viewer.sent_at = position, now
@@ -158,13 +163,15 @@ def _position(copy: StoredCopy | None) -> _Position:
     if copy is None:
         return None
     state = copy.state
+    if state.is_closed:
+        return _CLOSED
     return copy.keeper_id, state.term, state.last_index, state.last_term, state.commit_index
 
 
 def _read(request: FetchLog, copy: StoredCopy | None) -> tuple[_Position, bytes | None]:
     # A `Keeper` of its own: that of the members remembers their leader.
     reply = None if copy is None else Keeper().answer(copy, "", NO_HEADER, request, 0)
-    if copy is None or reply is None:
+    if copy is None or reply is None or copy.state.is_closed:
         return None, None
     payload = encode_message(reply, encode_header(copy.state.header))
     return _position(copy), encode_frame(frames.Raft(copy.keeper_id, payload))

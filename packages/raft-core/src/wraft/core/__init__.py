@@ -65,7 +65,7 @@ from wraft.core.interfaces import (
     VersionedState,
 )
 from wraft.core.state_machine.commands import Call, command
-from wraft.core.types import NodeId, Role, generation_of, is_keeper, name_of
+from wraft.core.types import CLOSED, NodeId, Role, generation_of, is_keeper, name_of
 
 if TYPE_CHECKING:
     from wraft.core.admin import Admin
@@ -102,6 +102,7 @@ else:
 
 
 __all__ = [
+    "CLOSED",
     "PROCESS",
     "Admin",
     "ApplyState",

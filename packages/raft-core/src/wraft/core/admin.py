@@ -15,12 +15,14 @@ from wraft.core.checks import (
     requester,
 )
 from wraft.core.config import Config
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Bootstrap
 from wraft.core.consensus.membership import bootstrap
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.operations import OperationDone
 from wraft.core.errors import InvalidConfig, OperationRefused, RaftError, StateFailed, Stopped
-from wraft.core.interfaces import State
+from wraft.core.interfaces import State, Storage
+from wraft.core.journal.startup import begin_with_snapshot
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import Index, NodeId
 from wraft.core.wire.messages import MembersChange, StateChunk
@@ -318,6 +320,44 @@ class Admin:
         if driver.state_problem is not None:
             raise StateFailed(driver.state_problem)
         driver.request_snapshot()
+
+    async def prepare_successor(
+        self,
+        storage: Storage,
+        *,
+        cluster: str,
+        founder: NodeId,
+        members: Collection[NodeId],
+        metadata: Mapping[str, bytes],
+    ) -> None:
+        """Write this member's first journal of a cluster that goes on from this closed one.
+
+        No command follows the metadata ``CLOSED``, so all members have the same state. Each that
+        calls this with the same arguments gets the same first entry. It keeps its id, and the state
+        keeps its timers and sessions: a queued command is applied once, in one of the two clusters.
+
+        You can repeat it after a crash. Never repeat it after the new journal was used and lost.
+
+        :param storage: not loaded yet. It is closed on return. If it has been used, it is unchanged
+        :param cluster: the id of the new cluster
+        :param founder: its only voter at first. The other ``members`` are learners
+        :param metadata: of the new cluster, which gets none of this one's
+        :raises OperationRefused: this cluster is not closed
+        :raises StateFailed: this member's state lacks entries, or cannot be saved
+        :raises StorageError: the storage refused a record, or belongs to another member
+        """
+        driver = self._started()
+        last = driver.audit.configuration
+        if not last.is_closed:
+            raise OperationRefused("this cluster still takes commands: close it first")
+        first = Configuration(
+            cluster=cluster,
+            state_version=last.state_version,
+            quota_bytes=last.quota_bytes,
+            app=last.app,
+            metadata=tuple(sorted(metadata.items())),
+        ).with_members([founder], members)
+        await begin_with_snapshot(storage, driver.raft.node_id, first, driver.snapshot_of_state())
 
     def survey_logs(self) -> None:
         """Ask all connected peers how far their logs go, if there is no leader.

@@ -76,6 +76,8 @@ class KeeperState(Struct, frozen=True, array_like=True):
     """A newer snapshot that is not complete."""
     term_start: Entry | None = None
     """The no-op that begins the term of ``snapshot``, if this keeper had it. It has the nonce."""
+    is_closed: bool = False
+    """This is only the mark that a copy leaves when its link is replaced. It answers nothing."""
 
     @property
     def base_index(self) -> Index:

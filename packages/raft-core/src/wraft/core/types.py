@@ -19,6 +19,9 @@ MAX_NAME: Final = 128
 Name: TypeAlias = Annotated[str, Meta(max_length=MAX_NAME)]
 """An id or a name in a message, which the receiver may store or repeat."""
 
+CLOSED: Final = "link"
+"""The name of the metadata that closes a cluster: no command follows it (``Status.closed``)."""
+
 MAX_REQUESTER: Final = 256
 Requester: TypeAlias = Annotated[str, Meta(max_length=MAX_REQUESTER)]
 """Who asked for a change, in words for the log."""

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from wraft.core.config import DEFAULT_QUOTA
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import Count, Name, NodeId, Requester, is_keeper
+from wraft.core.types import CLOSED, Count, Name, NodeId, Requester, is_keeper
 from wraft.core.wire.decoding import MsgpackDecoder
 
 MAX_CONFIGURATION_BYTES: Final = 32 * 1024
@@ -147,6 +147,11 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     def metadata_by_name(self) -> Mapping[str, bytes]:
         """The metadata, read-only."""
         return MappingProxyType(dict(self.metadata))
+
+    @cached_property
+    def is_closed(self) -> bool:
+        """Whether the state is final, because it goes on in another cluster."""
+        return CLOSED in self.metadata_by_name
 
     def metadata_with(
         self, changes: Iterable[tuple[str, bytes | None]]

@@ -122,10 +122,15 @@ def on_proposals(
 
     Refuses those that exceed the limit of uncommitted bytes, those that are too large for a
     message, since the proposer's own limit may be higher, and those that some members cannot apply.
-    Refuses all during a leadership transfer, because the successor could never catch up, and
-    while a new cluster awaits its voters. Ignores a repetition of a proposal that is in the log.
+    Refuses all during a leadership transfer, because the successor could never catch up, while a
+    new cluster awaits its voters, and in a closed one. Ignores a repetition of a proposal that is
+    in the log.
     """
-    if leadership.transfer is not None or bootstrap.awaits_voters(raft):
+    if (
+        leadership.transfer is not None
+        or bootstrap.awaits_voters(raft)
+        or raft.configuration.is_closed
+    ):
         raft.answer(origin, [Answer(proposal.request, NOT_LEADER) for proposal in proposals])
         return
     limit = raft.config.max_uncommitted_bytes

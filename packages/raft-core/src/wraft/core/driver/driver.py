@@ -327,6 +327,18 @@ class Driver:
         self.raft.wants_snapshot = True
         self.tick()
 
+    def snapshot_of_state(self) -> bytes:
+        """Return the state with its sessions and timers. Call it between steps.
+
+        :raises StateFailed: the state lacks entries, or cannot be saved
+        """
+        if self._machine.problem is not None:
+            raise StateFailed(self._machine.problem)
+        try:
+            return self._machine.snapshot()
+        except Exception as error:
+            raise StateFailed(f"the state cannot be saved: {error}") from error
+
     def require_running(self) -> None:
         """:raises Stopped: the member has stopped; ``Removed`` if that is why"""
         if self.problem is not None:
@@ -335,6 +347,8 @@ class Driver:
 
     def add_advice(self, error: RaftError) -> RaftError:
         """Return this error. If the cluster has yet to begin, the message says what it needs."""
+        if isinstance(error, NoLeader) and self.raft.configuration.is_closed:
+            return NoLeader(f"{error}; this cluster is closed: it goes on under a new link")
         if isinstance(error, NoLeader) and awaits_voters(self.raft):
             return NoLeader(f"{error}; this cluster takes no commands until more members vote")
         if not isinstance(error, NoLeader) or self.raft.configuration.members:

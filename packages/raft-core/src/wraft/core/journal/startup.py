@@ -115,28 +115,58 @@ async def prepare_bootstrap(
         await storage.load()
         await append_and_wait(storage, first_record(node_id, bootstraps=machine is None))
         if machine is not None:
-            # The snapshot replaces the first entry. So no member can catch up without it.
             version = machine.supported_version
             first = Configuration(
                 (node_id,), cluster=token_hex(8), state_version=version, app=machine.app
             )
-            snapshot = Snapshot(1, BOOTSTRAP_TERM, 1, first, machine.snapshot())
-            incarnation = Incarnation(configuration_index=1)
-            await append_and_wait(storage, synced_record(2, BOOTSTRAP_TERM, None, incarnation))
-            checkpoint = Checkpoint(
-                id=0,
-                term=BOOTSTRAP_TERM,
-                voted_for=None,
-                snapshot=snapshot,
-                base_index=1,
-                base_term=BOOTSTRAP_TERM,
-                entries=(),
-                commit_index=1,
-                incarnation=incarnation,
-            )
-            await _wait_for(partial(storage.checkpoint, checkpoint_record(3, node_id, checkpoint)))
+            await _write_first_snapshot(storage, node_id, first, machine.snapshot(), sequence=1)
     finally:
         await storage.close()
+
+
+async def begin_with_snapshot(
+    storage: Storage, node_id: NodeId, first: Configuration, data: bytes
+) -> None:
+    """Write a journal that begins with this snapshot, or complete one. See ``Admin``.
+
+    A journal that a member has used stays as it is: it may have voted.
+    """
+    try:
+        restored = restore(await storage.load(), node_id)
+        if restored.snapshot or restored.entries or restored.term > BOOTSTRAP_TERM:
+            return
+        if restored.torn and isinstance(storage, TearingStorage):
+            storage.drop_last()
+        if not restored.sequence:
+            await append_and_wait(storage, first_record(node_id))
+        sequence = max(restored.sequence, 1)
+        await _write_first_snapshot(storage, node_id, first, data, sequence=sequence)
+    finally:
+        await storage.close()
+
+
+async def _write_first_snapshot(
+    storage: Storage, node_id: NodeId, first: Configuration, data: bytes, *, sequence: int
+) -> None:
+    """The snapshot replaces the first entry. So no member can catch up without it.
+
+    :param sequence: that of the journal's last record
+    """
+    incarnation = Incarnation(configuration_index=1)
+    await append_and_wait(storage, synced_record(sequence + 1, BOOTSTRAP_TERM, None, incarnation))
+    checkpoint = Checkpoint(
+        id=0,
+        term=BOOTSTRAP_TERM,
+        voted_for=None,
+        snapshot=Snapshot(1, BOOTSTRAP_TERM, 1, first, data),
+        base_index=1,
+        base_term=BOOTSTRAP_TERM,
+        entries=(),
+        commit_index=1,
+        incarnation=incarnation,
+    )
+    record = checkpoint_record(sequence + 2, node_id, checkpoint)
+    await _wait_for(partial(storage.checkpoint, record))
 
 
 async def _write_first_records(

@@ -142,6 +142,8 @@ class Status(Struct, frozen=True, kw_only=True):
     """The cluster is new or forced, and commands wait until it has more than one voter."""
     comparison: Comparison = Comparison()
     """Whether the members have the same state."""
+    closed: bool = False
+    """The metadata ``CLOSED`` is committed: the state is final, and commands wait for ever."""
 
     @property
     def keepers(self) -> tuple[NodeId, ...]:
@@ -158,6 +160,7 @@ def status_of_member(driver: Driver) -> Status:
         other_clusters=dict(driver.peer_headers.other_clusters),
         state_problem=driver.state_problem,
         comparison=driver.corruption.comparison(),
+        closed=driver.audit.configuration.is_closed,
         stuck_entry=driver.stuck_entry,
         storage_failed=driver.storage_failed,
         quota=driver.quota.usage(),

@@ -6,17 +6,29 @@ node, and closes everything at the end.
 
 from __future__ import annotations
 
+import asyncio
 import os
 import time
 from collections.abc import Callable, Sequence
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, ExitStack
 from pathlib import Path
 from types import TracebackType
-from typing import TYPE_CHECKING, Any, Generic, Self
+from typing import TYPE_CHECKING, Any, Final, Generic, Self
 
 from msgspec.structs import replace
 
-from wraft.core import Config, CorruptState, InvalidConfig, Node, NodeId, State, Storage, Transport
+from wraft.core import (
+    Config,
+    CorruptState,
+    InvalidConfig,
+    Node,
+    NodeId,
+    Removed,
+    State,
+    Status,
+    Storage,
+    Transport,
+)
 from wraft.core.checks import check_flag, check_methods, check_node_id, check_number, check_type
 from wraft.core.interfaces import Command, Result
 from wraft.core.memory import MemoryStorage
@@ -46,6 +58,11 @@ if TYPE_CHECKING:
     from wraft.transport.common import PeerStats
     from wraft.transport.keeper import KeeperTransport
     from wraft.transport.webrtc import IceServer
+
+_CLOSED: Final = (
+    "somebody has made a new link on a page, and this cluster takes no more commands. Ask for the "
+    "new link, and start a member with it and an empty data directory"
+)
 
 
 class Member(Generic[Command, Result]):
@@ -192,6 +209,7 @@ class Member(Generic[Command, Result]):
             )
             self.tokens = Tokens(self.node)
             await stack.enter_async_context(self.node)
+            _stop_when_closed(self.node, stack)
             if directory is not None:  # The class may have a new name, or module.
                 directory.save_identity(replace(identity, state=self.state_reference))
             self.client_server.start(self.node, parts_of(self.transport))
@@ -260,6 +278,21 @@ class Member(Generic[Command, Result]):
     def peer_stats(self) -> dict[NodeId, PeerStats]:
         """Return statistics about each known peer, if the transport has them."""
         return self.transport.stats() if isinstance(self.transport, TransportWithStats) else {}
+
+
+def _stop_when_closed(node: Node[Any, Any], stack: AsyncExitStack) -> None:
+    """Stop the node after a page has made a new link. Not at once: the pages need its vote."""
+    timers: list[asyncio.TimerHandle] = []
+
+    def on_status(status: Status) -> None:
+        if status.closed and not timers:
+            delay = 10 * node.config.election_timeout
+            timers.append(asyncio.get_running_loop().call_later(delay, node.halt, Removed(_CLOSED)))
+            stack_of_timer.callback(timers[0].cancel)
+
+    stack_of_timer = stack.enter_context(ExitStack())
+    stack.callback(node.observe_status(on_status))
+    on_status(node.status())
 
 
 def _transport(

@@ -262,7 +262,8 @@ class Shutdown:
             if self._superseded:
                 self.exit_code = ExitCode.SUPERSEDED
             else:
-                self.exit_code = ExitCode.REMOVED if status.removed else ExitCode.FAILED
+                is_out = status.removed or status.closed
+                self.exit_code = ExitCode.REMOVED if is_out else ExitCode.FAILED
                 if status.replaced_by:
                     self._restart = Restart.CLUSTER_REPLACED
                 elif status.storage_failed:

@@ -99,8 +99,8 @@ def is_member(status: Status, node_id: str) -> bool:
 
 
 def _lacks_leader(status: Status) -> bool:
-    """This member runs, belongs to the cluster, and knows no leader."""
-    runs = status.problem is None and not status.removed
+    """This member runs, belongs to a cluster that is not closed, and knows no leader."""
+    runs = status.problem is None and not status.removed and not status.closed
     return runs and status.leader is None and is_member(status, status.node_id)
 
 
@@ -249,6 +249,7 @@ def _wait(status: Status) -> str:
         f"Missing: {_names(missing)}. Open the link there again, in the same browsers. Then "
         "everything continues by itself, and nothing is lost."
         + (_CLEARED if any(not is_member(status, peer) for peer in status.connected) else "")
+        + " If they have made a new link, ask for it."
         + " If they are gone for good, choose a device that goes on."
     )
 

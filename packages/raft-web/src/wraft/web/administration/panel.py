@@ -70,6 +70,7 @@ class AdministrationPanel:
     :param with_names: replaces members' ids in a text by people's names
     :param compare: see `parts`
     :param propose: proposes a command of the app
+    :param on_removed: called when the user has removed a device
     :param clock: returns seconds, and never goes back
     """
 
@@ -84,6 +85,7 @@ class AdministrationPanel:
         with_names: Callable[[str], str],
         compare: Callable[[str], Difference | None],
         propose: Callable[[Any], object],
+        on_removed: Callable[[], None] = lambda: None,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
         self._node = node
@@ -97,6 +99,7 @@ class AdministrationPanel:
         self._with_names = with_names
         self._compare = compare
         self._propose = propose
+        self._on_removed = on_removed
         self._clock = clock
         self._members = _MemberList(services.document)
         self._majority = MajorityWatch(node.admin.survey_logs)
@@ -272,7 +275,9 @@ class AdministrationPanel:
             self._under_way = action
             self._redraw()
             try:
-                self._report(await change_member(self._node.admin, action))
+                self._report(message := await change_member(self._node.admin, action))
+                if message.kind == "note":
+                    self._on_removed()
             finally:
                 self._under_way = None
                 self._redraw()

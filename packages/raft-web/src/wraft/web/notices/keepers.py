@@ -29,7 +29,8 @@ def is_gone(status: Status, keepers: Sequence[KeeperInfo]) -> bool:
 
 def keeper_notice(status: Status, keepers: Sequence[KeeperInfo], noun: str) -> str:
     """Say why a majority of the keepers stores no changes; "" if that is not known."""
-    if not status.keepers or status.problem is not None:
+    is_closed = status.closed or any(one.is_closed for one in keepers)  # `NewLink` says that.
+    if not status.keepers or status.problem is not None or is_closed:
         return ""
     if is_gone(status, keepers):
         return (

@@ -47,6 +47,8 @@ class Facts(NamedTuple):
     """The keepers are connected, but store no changes. A banner says why."""
     is_slow: bool
     """A change of this device has waited for so long that people notice it."""
+    is_closed: bool
+    """The link was replaced by a new one. A banner says what to do."""
     is_alone: bool
     """No other member is connected. A keeper may be."""
     on_servers: bool
@@ -77,6 +79,11 @@ _ALONE: Final = "Nobody else is connected."
 _MAY_CLOSE: Final = "You can close this page."
 
 SENTENCES: Final = (
+    Row(
+        "closed",
+        lambda now: now.is_closed,
+        Saving(Level.HALTED, "This link was replaced.", "It gets no more changes."),
+    ),
     Row(
         "removed",
         lambda now: now.status.removed,
@@ -226,11 +233,9 @@ SENTENCES: Final = (
 """The first row that applies counts. To fit a phone, each text has at most 28 characters."""
 
 
-def describe_saving(
-    status: Status, *, is_borrowed: bool = False, is_refused: bool = False, is_slow: bool = False
-) -> Saving:
-    """Return what the bar says. For the flags see `Facts`."""
-    facts = _facts(status, is_borrowed=is_borrowed, is_refused=is_refused, is_slow=is_slow)
+def describe_saving(status: Status, **flags: bool) -> Saving:
+    """Return what the bar says. The flags are the first fields of `Facts`."""
+    facts = _facts(status, **flags)
     level, sentence, advice = next(row.saving for row in SENTENCES if row.applies(facts))
     words = {
         **facts._asdict(),
@@ -241,7 +246,12 @@ def describe_saving(
 
 
 def _facts(
-    status: Status, *, is_borrowed: bool = False, is_refused: bool = False, is_slow: bool = False
+    status: Status,
+    *,
+    is_borrowed: bool = False,
+    is_refused: bool = False,
+    is_slow: bool = False,
+    is_closed: bool = False,
 ) -> Facts:
     here = {status.node_id, *status.connected} - {*status.other_clusters}
     electorates = [{*status.voters}, *([{*status.outgoing}] if status.outgoing else [])]
@@ -261,6 +271,7 @@ def _facts(
         is_borrowed=is_borrowed,
         is_refused=is_refused,
         is_slow=is_slow,
+        is_closed=is_closed,
         is_alone=all(map(is_keeper, status.connected)),
         on_servers=bool(voters) and voters == servers,
         lacks_servers=any(

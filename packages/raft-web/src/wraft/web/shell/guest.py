@@ -105,7 +105,7 @@ class Guest:
             else:
                 self.key = key
             page: Any = _GuestPage(self._make_state, self._mount, self._refresh)
-            run = partial(self._tab.run, page, self.key, route, entered=lambda: None)
+            run = partial(self._tab.run, page, route=route, entered=lambda: None)
             self._task = asyncio.ensure_future(self._run(run, create=create, take_over=take_over))
             try:
                 await asyncio.wait([self._shown], timeout=wait)
@@ -126,10 +126,10 @@ class Guest:
         tab.listeners.add(window, "pageshow", self._on_page_show)
         tab.open(on_poll=self._poll)
         try:
-            ending = await run(bootstrap=create, take_over=take_over)
+            ending = await run(self._follow_new_links(), bootstrap=create, take_over=take_over)
             while ending is Ending.RESTART and not self._closing:
                 tab.other_tabs.close()
-                ending = await run(bootstrap=False)
+                ending = await run(self._follow_new_links(), bootstrap=False)
             if self._closing:
                 self._end(f"This {noun} is closed.")
             elif ending is Ending.MOVED:
@@ -143,6 +143,13 @@ class Guest:
                 self._shown.set_exception(error)
         finally:
             tab.close()
+
+    def _follow_new_links(self) -> str:
+        """Return the key to run. The page may go on naming an old one."""
+        old, self.key = self.key, self._tab.newest_key(self.key)
+        if old != self.key and old in (address := str(location.href)):
+            window.history.replaceState(window.history.state, "", address.replace(old, self.key))
+        return self.key
 
     def _end(self, why: str) -> None:
         self.saving, self.problem = "", why

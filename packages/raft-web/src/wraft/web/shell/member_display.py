@@ -19,13 +19,14 @@ from wraft.web.notices.saving import (
 from wraft.web.notices.status_panel import members_text, status_rows
 from wraft.web.page.messages import error_text
 from wraft.web.shell.invitation import process_text
-from wraft.web.shell.opening_screen import OpeningScreen, has_data
+from wraft.web.shell.opening_screen import Opening, OpeningScreen, has_data
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from wraft.core import Status
     from wraft.transport.webrtc.browser.transport import BrowserTransport
+    from wraft.web.administration.new_link import NewLink
     from wraft.web.administration.panel import AdministrationPanel
     from wraft.web.app import Change, Page
     from wraft.web.dom import JsElement
@@ -68,6 +69,7 @@ class MemberDisplay:
         connection: ConnectionProblems,
         invitation: Invitation,
         keeping: Keeping | None,
+        new_link: NewLink,
         is_new: bool,
         on_shown: Callable[[], None],
     ) -> None:
@@ -82,6 +84,7 @@ class MemberDisplay:
         self._opening_screen = OpeningScreen(services.document, self._noun)
         self.invitation = invitation
         self.keeping = keeping
+        self._new_link = new_link
         self._on_shown = on_shown
         self._versions = VersionNotices()
         self._scheduler = DrawScheduler(
@@ -211,7 +214,8 @@ class MemberDisplay:
         saving = self._describe_saving(status)
         whole = f"{saving.sentence} {saving.advice}".strip()
         problem = (
-            (whole if status.removed else "")
+            self._new_link.notice(status)
+            or (whole if status.removed else "")
             or stopped_notice(status)
             or outdated_notice(status)
             or ("" if self.keeping is None else self.keeping.notice(status))
@@ -252,7 +256,10 @@ class MemberDisplay:
         self.invitation.draw("" if status.keepers else problem, process_text(status, self._noun))
         if self.keeping is not None:
             self.keeping.draw(status)
-        if not self.app_shown:
+        self._new_link.draw(status, has_app=self.app_shown)
+        if not self.app_shown and (notice := self._new_link.notice(status)):
+            self._opening_screen.show(Opening(notice, may_last=True))
+        elif not self.app_shown:
             peers = [str(peer.state) for peer in self._transport.stats().values()]
             if self.keeping is not None:
                 problem = problem or self.keeping.opening_problem()
@@ -295,6 +302,7 @@ class MemberDisplay:
             is_borrowed=self._member.borrowed is not None,
             is_refused=self.keeping is not None and bool(self.keeping.notice(status)),
             is_slow=self._waiting.is_slow,
+            is_closed=bool(self._new_link.notice(status)),
         )
 
     def _draw_facts(self, field: str, rows: Sequence[Row]) -> None:

@@ -6,7 +6,8 @@ import asyncio
 import re
 import secrets
 import time
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from wraft.core import (
@@ -18,6 +19,7 @@ from wraft.core import (
     StorageFailed,
     StorageFull,
     Superseded,
+    is_keeper,
     name_of,
     prepare_bootstrap,
 )
@@ -29,6 +31,8 @@ from wraft.transport.common import (
     SupersededBy,
     new_member_id,
 )
+from wraft.web.administration.device_keys import Crypto, DeviceKeys
+from wraft.web.administration.new_link import NewLink, offer_new_link
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
 from wraft.web.administration.peer_states import PeerStates
 from wraft.web.administration.split_cluster import Difference
@@ -99,6 +103,7 @@ class MemberRunner:
         connect: Callable[..., BrowserTransport],
         connect_keepers: Callable[..., KeeperTransport],
         make_feed: Callable[[Node[Any, Any]], Feed],
+        crypto: Crypto,
         platform: Platform | None = None,
     ) -> None:
         self.key = store.key
@@ -116,6 +121,8 @@ class MemberRunner:
         self._node: Node[Any, Any]
         self._member: WindowMember
         self._panel: AdministrationPanel
+        self._new_link: NewLink
+        self._device_keys = DeviceKeys(store, crypto)
         self._people_bar: PeopleBar
         self._peer_states: PeerStates
         self._missing_items = getattr(page, "missing_items", None)
@@ -130,7 +137,7 @@ class MemberRunner:
         self._storage: MemberStorage | None = None
         self._storage_loss: Exception | None = None
         self._stop = asyncio.Event()
-        self._after_stop: AfterStop | None = None
+        self._after_stop: Callable[[], Awaitable[None]] | None = None
 
     async def run(self, *, bootstrap: bool, entered: Callable[[], None]) -> bool:
         """Run the member until the page is closed or the user stops it.
@@ -138,7 +145,7 @@ class MemberRunner:
         Raises the error that keeps the member from starting, or from what the user decided.
 
         :param entered: called when the member has started
-        :returns: whether to start the member again at once
+        :returns: whether to start a member again at once, with `ClusterStore.newest_key`
         """
         store = self._store
         self.old_versions.draw()  # also if the member cannot start
@@ -147,7 +154,7 @@ class MemberRunner:
         try:
             await self._run_member(member, bootstrap=bootstrap, entered=entered)
             if self._after_stop is not None:
-                await self._finish(self._after_stop)
+                await self._after_stop()
         finally:
             lock.release()
         return self._after_stop is not None
@@ -159,8 +166,8 @@ class MemberRunner:
         urls = introducer_urls(settings.introducer, address)
         transport = self.transport = self._connect(urls, self.key, on_event=self._on_event)
         if settings.keepers and settings.may_keep:
-            urls = introducer_urls(settings.keepers, address)
-            self._keepers = self._connect_keepers(self.key, urls, on_event=self._on_keeper_event)
+            self._keepers = self._keepers_of(self.key, on_event=self._on_keeper_event)
+        await self._device_keys.start()
         priority = await voter_priority(self._window)
         self._make_member(member, transport, priority, bootstrap=bootstrap)
         async with self._node as node, self._make_feed(node) as self._feed:
@@ -172,13 +179,19 @@ class MemberRunner:
             self._member.continue_changes()
             node.observe_status(self._on_status)
             node.observe_state(display.on_state)
+            self._new_link.on_status(node.status())
             display.choose_screen()
             self._services.document.show_part("add-old", shown=self._missing_items is not None)
             try:
                 await self._stop.wait()
             finally:
+                self._new_link.close()
                 display.close()
                 self._display = None
+
+    def _keepers_of(self, key: str, **options: object) -> KeeperTransport:
+        urls = introducer_urls(self._services.settings.keepers, self._services.address)
+        return self._connect_keepers(key, urls, **options)
 
     def _make_member(
         self, member: str, transport: BrowserTransport, priority: int, *, bootstrap: bool
@@ -235,6 +248,8 @@ class MemberRunner:
             call_later=services.call_later,
             clock=time.time,
             changed=self._on_people,
+            public_key=self._device_keys.public,
+            on_key=self._device_keys.learn,
         )
         self._people_bar = PeopleBar(services.document, people, self._on_profile)
         node.observe_messages(people.on_message)
@@ -247,6 +262,14 @@ class MemberRunner:
             spawn=self._services.spawn,
             changed=self._on_peer_state,
         )
+        self._new_link = NewLink(
+            *(self._services, self._store, self._node, self._member, self._device_keys),
+            keepers=self._keepers,
+            keepers_of=self._keepers_of,
+            lock=lambda name: lock_member(self._store.app, name, name),
+            restart=self._restart_after,
+            redraw=self._redraw,
+        )
         self._panel = AdministrationPanel(
             self._node,
             self._services,
@@ -256,6 +279,7 @@ class MemberRunner:
             with_names=self._names.put_into,
             compare=self._compare,
             propose=self._member.propose,
+            on_removed=self._new_link.offer,
         )
         keeping = None
         if self._keepers is not None:
@@ -269,6 +293,7 @@ class MemberRunner:
             connection=self._connection,
             invitation=Invitation(self._services, self.key, self._platform, self._invite_viewers),
             keeping=keeping,
+            new_link=self._new_link,
             is_new=is_new,
             on_shown=self._on_shown,
         )
@@ -278,12 +303,14 @@ class MemberRunner:
         store = self._store
         if after_stop is AfterStop.FORCE_NEW_CLUSTER:
             member, stuck = self._node.node_id, self._node.status().stuck_entry
-            await force_new_cluster(
+            forced = await force_new_cluster(
                 store.open(member),
                 member,
                 others_are_gone_for_ever=True,
                 skip=(stuck,) if stuck else (),
             )
+            if not stuck and not all(map(is_keeper, forced.gone)):
+                offer_new_link(store)
         else:
             await clear_cluster(store.area, store.browser, store.app, store.name)
         if after_stop is AfterStop.START:
@@ -334,7 +361,7 @@ class MemberRunner:
         """The user has clicked something that only a running member offers."""
         if self.old_versions.act(action):
             return
-        if self._display is None:
+        if self._display is None or self._new_link.act(action):
             return
         if action == "add-old-version":
             self._add_old_version()
@@ -381,6 +408,7 @@ class MemberRunner:
     def poll(self) -> None:
         """Update what no event reports. Call it now and then."""
         if self._display is not None:
+            self._new_link.poll()
             self._display.poll()
             self._peer_states.poll(
                 self._node.status(),
@@ -424,6 +452,7 @@ class MemberRunner:
             self._restart(AfterStop.REJOIN)
         elif status.problem == str(Superseded()):  # Its journal never starts again.
             self._keep_state("cloned")
+        self._new_link.on_status(status)
         self._panel.on_status(status)
         if self._display is not None:
             self._display.on_status()
@@ -513,7 +542,10 @@ class MemberRunner:
             self._display.redraw_frame()
 
     def _restart(self, after_stop: AfterStop) -> None:
-        self._after_stop = after_stop
+        self._restart_after(partial(self._finish, after_stop))
+
+    def _restart_after(self, work: Callable[[], Awaitable[None]]) -> None:
+        self._after_stop = work
         self._stop.set()
 
     def _local_space(self) -> int | None:

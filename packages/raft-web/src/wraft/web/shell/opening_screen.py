@@ -41,9 +41,13 @@ class OpeningScreen:
             problem=problem,
             is_stuck=self._is_stuck(searching=introducer == "joined" and not problem),
         )
+        self.show(opening, is_problem=opening.sentence == problem)
+
+    def show(self, opening: Opening, *, is_problem: bool = False) -> None:
+        """Show this text. A problem of the connection comes with links to its causes."""
         self.sentence = opening.sentence
         self._document.set_text("opening", opening.sentence)
-        self._document.show_part("opening-problem", shown=opening.sentence == problem)
+        self._document.show_part("opening-problem", shown=is_problem)
         self._document.show_part("leave-opening", shown=opening.may_last)
         self._document.show_part("start-empty", shown=opening.offers_start)
 

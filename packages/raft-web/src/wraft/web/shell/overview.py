@@ -211,7 +211,7 @@ class Overview:
             row = make("li", "", make("span", "", "Never opened here", note), delete)
             return row
         bookmark = cluster.bookmark
-        date = self._date_text(bookmark.used)
+        when = "old link" if bookmark.moved_to else f"last opened {self._date_text(bookmark.used)}"
         button = make(
             "button",
             "",
@@ -220,9 +220,9 @@ class Overview:
             data_action="continue",
             data_testid="continue",
             data_key=bookmark.key,
-            aria_label=f"Open {title}, last opened {date}",
+            aria_label=f"Open {title}, {when}",
         )
-        note = f"Last opened {date}, {size}{_STORED[durability_of(bookmark.key)]}"
+        note = f"{when[0].upper()}{when[1:]}, {size}{_STORED[durability_of(bookmark.key)]}"
         text = make("span", "", make("b", "", title), make("small", "", note))
         row = make("li", "", text, make("span", "actions", button, delete))
         return row

@@ -173,6 +173,9 @@ class Shell:
             self._offer_to_take_over(error_screen(error, self._settings.noun))
             return
         if ending is Ending.RESTART:
+            if (newest := self._tab.newest_key(key)) != key:
+                route = parse_fragment(str(location.hash)).route
+                history.replaceState(None, "", _with_query(format_fragment(newest, route)))
             location.reload()
         elif parse_fragment(str(location.hash)).overview:
             self._tab.other_tabs.close()

@@ -32,6 +32,7 @@ from wraft.web.page.document import ShellDocument
 from wraft.web.page.messages import error_text
 from wraft.web.page.settings import Settings
 from wraft.web.page.urls import PageAddress, introducer_urls
+from wraft.web.runtime.web_crypto import WebCrypto
 from wraft.web.services import Services
 from wraft.web.shell.member_runner import MemberRunner
 from wraft.web.shell.old_versions import OldVersions
@@ -52,7 +53,7 @@ class Ending(Enum):
 
     STOPPED = auto()  # the user or the app asked for it
     MOVED = auto()  # another tab goes on with the cluster
-    RESTART = auto()  # its data was changed for a new start
+    RESTART = auto()  # its data was changed for a new start, with `Tab.newest_key`
 
 
 class Listeners:
@@ -165,6 +166,7 @@ class Tab:
                 connect_keepers=partial(BrowserKeeperTransport, token=token),
                 make_feed=partial(Feed, cluster_key=key, connect=serve, platform=BrowserPlatform()),
                 platform=BrowserPlatform(),
+                crypto=WebCrypto(),
             )
             self._old_versions = self.runner.old_versions
             if await self.runner.run(bootstrap=bootstrap, entered=entered):
@@ -191,6 +193,11 @@ class Tab:
         ]
         self.viewing = Viewing(self.services, page, key, route)
         await self.viewing.run(sources)
+
+    def newest_key(self, key: str) -> str:
+        """Return this key, or that of the new link to which this device has moved from it."""
+        name = self.services.settings.name
+        return ClusterStore(local_area(), this_browser(), name, key).newest_key()
 
     def _leave_to_other_tab(self) -> None:
         if self.runner is not None:

@@ -15,7 +15,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from contextlib import suppress
-from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias
+from typing import TYPE_CHECKING, Final, NamedTuple, TypeAlias, TypeVar
 
 import msgspec
 
@@ -37,6 +37,8 @@ from wraft.web.storage.browser_storage import BrowserStorage
 if TYPE_CHECKING:
     from wraft.web.app import Person
 
+T = TypeVar("T")
+
 MemberStorage: TypeAlias = BrowserStorage | IndexedDbStorage
 """A `wraft.core.Storage` that knows its size and quota."""
 
@@ -51,6 +53,10 @@ _QUEUE: Final = "raft-web-queue/{app}/{name}/"
 """With a number behind it: one of the `WaitingChanges`."""
 _NAMES: Final = "raft-web-names/{app}/{name}"
 """`MemberNames` as JSON."""
+DEVICE_KEYS: Final = "raft-web-devices/{app}/{name}"
+"""This device's key pair, and the public keys of others (`administration.device_keys`)."""
+LINK_NOTES: Final = "raft-web-link/{app}/{name}"
+"""What is left to do about a new link (`administration.new_link`)."""
 OLD_VERSIONS: Final = "raft-web-old/{app}/{name}/"
 """With a number and a reason behind it: a state that was given up (`shell.old_versions`)."""
 
@@ -62,12 +68,13 @@ class StorageMismatch(Exception):
     """The parts that are stored for a cluster do not belong together. They were not changed."""
 
 
-class Bookmark(msgspec.Struct, frozen=True):
+class Bookmark(msgspec.Struct, frozen=True, omit_defaults=True):
     """The key of a stored cluster."""
 
     key: str
     used: float  # seconds since 1970: when the cluster was last opened
     title: str = ""  # of the page, which the app may set
+    moved_to: str = ""  # the key of the new link that has replaced this one; `used` is 0 then
 
 
 class ClusterStore:
@@ -133,9 +140,61 @@ class ClusterStore:
         return _bookmarks(self.area, self.app).get(self.name)
 
     def save_bookmark(self, used: float, title: str = "") -> None:
-        """Store the bookmark. Raises the browser's error if it refuses."""
-        text = msgspec.json.encode(Bookmark(self.key, used, title)).decode()
-        self.area.setItem(self.item_key(_BOOKMARK), text)
+        """Store the bookmark, unless the link was replaced. Raises the browser's refusal."""
+        if not self.moved_to:
+            self._write_bookmark(Bookmark(self.key, used, title))
+
+    def _write_bookmark(self, bookmark: Bookmark) -> None:
+        self.area.setItem(self.item_key(_BOOKMARK), msgspec.json.encode(bookmark).decode())
+
+    def load(self, item: str, kind: Callable[[], T]) -> T:
+        """Return an item that `save` has stored, or `kind()` if there is none."""
+        text = str(self.area.getItem(self.item_key(item)))
+        try:
+            found: T = JsonDecoder(kind).decode(text)
+        except msgspec.MsgspecError:
+            return kind()
+        return found
+
+    def save(self, item: str, value: object) -> bool:
+        """Store an item as JSON; return False if the browser refuses."""
+        return _put(self.area, self.item_key(item), msgspec.json.encode(value).decode())
+
+    # --- new links ------------------------------------------------------------------------------
+
+    def with_key(self, key: str) -> ClusterStore:
+        """Return the store of another cluster of this app."""
+        return ClusterStore(self.area, self.browser, self.app, key)
+
+    def others(self, names: Iterable[str]) -> list[ClusterStore]:
+        """Return the other clusters with these names that this browser has opened."""
+        known = _bookmarks(self.area, self.app)
+        return [self.with_key(known[one].key) for one in names if one in known.keys() - {self.name}]
+
+    @property
+    def moved_to(self) -> str:
+        """The key of the link to which this device has moved from here, or ""."""
+        bookmark = self.find_bookmark()
+        return "" if bookmark is None else bookmark.moved_to
+
+    def newest_key(self) -> str:
+        """Return the key at the end of all moves from here."""
+        store, seen = self, set()
+        while store.key not in seen and (key := store.moved_to):
+            seen.add(store.key)
+            store = self.with_key(key)
+        return store.key
+
+    def move_to(self, new: ClusterStore, now: float) -> None:
+        """Let `new` take this cluster's place. It deletes nothing. Raises the browser's refusal."""
+        for item in _NAMES, DEVICE_KEYS:
+            text = self.area.getItem(self.item_key(item))
+            if text and not self.area.getItem(new.item_key(item)):
+                self.area.setItem(new.item_key(item), text)
+        title = bookmark.title if (bookmark := self.find_bookmark()) else ""
+        if new.find_bookmark() is None:
+            new.save_bookmark(now, title)
+        self._write_bookmark(Bookmark(self.key, 0, title, new.key))
 
 
 def _mismatch(what: str) -> StorageMismatch:
@@ -175,6 +234,15 @@ class WaitingChanges:
             self._tab_area.removeItem(f"{self._prefix}{number}")
             self[number + shift] = found[number + shift] = record
         return found.items()
+
+    def move_to(self, other: WaitingChanges) -> None:
+        """Put all changes behind those of another cluster, as far as they fit. Repeatable."""
+        known = dict(other.items())
+        for place, (number, record) in enumerate(sorted(self.items()), max(known, default=0) + 1):
+            key, text = f"{other._prefix}{place}", record.decode("latin-1")
+            if record not in known.values() and not _put(self._area, key, text):
+                return
+            del self[number]
 
     def _read(self, area: Area) -> dict[int, bytes]:
         found = {}
@@ -216,15 +284,8 @@ class MemberNames:
     """Remembers whose device each member is, also while it is away."""
 
     def __init__(self, store: ClusterStore) -> None:
-        self._area = store.area
-        self._key = store.item_key(_NAMES)
-        self._names = self._load()
-
-    def _load(self) -> dict[str, str]:
-        try:
-            return JsonDecoder(dict[str, str]).decode(str(self._area.getItem(self._key)))
-        except msgspec.MsgspecError:
-            return {}  # none are stored
+        self._store = store
+        self._names = store.load(_NAMES, dict[str, str])
 
     def learn(self, people: Iterable[Person]) -> None:
         """Remember these people."""
@@ -234,7 +295,7 @@ class MemberNames:
         known = {**{key: name for key, name in self._names.items() if key not in names}, **names}
         self._names = dict(list(known.items())[-MAX_NAMES:])
         # If there is no space, they are known until the page is closed.
-        _put(self._area, self._key, msgspec.json.encode(self._names).decode())
+        self._store.save(_NAMES, self._names)
 
     def get(self, member: str) -> str | None:
         """Return the last name of a member's person."""
@@ -280,8 +341,9 @@ async def stored_clusters(area: Area, browser: Browser, app: str) -> list[Stored
 
 
 def last_bookmark(area: Area, app: str) -> Bookmark | None:
-    """Return the bookmark of the cluster that was opened last, or None."""
-    return max(_bookmarks(area, app).values(), key=lambda one: one.used, default=None)
+    """Return the bookmark of the cluster that was opened last, or None. No old link counts."""
+    current = [one for one in _bookmarks(area, app).values() if not one.moved_to]
+    return max(current, key=lambda one: one.used, default=None)
 
 
 async def clear_cluster(area: Area, browser: Browser, app: str, name: str) -> None:
@@ -306,7 +368,7 @@ async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> N
     delete_waiting_changes(area, app, name)
     for key in keys_under(area, OLD_VERSIONS.format(app=app, name=name)):
         area.removeItem(key)
-    for item in (_NAMES, _BOOKMARK):
+    for item in (_NAMES, DEVICE_KEYS, LINK_NOTES, _BOOKMARK):
         area.removeItem(item.format(app=app, name=name))
 
 

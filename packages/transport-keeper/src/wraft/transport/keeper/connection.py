@@ -200,15 +200,19 @@ class KeeperConnection:
 
         :raises OperationRefused: the keeper refuses
         """
-        if self.info.keeper_id is None:
+        if self.info.keeper_id is None and not self.info.is_closed:
             self._update(problem=None)
             await self._ask(
                 partial(self.send, frames.Create()),
                 lambda: self.info.keeper_id or self.info.problem,
             )
         if self.info.keeper_id is None:
-            raise OperationRefused(self.info.problem)
+            raise OperationRefused(self.info.problem or frames.NEW_LINK)
         return self.info.keeper_id
+
+    async def close_room(self) -> None:
+        """Have the copy replaced by a mark."""
+        await self._ask(partial(self.send, frames.Close()), lambda: self.info.is_closed)
 
     async def delete_copy(self, keeper_id: str) -> None:
         """Delete the copy with this id."""
@@ -411,6 +415,8 @@ class KeeperConnection:
             problem=None if is_over else info.problem,
             **msgspec.structs.asdict(copy),
         )
+        if copy.is_closed:
+            self._report("new-link", f"{self.name} says: {frames.NEW_LINK}")
 
     async def _on_reply(self, payload: bytes) -> None:
         said, reply = decode_header(payload), decode_any_message(payload)

@@ -28,6 +28,8 @@ class KeeperInfo(Struct, frozen=True):
     """It deletes a copy that nobody uses for so long; 0: never."""
     problem: str | None = None
     """The latest refusal or forgery, as a sentence. None once it is over."""
+    is_closed: bool = False
+    """It says that this link was replaced by a new one. It then has no copy, and starts none."""
 
 
 class KeeperChanged(Struct, frozen=True, tag=True):

@@ -22,7 +22,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core import MsgpackDecoder, Node, RaftError, SourceStatus, Transport, Viewer
+from wraft.core import CLOSED, MsgpackDecoder, Node, RaftError, SourceStatus, Transport, Viewer
 from wraft.core.consensus.log import Snapshot
 from wraft.core.viewer_port import Position
 from wraft.core.wire.entries import Entry
@@ -38,7 +38,6 @@ _log = logging.getLogger("wraft.transport.keeper")
 
 INVITED: Final = "viewers"
 """The name of the metadata that says that a link to view exists."""
-_CLOSED: Final = "link"
 
 # The names in the room. A viewer has the smaller id, so it makes the offer and need not ask for it.
 _VIEWER, _LEADER, _MEMBER = "guest", "leader", "member"
@@ -229,7 +228,7 @@ class Feed:
         if not (self._is_invited or INVITED in metadata):
             return
         status, position = self._node.status(), self._port.position
-        if status.keepers or status.problem or _CLOSED in metadata:
+        if status.keepers or status.problem or CLOSED in metadata:
             await self._close()
             return
         if position is None:
@@ -254,7 +253,7 @@ class Feed:
         transport = self._transport
         if transport is None:
             return
-        if self.viewers and _CLOSED in self._node.admin.metadata:
+        if self.viewers and CLOSED in self._node.admin.metadata:
             message = await _sign(self._signer, Answer(is_replaced=True))
             for viewer in self.viewers:
                 transport.send(viewer, message)
@@ -316,7 +315,7 @@ class Feed:
     async def _send_snapshot(self, viewers: Collection[str], *, has_leader: bool) -> None:
         """Encode one only if the state has changed: no viewer can cause more than the writes do."""
         position, began = self._port.position, time.process_time()
-        if position is None or _CLOSED in self._node.admin.metadata:
+        if position is None or CLOSED in self._node.admin.metadata:
             return
         if self._snapshot is None or self._snapshot.position != position:
             data = _encode(self._port.snapshot(position))

@@ -34,6 +34,9 @@ MAX_RELAY_BYTES: Final = 128 * 1024
 VIEWER_HEARTBEAT: Final = 4.0
 """Seconds of silence after which a viewer that waits gets `Copy`, without its sizes."""
 
+NEW_LINK: Final = "This link was replaced by a new one. Ask for that."
+"""What the mark of a closed room says."""
+
 KeeperId: TypeAlias = Annotated[str, Meta(pattern=r"^@[0-9a-f]{16}\Z")]
 """Names one copy of one cluster. It is random."""
 
@@ -63,13 +66,14 @@ class Hello(Struct, frozen=True, array_like=True, tag=2):
 class Copy(Struct, frozen=True, array_like=True, tag=3):
     """What the keeper stores of this room. `keeper_id` is None if it stores nothing.
 
-    It deletes a copy that nobody uses for `days`; 0: never.
+    It deletes a copy that nobody uses for `days`; 0: never. `is_closed`: see `Close`.
     """
 
     keeper_id: KeeperId | None
     used_bytes: Count
     max_bytes: Count
     days: Count
+    is_closed: bool = False
 
 
 class Create(Struct, frozen=True, array_like=True, tag=4):
@@ -124,6 +128,13 @@ class Ping(Struct, frozen=True, array_like=True, tag=10):
     """Asks for `Copy`. A page cannot send the pings of WebSocket to test its connection."""
 
 
+class Close(Struct, frozen=True, array_like=True, tag=11):
+    """Replaces the copy, if any, by a mark. The answer is `Copy` or `Refused`.
+
+    The room gets no copy again, until the mark expires as a copy would.
+    """
+
+
 class Watch(Struct, frozen=True, array_like=True, tag=20):
     """A viewer's first frame. The id of a room does not reveal `public_key`."""
 
@@ -143,7 +154,7 @@ class Fetch(Struct, frozen=True, array_like=True, tag=21):
     waits: bool = False
 
 
-MemberFrame: TypeAlias = Hello | Create | Delete | Raft | Relay | Ping | Watch | Fetch
+MemberFrame: TypeAlias = Hello | Create | Delete | Close | Raft | Relay | Ping | Watch | Fetch
 """What a member or a viewer sends."""
 
 KeeperFrame: TypeAlias = Challenge | Copy | Raft | Peers | Relay | Refused

@@ -120,11 +120,37 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
 
         It needs no `start`. For a keeper that is not reached, `problem` is the reason.
         """
+        async with self._visit() as keepers:
+            return tuple([await keeper.first_attempt() for keeper in keepers])
+
+    async def close_room(
+        self,
+        timeout: float = 15.0,  # noqa: ASYNC109 - it ends in an error, not a cancellation
+    ) -> None:
+        """Have each keeper delete its copy, and tell later visitors that the link was replaced.
+
+        It cannot be undone, and does not ask the cluster. It needs no `start`; you can repeat it.
+
+        :param timeout: seconds for the keepers to answer
+        :raises OperationRefused: a keeper refuses or does not answer. The others have done it
+        """
+
+        async def close(keeper: KeeperConnection) -> None:
+            async with _answer_of(keeper, timeout):
+                await keeper.close_room()
+
+        async with self._visit() as keepers:
+            errors = await asyncio.gather(*map(close, keepers), return_exceptions=True)
+        for error in filter(None, errors):
+            raise error
+
+    @asynccontextmanager
+    async def _visit(self) -> AsyncIterator[list[KeeperConnection]]:
         keepers = self._make_connections(_Nobody())
         for keeper in keepers:
             keeper.start(new_member_id())
         try:
-            return tuple([await keeper.first_attempt() for keeper in keepers])
+            yield keepers
         finally:
             for keeper in keepers:
                 keeper.close()

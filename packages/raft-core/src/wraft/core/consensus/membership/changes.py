@@ -208,6 +208,7 @@ def _raise_state_version(raft: RaftState, leadership: Leadership) -> None:
         configuration.state_version < raft.state_version
         and raft.commit_index >= raft.configuration_index
         and not raft.config.manual_upgrade
+        and not configuration.is_closed  # All members begin its successor with one version.
     ):
         version = common_version(raft)
         if version > configuration.state_version:

@@ -1,0 +1,104 @@
+"""A closed cluster takes no command, and its members begin another one from its state."""
+
+from contextlib import AsyncExitStack
+from typing import Any
+
+import msgspec
+import pytest
+
+from tests.unit.core.test_keepers import CONFIG, until
+from wraft.core import CLOSED, Context, Node, NoLeader, OperationRefused, StorageFailed
+from wraft.core.memory import MemoryNetwork, MemoryStorage
+
+
+class Notes(msgspec.Struct):
+    notes: list[str] = []
+
+    def apply(self, note: str, context: Context) -> None:
+        self.notes.append(f"{context.sender}:{note}")
+        if note == "later":
+            context.call_at(context.now + 1000, str, "rings")
+
+
+class World:
+    def __init__(self, stack: AsyncExitStack) -> None:
+        self.stack = stack
+        self.network = MemoryNetwork()
+        self.now = 0.0
+
+    async def start(self, name: str, **options: Any) -> Node[str, None]:
+        node: Node[str, None] = Node(
+            Notes(),
+            node_id=name,
+            transport=self.network.transport(),
+            config=CONFIG,
+            wall_clock=lambda: 1e9 + self.now,
+            **{"storage": MemoryStorage(), **options},
+        )
+        return await self.stack.enter_async_context(node)
+
+
+async def prepare(node: Node[str, None], storage: MemoryStorage) -> None:
+    await node.admin.prepare_successor(
+        storage, cluster="next", founder="a", members=["a", "b"], metadata={}
+    )
+
+
+async def test_no_command_follows_the_closing() -> None:
+    async with AsyncExitStack() as stack:
+        node = await World(stack).start("a", bootstrap=True)
+        await node.propose("before")
+        with pytest.raises(OperationRefused, match="close it first"):
+            await prepare(node, MemoryStorage())
+        await node.admin.set_metadata({CLOSED: b""})
+        assert node.status().closed
+        with pytest.raises(NoLeader, match="is closed"):
+            await node.propose("after", timeout=0.05)
+        assert node.state.notes == ["a:before"]
+
+
+async def test_the_successor_has_the_timers_and_applies_each_queued_command_once() -> None:
+    queue: dict[int, bytes] = {}
+    storages = {"a": MemoryStorage(), "b": MemoryStorage()}
+    async with AsyncExitStack() as stack:
+        old = World(stack)
+        a, b = await old.start("a", bootstrap=True), await old.start("b", queue=queue)
+        await a.propose("later")
+        await until(lambda: b.state.notes)
+        b.enqueue("applied")
+        applied = dict(queue)
+        await until(lambda: not queue)
+        await a.admin.set_metadata({CLOSED: b""})
+        b.enqueue("waits")
+        queue.update(applied)  # as after a crash
+        await until(lambda: b.status().closed)
+        for node in a, b:
+            await prepare(node, storages[node.node_id])
+    async with AsyncExitStack() as stack:
+        new = World(stack)
+        b = await new.start("b", storage=storages["b"], queue=queue)
+        assert b.state.notes == ["a:later", "b:applied"], "it needs nobody for that"
+        a = await new.start("a", storage=storages["a"])
+        await until(lambda: "b:waits" in a.state.notes)
+        new.now = 2000
+        await b.propose("last")
+        await until(lambda: "b:last" in b.state.notes)
+        assert b.state.notes == ["a:later", "b:applied", "b:waits", ":rings", "b:last"]
+
+
+async def test_an_interrupted_journal_is_completed_and_a_used_one_stays() -> None:
+    async with AsyncExitStack() as stack:
+        node = await World(stack).start("a", bootstrap=True)
+        await node.propose("old")
+        await node.admin.set_metadata({CLOSED: b""})
+        storage = MemoryStorage()
+        for storage.quota in 0, 30, 80:
+            with pytest.raises(StorageFailed):
+                await prepare(node, storage)
+        storage.quota = None
+        for count in 1, 2:
+            await prepare(node, storage)
+            async with AsyncExitStack() as inner:
+                successor = await World(inner).start("a", storage=storage)
+                await successor.propose("new")
+                assert successor.state.notes == ["a:old", *["a:new"] * count]
