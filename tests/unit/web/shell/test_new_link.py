@@ -183,7 +183,8 @@ async def test_without_a_majority_nothing_changes_and_the_dialog_says_what_to_do
     await devices.close(ann)
     await bob.until(lambda: bob.page.shell.is_shown("new-cluster"))
     make_link(bob)
-    await bob.shows("new-link-problem", "first go on with this device's copy")
+    await bob.runner._new_link._tasks["make"]
+    assert "first go on with this device's copy" in bob.page.text("new-link-problem")
     bob.click("force-new-cluster")
     bob.services.dialog.answer(confirmed=True)
     await devices.restarts(bob)

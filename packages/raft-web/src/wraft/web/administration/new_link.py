@@ -249,7 +249,7 @@ class NewLink:
     async def _close_cluster(self, chosen: Sequence[str]) -> None:
         node, admin = self._node, self._node.admin
         if node.status().leader is None:
-            raise NoLeader
+            raise NoLeader("there is no leader")
         if node.status().state_problem is not None:
             raise OperationRefused("this page is out of date, so reload it first")
         if not self._keys.save():  # After a reload it could not open its own key.
