@@ -24,8 +24,8 @@ from wraft.transport.keeper.frames import encode_frame
 T = TypeVar("T")
 
 _SHORTEST_PAUSE: Final = 0.05
-_PAUSE_FOR_ANSWER: Final = 0.002
-"""Seconds. An answer and the next request take less than a tenth of that."""
+_PAUSE_FOR_ANSWER: Final = 0.004
+"""Seconds. An answer and the next request take less than a twentieth of that."""
 _LOOK_INTERVAL: Final = 2.0
 """Seconds between two rounds at most. The members may be connected to another process."""
 
