@@ -20,7 +20,8 @@ async def signer_of(cluster_key: str, platform: Platform) -> Signer:
 async def view_key_of(cluster_key: str, platform: Platform) -> ViewKey:
     """Return the key that reads this cluster's data, and cannot change it.
 
-    :raises ValueError, Unsupported: see `signer_of`
+    :raises ValueError: the cluster key is malformed
+    :raises wraft.transport.keeper.platform.Unsupported: the platform lacks the algorithms
     """
     signer = await signer_of(cluster_key, platform)
     secret = await platform.derive(key_bytes(cluster_key), b"wraft view secret 1")
