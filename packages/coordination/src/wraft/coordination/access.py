@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from operator import attrgetter
-from typing import Any, Final
+from typing import Any, Final, cast
 
 from wraft.coordination.errors import PermissionDenied
 from wraft.coordination.state import commands, queries
@@ -56,9 +56,9 @@ class Access:
 
     def prepare(self, command: Command) -> Command:
         """Check a command in the client, and return what to propose in its place."""
+        self._check_names(command)  # It refuses `Expire` and `AsCaller`.
         if _needs_caller(command):
-            command = AsCaller(self._caller, command)
-        self.check_command(command)
+            return AsCaller(self._caller, cast("commands.ClientCommand", command))
         return command
 
     def check_command(self, command: Command) -> None:
@@ -69,6 +69,9 @@ class Access:
             command = command.command
         elif _needs_caller(command):
             raise PermissionDenied("this token may use only leases of its own")
+        self._check_names(command)
+
+    def _check_names(self, command: Command) -> None:
         if type(command) in _WRITES:
             self._check_name(command)
             return

@@ -37,7 +37,8 @@ class Cluster:
 
     Use one in the event loop of the member, for as long as the program runs. All calls also raise
     what `Node.propose` and `Node.read` raise, for example `NoLeader`, or `QuotaExceeded` if the
-    state is full and the call would make it larger.
+    state is full and the call would make it larger. With a token, they raise `PermissionDenied`
+    for a key, prefix, lock or queue beyond its rights.
 
     :param node: the member, or any other `MemberConnection`
     :param name: that of the `Coordination`, if the member has `NamedStates`
