@@ -35,6 +35,8 @@ class App:
         self.folder = folder
         self.source = folder / "src" / folder.name
         self.url = ""
+        self.url_alone = ""
+        """Of one window without the others. Each window starts Python at each change."""
 
     def edit(self, file: str, old: str, new: str) -> None:
         """Replace text in a source file, as somebody who writes the app."""
@@ -59,6 +61,8 @@ def app() -> Iterator[App]:
         for line in process.stdout:
             if line.strip().startswith("http://"):
                 app.url = line.strip()
+            elif line.startswith("One window alone: "):
+                app.url_alone = line.split()[-1]
                 break
         try:
             yield app
@@ -69,12 +73,12 @@ def app() -> Iterator[App]:
     shutil.rmtree(parent)
 
 
-def problem(frame: FrameLocator, text: str) -> Locator:
+def problem(frame: FrameLocator | Page, text: str) -> Locator:
     """A message of `wraft web dev`. Those of the shell are no sections."""
     return frame.locator("section[role=alert]").filter(has_text=text)
 
 
-def add(frame: FrameLocator, text: str) -> None:
+def add(frame: FrameLocator | Page, text: str) -> None:
     entry = frame.get_by_role("textbox").first
     while entry.input_value() != text:  # text can be lost while another frame opens
         entry.focus()
@@ -119,18 +123,17 @@ def test_three_windows_follow_the_code_and_keep_their_data(
 def test_errors_of_python_are_shown_with_file_and_line(context: BrowserContext, app: App) -> None:
     app.edit("page.py", "room.do.add,", "lambda text: room.do.add(text) and nothing,")
     page = context.new_page()
-    page.goto(app.url)
-    first = window(page, 0)
-    add(first, "milk")
-    alert = problem(first, "NameError: name 'nothing'")
+    page.goto(app.url_alone)
+    add(page, "milk")
+    alert = problem(page, "NameError: name 'nothing'")
     expect(alert).to_contain_text("src/groceries/page.py, line 16")
 
     app.edit("state.py", "self.last += 1", "self.last += context.amount")
     app.edit("page.py", 'h1("Groceries"', 'h1("Next"')
-    expect(first.get_by_role("heading", name="Next")).to_be_visible()
+    expect(page.get_by_role("heading", name="Next")).to_be_visible()
     expect(alert).to_be_hidden()
-    add(first, "bread")
-    alert = problem(first, "AttributeError")
+    add(page, "bread")
+    alert = problem(page, "AttributeError")
     expect(alert).to_contain_text("src/groceries/state.py, line 29")
     expect(alert).to_contain_text("self.last += context.amount")
 
@@ -174,19 +177,18 @@ def test_mistakes_of_the_state_are_shown_at_once(context: BrowserContext, app: A
     (app.folder / FILE).write_text(with_examples("[]", Items()))
     app.edit("state.py", "Item(text.strip())", 'Item(" ".join(set(text.split())))')
     page = context.new_page()
-    page.goto(app.url)
-    first = window(page, 0)
-    add(first, "rye bread")
-    alert = problem(first, "depends on the order of a set")
+    page.goto(app.url_alone)
+    add(page, "rye bread")
+    alert = problem(page, "depends on the order of a set")
     expect(alert).to_contain_text("src/groceries/state.py, line 30")
 
     app.edit("state.py", '" ".join(set(text.split()))', 'text + str(__import__("time").time())')
-    expect(problem(first, "src/groceries/state.py, line 30 reads the clock")).to_be_visible()
+    expect(problem(page, "src/groceries/state.py, line 30 reads the clock")).to_be_visible()
 
     app.edit("state.py", ' + str(__import__("time").time())', "")
     app.edit("page.py", 'h1("Groceries"', 'h1(setattr(state, "last", 7) or "Groceries"')
-    expect(problem(first, "Items.last is 7, but 1: it was changed outside")).to_be_visible()
+    expect(problem(page, "Items.last is 7, but 1: it was changed outside")).to_be_visible()
 
     app.edit("page.py", 'setattr(state, "last", 7) or ', "")
     app.edit("state.py", "    last: int = 0", '    last: int = 0\n    title: str = ""')
-    expect(problem(first, "the field `title` of Items is not stored")).to_be_visible()
+    expect(problem(page, "the field `title` of Items is not stored")).to_be_visible()
