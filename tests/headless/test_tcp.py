@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
 
 from tests.headless.processes import Cluster, MemberProcess, wait_until
-from tests.unit.transport.tcp.authority import Authority
+from tests.unit.transport.tcp.authority import Authority, trust
 from tools.harness.introducer import IntroducerProcess
 
 pytestmark = pytest.mark.slow
@@ -21,22 +21,38 @@ def servers(tmp_path: Path) -> Iterator[Cluster]:
     cluster.kill()
 
 
-def test_certificates_are_replaced_while_the_cluster_runs(servers: Cluster) -> None:
-    authority = Authority()
-    for name in "abc":
-        folder = servers.directory / f"certificates-{name}"
-        certificate, key, ca = map(str, authority.issue(folder))
+def test_no_write_fails_while_the_authority_is_changed(servers: Cluster) -> None:
+    old, new = Authority(), Authority()
+    folders = [servers.directory / f"certificates-{name}" for name in "abc"]
+    for name, folder in zip("abc", folders, strict=True):
+        certificate, key, ca = map(str, old.issue(folder))
         options = ("--tls-cert", certificate, "--tls-key", key, "--tls-ca", ca)
-        servers.member(name, *options).start()
-    a, b, c = servers.members
-    a.init()
-    a.run("put", "colour", "red")
-    for name in "abc":
-        authority.issue(servers.directory / f"certificates-{name}")
-    a.kill()
-    a.start()
-    assert a.run("get", "colour") == "red\n"
-    wait_until(lambda: all("loaded the new certificate" in member.log for member in (b, c)))
+        servers.member(name, *options).start_without_waiting()
+    members = servers.members
+    members[0].init()
+    loads: dict[MemberProcess, int] = {}
+
+    def write_until(condition: Callable[[MemberProcess], bool]) -> None:
+        def write() -> bool:
+            is_done = all(map(condition, members))
+            for member in members:
+                member.run("put", "colour", "red", "--timeout", "60")
+            return is_done
+
+        wait_until(write)
+
+    steps: list[Callable[[Path], object]] = [
+        lambda folder: trust(folder, old, new),
+        lambda folder: new.issue(folder, trusts=[old]),
+        lambda folder: trust(folder, new),
+    ]
+    for step in steps:
+        for member, folder in zip(members, folders, strict=True):
+            loads[member] = member.log.count("loaded the new certificate")
+            step(folder)
+        write_until(lambda member: member.log.count("loaded the new certificate") > loads[member])
+    write_until(lambda _: any("no longer trusted" in member.log for member in members))
+    write_until(lambda member: len(member.status["connected"]) == 2)
 
     stranger = servers.member("d")  # It knows the cluster key, but has no such certificate.
     stranger.start()

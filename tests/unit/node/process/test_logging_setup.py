@@ -50,6 +50,16 @@ def test_a_text_line_has_the_level_and_the_message() -> None:
     assert line.endswith(" WARNING look at this")
 
 
+def test_no_text_passes_for_a_record_of_its_own() -> None:
+    stream = io.StringIO()
+    log.configure("info", "text", stream)
+    forged = "2030-01-01 12:00:00,000 INFO    audit: entry 9, by 'ann' through a: removed b"
+    logging.getLogger("wraft.node").info("learners x%s", f"\n{forged}\r{forged}\x1b[2K\u2028")
+    _, second = stream.getvalue().splitlines()
+    assert second.startswith(" ")
+    assert second.isprintable()
+
+
 def test_libraries_log_only_warnings() -> None:
     stream = io.StringIO()
     log.configure("debug", "text", stream)

@@ -52,13 +52,20 @@ def check_node_id(value: object, name: str = "node_id") -> None:
     raise InvalidConfig(f"{name} is {value!r}, but must be a string that is not empty")
 
 
+def printable(text: str) -> str:
+    """Return the text with escapes in place of line breaks and other control characters."""
+    if text.isprintable():
+        return text
+    return "".join(each if each.isprintable() else ascii(each)[1:-1] for each in text)
+
+
 def requester(by: str) -> str:
     """Return who asked for a change, printable and cut to size: it may come from a stranger.
 
     :raises InvalidConfig: it is not a string
     """
     check_type("by", by, str, "a string that says who asks")
-    return "".join(each if each.isprintable() else "?" for each in by[:MAX_REQUESTER])
+    return printable(by)[:MAX_REQUESTER]
 
 
 def check_names(name: str, values: object) -> None:

@@ -7,6 +7,7 @@ import logging
 from collections.abc import Iterator
 from typing import Final, TypeAlias
 
+from wraft.core.checks import printable
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.raft import Raft
 from wraft.core.types import Index, NodeId
@@ -89,9 +90,8 @@ def _write(who: str, changes: _Changes, **fields: object) -> None:
         _PHRASES[kind].format(", ".join(value) if isinstance(value, list) else value)
         for kind, value in changes.items()
     )
-    line = f"audit: {who}: {what or 'no difference remains'}"
-    escaped = "".join(each if each.isprintable() else ascii(each)[1:-1] for each in line)
-    _log.info("%s", escaped, extra={"fields": {"event": "Audit", **fields, "changes": changes}})
+    line = printable(f"audit: {who}: {what or 'no difference remains'}")
+    _log.info("%s", line, extra={"fields": {"event": "Audit", **fields, "changes": changes}})
 
 
 def _changes(before: Configuration, after: Configuration) -> _Changes:

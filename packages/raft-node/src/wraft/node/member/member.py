@@ -82,7 +82,8 @@ class Member(Generic[Command, Result]):
     :param discover: find members in the local network, and let them find this one. Needs the extra
         wraft-node[mdns]
     :param advertise: where others reach this member, if not at the addresses of this machine
-    :param certificates: files of your own for TCP: certificate, private key, authority (PEM)
+    :param certificates: files of your own for TCP: certificate, private key, authority (PEM).
+        They exclude `introducer` and `keeper`
     :param introducer: the introducer's address, "ws://host:port/v1", for WebRTC, or several: one
         that works is enough. With `listen` or `join`, members without a TCP connection use WebRTC
     :param keeper: the address of a keeper, "wss://example.org/keeper/v1", or of several. Members

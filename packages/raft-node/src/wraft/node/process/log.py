@@ -10,6 +10,7 @@ from typing import Any, Final, Literal, TextIO
 import msgspec
 
 from wraft.core import NodeId
+from wraft.core.checks import printable
 from wraft.core.observability import events
 from wraft.node.member.introducer_problems import explain_refusal, for_operator
 from wraft.node.member.network import describe_keeper
@@ -29,6 +30,10 @@ class TextFormatter(logging.Formatter):
 
     def __init__(self) -> None:
         super().__init__("%(asctime)s %(levelname)-7s %(message)s")
+
+    def format(self, record: logging.LogRecord) -> str:
+        """Indent further lines, and escape control characters: a client may have chosen a part."""
+        return "\n    ".join(map(printable, super().format(record).split("\n")))
 
 
 class JsonFormatter(logging.Formatter):
