@@ -118,6 +118,7 @@ class Tokens:
         if not record.is_revoked:
             revoked = replace(record, ends=min(record.ends, self._node.now()), is_revoked=True)
             values = {_PREFIX + token_id: _encode(revoked)}
+            by = f"{by or 'a program'} with token revoke"  # The log says only "changed".
             await self._node.admin.set_metadata(values, by=by, timeout=timeout)
 
     # --- for the server of clients ----------------------------------------------------------------
