@@ -38,7 +38,7 @@ def test_each_process_logs_who_has_changed_what(servers: Cluster) -> None:
     a.start_alone()
     assert logged(b, "learners")["automatic"]
     file = servers.directory / "token"
-    b.run("token create", "--admin", "--name", "deploy", "--out", file)
+    b.run("token create", "--admin", "--name", "deploy", "--out", file, "--timeout", "60")
     _, token, secret = file.read_text().strip().split("_")
     through_a = ("--server", servers.address_of(a), "--token-file", file, "--timeout", "60")
     assert wraft("members", "target", "1", *through_a).code == 0
@@ -49,7 +49,7 @@ def test_each_process_logs_who_has_changed_what(servers: Cluster) -> None:
         assert sys.platform != "linux" or f"(process {os.getpid()})" in created["by"]
         assert logged(member, "target_size")["by"] == f"token {token} (deploy) from 127.0.0.1"
         assert secret not in member.log
-    a.run("token revoke", token)
+    a.run("token revoke", token, "--timeout", "60")
     assert logged(b, "changed")["by"].endswith("with token revoke")
 
     b.kill()

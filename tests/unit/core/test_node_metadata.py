@@ -19,14 +19,8 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.wire.messages import STALE, ForwardedChange, MembersChange
 
-CALM = replace(
-    QUICK,
-    election_timeout=5000.0,
-    election_timeout_max=6000.0,
-    retry_interval=30.0,
-    trailing_entries=1,
-)
-"""A busy machine causes no election, and no request is repeated."""
+CALM = replace(QUICK, election_timeout=5000.0, election_timeout_max=6000.0, trailing_entries=1)
+"""A busy machine causes no election."""
 
 Lines = Callable[[], list[str]]
 
@@ -86,7 +80,7 @@ def test_a_late_copy_of_a_request_does_not_bring_back_what_was_deleted() -> None
 
 
 async def test_concurrent_changes_are_all_made_but_only_one_that_expects_an_index() -> None:
-    async with three(config=replace(CALM, retry_interval=1.0)) as members:
+    async with three(config=CALM) as members:
         made = []
 
         async def change(one: Member, expected: int | None) -> None:
