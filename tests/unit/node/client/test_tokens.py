@@ -59,7 +59,8 @@ def contents_of(directory: Path) -> bytes:
     return b"".join(file.read_bytes() for file in directory.iterdir() if file.is_file())
 
 
-def cut_off_a_follower(servers: Servers) -> int:
+async def cut_off_a_follower(servers: Servers) -> int:
+    await servers.wait_for_leader()
     number = (servers.leader_number + 1) % 3
     servers.partition([number], {0, 1, 2} - {number})
     return number
@@ -67,7 +68,7 @@ def cut_off_a_follower(servers: Servers) -> int:
 
 @pytest.mark.slow
 async def test_a_member_that_is_behind_does_not_refuse_a_new_token(servers: Servers) -> None:
-    behind = cut_off_a_follower(servers)
+    behind = await cut_off_a_follower(servers)
     token = await servers.create_token()
     asyncio.get_running_loop().call_later(0.5, servers.heal)
     async with Client(servers.addresses[behind], token, timeout=60) as client:
@@ -76,7 +77,7 @@ async def test_a_member_that_is_behind_does_not_refuse_a_new_token(servers: Serv
 
 @pytest.mark.slow
 async def test_revoking_ends_connections_and_watches_at_each_member(servers: Servers) -> None:
-    token, other = await servers.create_token(), await servers.create_token()
+    token, other = await asyncio.gather(servers.create_token(), servers.create_token())
     one, two, three = servers.addresses
     async with (
         staying_at(one, token) as first,
@@ -87,7 +88,7 @@ async def test_revoking_ends_connections_and_watches_at_each_member(servers: Ser
     ):
         watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
         change = asyncio.ensure_future(anext(watch))
-        await Tokens(await servers.wait_for_leader()).revoke(id_of(token))
+        await Tokens(await servers.wait_for_leader()).revoke(id_of(token), timeout=60)
         await Cluster(other_client).put("colour", "blue")
         reason = f"the token {id_of(token)} was revoked. An operator makes a new one"
         with pytest.raises(Stopped, match=reason):
@@ -118,6 +119,7 @@ async def test_a_member_that_is_cut_off_stops_serving_also_after_a_restart(
     servers: Servers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     token = await servers.create_token()
+    await servers.wait_for_leader()
     number = servers.leader_number
     async with staying_at(servers.addresses[number], token) as ends:
         servers.partition([number], {0, 1, 2} - {number})
@@ -140,7 +142,9 @@ async def test_a_client_is_served_beyond_the_lease_while_its_member_has_a_leader
     now = 0.0
     monkeypatch.setattr(client_server, "monotonic", lambda: now)
     async with cluster() as members, staying_at(members.addresses[0], members.token) as ends:
-        (served,) = members.members[0].client_server._served
+        clients = members.members[0].client_server._served
+        await eventually(lambda: bool(clients))
+        (served,) = clients
         for _ in range(2):
             now += 0.6 * client_server.TOKEN_LEASE
             renewed = now + client_server.TOKEN_LEASE

@@ -21,6 +21,8 @@ from wraft.transport.tcp.certificates import DerivedCertificates, NoCertificate
 from wraft.transport.tcp.control_frames import CONTROL, LENGTH, Identity, Prover
 from wraft.transport.tcp.token_frames import TokenAnswer, decode_answer, encode_hello
 
+pytestmark = pytest.mark.slow
+
 TOKEN = ClientToken(new_token())
 NAME = "c" * 16
 

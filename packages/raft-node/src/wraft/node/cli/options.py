@@ -266,16 +266,24 @@ def find_member(options: argparse.Namespace, *, takes_token: bool = True) -> Con
     server = _server(options)
     if server is None:
         return LocalConnector(data_directory(options))
-    if options.token_file is not None and not takes_token:
-        raise InvalidArgument("no token allows this command: give --key-file FILE, or --data DIR")
-    has_only_key = KEY_VARIABLE in os.environ and not os.environ.get(TOKEN_VARIABLE)
-    credential: ClientToken | str
-    if options.key_file or not takes_token or (has_only_key and not options.token_file):
-        credential = cluster_key(None, options.key_file)
-    else:
-        credential = ClientToken(_token(options.token_file))
+    credential = _credential(options, takes_token=takes_token)
     with _errors_of_server():
         return connector(server, credential, certificate_files(options))
+
+
+def _credential(options: argparse.Namespace, *, takes_token: bool) -> ClientToken | str:
+    """Return a token or the cluster key. An option comes before a variable, and a token first."""
+    if options.token_file and not takes_token:
+        raise InvalidArgument("no token allows this command: give --key-file FILE, or --data DIR")
+    if takes_token and not options.key_file:
+        if options.token_file or os.environ.get(TOKEN_VARIABLE):
+            return ClientToken(_token(options.token_file))
+        if KEY_VARIABLE not in os.environ:
+            raise InvalidArgument(
+                f"--server needs --token-file FILE or {TOKEN_VARIABLE}; or the cluster key, in "
+                f"--key-file FILE or {KEY_VARIABLE}"
+            )
+    return cluster_key(None, options.key_file)
 
 
 def make_client(options: argparse.Namespace) -> Client:

@@ -1,0 +1,68 @@
+"""Which secret a command uses, and what it says if it gets the wrong one."""
+
+from pathlib import Path
+
+import pytest
+
+from tests.headless.processes import wraft
+from wraft.node.cli import options
+from wraft.node.errors import ExitCode
+from wraft.transport.common.client_token import ClientToken, new_token
+
+KEY, TOKEN = "f" * 32, new_token()
+SERVER = ("--server", "127.0.0.1:9")
+
+
+@pytest.fixture(autouse=True)
+def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    for name, text in ("key", KEY), ("token", TOKEN):
+        Path(name).write_text(text)
+        monkeypatch.delenv(f"WRAFT_{name.upper()}", raising=False)
+
+
+@pytest.mark.parametrize(
+    "arguments, problem",
+    [
+        ("get a", "--server needs a token"),
+        ("get a --key-file key", "takes a token, not the cluster key"),
+        ("get a --token-file key", "--token-file: this is no token"),
+        ("status", "or the cluster key"),
+        ("status --key-file token", "the cluster key is invalid"),
+        ("init --token-file token", "no token allows this command"),
+        ("token create --key-file key", "give a right"),
+        ("token create --admin --key-file key --out token", "--out: token cannot be created"),
+    ],
+)
+def test_a_wrong_secret_is_named_and_not_shown(arguments: str, problem: str) -> None:
+    result = wraft(*arguments.split(), *SERVER)
+    assert result.code == ExitCode.USAGE
+    assert problem in result.error
+    assert KEY not in result.error
+    assert TOKEN not in result.error
+    assert Path("token").read_text() == TOKEN
+
+
+@pytest.mark.parametrize(
+    "arguments, kind", [("status", ClientToken), ("status --key-file key", str), ("init", str)]
+)
+def test_with_both_variables_the_token_is_used_where_it_can_be(
+    arguments: str, kind: type, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    used: list[object] = []
+
+    def connector(_server: str, credential: object, _certificates: object) -> None:
+        used.append(credential)
+        raise ValueError("enough")
+
+    monkeypatch.setattr(options, "connector", connector)
+    monkeypatch.setenv("WRAFT_KEY", KEY)
+    monkeypatch.setenv("WRAFT_TOKEN", TOKEN)
+    wraft(*arguments.split(), *SERVER)
+    assert [type(one) for one in used] == [kind]
+
+
+def test_no_file_stays_if_no_token_was_made() -> None:
+    result = wraft("token", "create", "--admin", "--out", "new", "--data", "missing")
+    assert result.code == ExitCode.NOT_RUNNING
+    assert not Path("new").exists()
