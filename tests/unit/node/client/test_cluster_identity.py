@@ -53,6 +53,7 @@ async def read(client: Client) -> str | None:
                 continue
 
 
+@pytest.mark.slow
 async def test_a_member_without_a_cluster_is_passed_over(address: str) -> None:
     async with cluster() as members, member_at(address, MemoryStorage()):
         await Cluster(members.members[0].node).put("colour", "red")
