@@ -234,5 +234,6 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
     assert python(ben, "room.key") == new_key
     python(ben, "room.observe(draw)\nawait room.do.clap()")
     expect(ben.locator("#claps")).to_have_text("5")
-    python(ben, "await room.close()")
+    python(ben, "await room.close(delete=True)")
+    assert new_key not in ben.evaluate("JSON.stringify(localStorage)")
     expect(ben.locator("wraft-bar")).to_have_count(0)

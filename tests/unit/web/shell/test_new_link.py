@@ -78,9 +78,11 @@ async def has_total(browser: Browser, total: int) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("durability", Durability)
 async def test_chosen_devices_move_with_their_ids_and_changes_and_the_others_read_why(
-    devices: Devices,
+    devices: Devices, durability: Durability
 ) -> None:
+    devices.key = new_key(durability)
     eve, ann, bob = await meet(devices, 3)  # The one who stays behind leads.
     ids = [one.app.member.me.id for one in (ann, bob)]
     make_link(ann, bob)

@@ -383,6 +383,8 @@ class NewLink:
             with suppress(RaftError):
                 await self._keepers_of(notes.old_key).close_room()
                 self._note(has_old_copy=False)
+        if keepers is None:
+            self._note(keeps=False, has_old_copy=False)
         if not notes.has_old_copy:  # A mark alone is not worth another attempt.
             self._note(old_key="")
         self._next_attempt = time.monotonic() + _RETRY_INTERVAL

@@ -32,7 +32,7 @@ from pyodide.code import run_js
 from wraft.core import Stopped
 from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import local_area
-from wraft.transport.common.cluster_key import LINK_QUERY, cluster_name, new_key, parse_invitation
+from wraft.transport.common.cluster_key import LINK_QUERY, new_key, parse_invitation
 from wraft.web.app import CannotJoin
 from wraft.web.elements import listen, make
 from wraft.web.notices.errors import error_screen, moved_screen
@@ -40,7 +40,7 @@ from wraft.web.page.document import Screen, ShellDocument
 from wraft.web.page.urls import introducer_urls, own_link, parse_fragment, repair_link
 from wraft.web.runtime.pyodide_event_loop import FastWebLoop, allow_late_timers, install
 from wraft.web.shell.tab import Ending, Tab, js_object, last_or_new
-from wraft.web.storage.cluster_store import delete_cluster
+from wraft.web.storage.cluster_store import ClusterStore, delete_cluster
 from wraft.web.view import App
 
 if TYPE_CHECKING:
@@ -168,10 +168,12 @@ class Guest:
         self._document.detach()
         self._observers.clear()
         if delete:
+            store = ClusterStore(local_area(), this_browser(), self._settings.name, self.key)
             lock = await self._tab.other_tabs.lock()
             try:
-                names = self._settings.name, cluster_name(self.key)
-                await delete_cluster(local_area(), this_browser(), *names)
+                # No tab runs the member of an old link: `join` follows it to the new one.
+                for one in *store.earlier(), store:
+                    await delete_cluster(one.area, one.browser, one.app, one.name)
             finally:
                 lock.release()
 

@@ -185,6 +185,11 @@ class ClusterStore:
             store = self.with_key(key)
         return store.key
 
+    def earlier(self) -> list[ClusterStore]:
+        """Return the clusters from which this device has moved to this one."""
+        others = self.others(_bookmarks(self.area, self.app))
+        return [one for one in others if one.newest_key() == self.key]
+
     def move_to(self, new: ClusterStore, now: float) -> None:
         """Let `new` take this cluster's place. It deletes nothing. Raises the browser's refusal."""
         for item in _NAMES, DEVICE_KEYS:
