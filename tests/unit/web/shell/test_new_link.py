@@ -216,7 +216,7 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
         await devices.reload(ann)
         await keeper.start()
         await ann.until(lambda: not ann.runner._new_link._notes.old_key)
-        assert ann.app.member.status.keepers
+        await ann.until(lambda: bool(ann.app.member.status.keepers))
         (old,) = await NativeKeeperTransport(devices.key, keeper.url).inspect()
         assert (old.is_closed, old.keeper_id) == (True, None)
         await devices.close(ann)
