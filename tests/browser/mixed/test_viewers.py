@@ -56,6 +56,21 @@ def test_a_viewer_goes_from_a_window_to_a_process_that_it_meets_at_a_broker(
         process.kill()
 
 
+def test_a_viewer_learns_that_the_link_was_replaced(windows: list[Window]) -> None:
+    ann, neighbour, _ = windows
+    ann.start_cluster()
+    ann.add("before")
+    neighbour.open(link_to_view(ann))
+    neighbour.expect_titles("before")
+    ann.by_id("panel-toggle").click()
+    ann.by_id("new-link").click()
+    ann.by_id("make-link").click()
+    expect(ann.by_id("message")).to_contain_text("This is the new link.")
+    ann.add("after")
+    expect(neighbour.by_id("view-bar")).to_contain_text("This list has a new link")
+    assert neighbour.titles == ["before"]
+
+
 def test_a_page_that_runs_a_member_in_the_viewers_room_gets_nowhere(windows: list[Window]) -> None:
     ann, changed, _ = windows
     ann.start_cluster()

@@ -11,7 +11,7 @@ import msgspec
 import pytest
 
 from tests.unit.core.test_keepers import Items, until
-from wraft.core import Config, Node, SourceStatus, Viewer
+from wraft.core import CLOSED, Config, Node, SourceStatus, Viewer
 from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.viewer_port import Position
@@ -405,6 +405,6 @@ async def test_viewers_learn_of_a_new_link_although_the_member_stops_at_once(wor
         guest = await world.view()
         await guest.sees("tea")
         await until(lambda: feed.INVITED in ann.admin.metadata)
-        await ann.admin.set_metadata({"link": b"sealed"})
+        await ann.admin.set_metadata({CLOSED: b"sealed"})
     await until(lambda: guest.status.is_replaced)
     assert (guest.viewer.state.items, guest.status.is_live) == (["tea"], False)
