@@ -23,6 +23,7 @@ ALLOWED = {
     "web/shell/shell.py": "the age of a bookmark",
     "web/static/check.mjs": "the date of a report",
     "web/static/last_view.js": "the time of the last view, as text",
+    "transport/tcp/certificates.py": "when a certificate of an own authority expires",
     "transport/tcp/client.py": "compares clocks for a person",
     "transport/tcp/mesh.py": "tells its clock to the one above",
     "transport/webrtc/native/sctp.py": "used by aiortc",
