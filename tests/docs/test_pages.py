@@ -51,7 +51,7 @@ def test_three_servers(tmp_path: Path) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["backup", "lost_majority"])
+@pytest.mark.parametrize("name", ["backup", "lost_majority", "rotate_the_key"])
 def test_a_page_that_continues_three_servers(name: str, tmp_path: Path) -> None:
     begin, _, _ = THREE_SERVERS.partition("\n## 3")
     text = begin + (DOCS / f"how_to/{name}.md").read_text()

@@ -14,7 +14,7 @@ import jwt
 from tests.headless.processes import TIMEOUT, wraft
 from wraft import introducer
 from wraft.node.member.introducer_problems import for_operator
-from wraft.node.member.network import Network
+from wraft.node.member.network import Network, parts_of
 from wraft.transport.webrtc import IntroducerState
 from wraft.transport.webrtc.native.transport import NativeTransport
 
@@ -29,7 +29,8 @@ def write_token(file: Path, seconds: float) -> None:
 @asynccontextmanager
 async def member(url: str, file: Path) -> AsyncIterator[NativeTransport]:
     """Let a member connect with the token in a file, until it is admitted or refused."""
-    transport = Network(introducer=url, introducer_token_file=file).make_transport("0" * 32)
+    network = Network(introducer=url, introducer_token_file=file)
+    (transport,) = parts_of(network.make_transport("0" * 32))
     assert isinstance(transport, NativeTransport)
     await transport.start("a" * 16, lambda *_: None, lambda _: None)
     try:

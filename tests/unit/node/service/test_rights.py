@@ -322,7 +322,7 @@ def test_only_an_admin_administers_and_no_token_gets_at_the_cluster_key() -> Non
     for kind in r.FOR_ADMINS:
         assert is_admitted(kind, Rights(admin=True))
         assert not is_admitted(kind, msgspec.structs.replace(ALL_RIGHTS, admin=False))
-    for kind in (r.MakeCode, r.TakeCode, *r.FOR_KEY_HOLDERS):
+    for kind in (r.MakeCode, r.TakeCode, r.RotateKey, *r.FOR_KEY_HOLDERS):
         assert not is_admitted(kind, ALL_RIGHTS)
 
 

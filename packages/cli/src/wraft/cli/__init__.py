@@ -31,6 +31,7 @@ COMMANDS: Final = {
         "state": "print the replicated state as JSON",
         "members": "list or change the members",
         "token": "create, list or revoke the tokens of clients",
+        "key": "replace the cluster key",
         "transfer": "make another voter the leader",
         "replace-cluster": "choose this of two clusters with the same key",
         "upgrade": "use a new version of the state",

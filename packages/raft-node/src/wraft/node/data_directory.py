@@ -3,7 +3,7 @@
 It contains `member.json` (the identity), the journal, the control socket, `applying` (see
 `stuck_entry`), `lock` and, with TCP, `addresses.json`. The process that runs the member has an
 exclusive lock on `lock`. The system releases it when the process ends, also after SIGKILL, and
-although processes that it has forked go on.
+although processes that it has forked go on. After a rotation of the key there is `keys.json`.
 
 If the member's state differed from the cluster's, what it had is in `corrupt-first.json`, and from
 the second time on in `corrupt-latest.json`.
@@ -37,6 +37,7 @@ FORMAT: Final = 1
 JOURNAL: Final = "journal.sqlite"
 SOCKET: Final = "control.sock"
 ADDRESSES: Final = "addresses.json"
+KEYS: Final = "keys.json"
 APPLYING: Final = "applying"
 FIRST_CORRUPT: Final = "corrupt-first.json"
 LATEST_CORRUPT: Final = "corrupt-latest.json"
@@ -50,7 +51,7 @@ class Identity(msgspec.Struct, frozen=True, kw_only=True):
     format: int = FORMAT
     node_id: NodeId
     cluster_name: str = msgspec.field(name="session")
-    """The cluster key is not stored."""
+    """That of the member's first cluster key. The journal keeps it after a rotation."""
     state: str
     """The class of the state, "module:Class"."""
     replaced: bool = False
@@ -105,22 +106,20 @@ class DataDirectory:
         """The path of the journal. The file may not exist yet."""
         return self.path / JOURNAL
 
-    def match_identity(self, new: Identity) -> Identity:
+    def match_identity(self, new: Identity, *, is_rotated: bool = False) -> Identity:
         """Return the stored identity, or `new` if the directory is empty.
 
         Without a journal the member is new, too: it must not vote again under an id whose votes and
         entries are lost.
 
+        :param is_rotated: the key is known to be right, although it may have another name
         :raises DataDirectoryRefused: the member has another cluster name than `new`
         """
         stored = self.identity
         if stored is None:
             return new
-        if stored.cluster_name != new.cluster_name:
-            raise DataDirectoryRefused(
-                f"{self.path} belongs to a member of another cluster: use its cluster key, or "
-                "another directory"
-            )
+        if stored.cluster_name != new.cluster_name and not is_rotated:
+            raise DataDirectoryRefused.of_another_key(self.path)
         return stored if self.journal.exists() else new
 
     def save_identity(self, identity: Identity) -> None:
@@ -129,7 +128,7 @@ class DataDirectory:
         :raises DataDirectoryRefused: the file cannot be written
         """
         if self.identity != identity:
-            _write(self.path / _IDENTITY, msgspec.json.encode(identity) + b"\n")
+            replace_file(self.path / _IDENTITY, msgspec.json.encode(identity) + b"\n")
             self.identity = identity
 
     def set_aside(self, identity: Identity) -> Path:
@@ -149,7 +148,7 @@ class DataDirectory:
         try:
             if self.journal.exists():
                 target.mkdir(mode=0o700, exist_ok=True)
-                _write(target / _IDENTITY, msgspec.json.encode(identity) + b"\n")
+                replace_file(target / _IDENTITY, msgspec.json.encode(identity) + b"\n")
                 # The journal itself comes last: until then, this directory is the one to finish.
                 for file in sorted(self.path.glob(f"{JOURNAL}*"), reverse=True):
                     file.rename(target / file.name)
@@ -177,7 +176,7 @@ class DataDirectory:
             "snapshot": corrupt.data,
         }
         name = LATEST_CORRUPT if (self.path / FIRST_CORRUPT).exists() else FIRST_CORRUPT
-        _write(self.path / name, msgspec.json.encode(content) + b"\n")
+        replace_file(self.path / name, msgspec.json.encode(content) + b"\n")
 
     def close(self) -> None:
         """Release the lock. You can call this more than once."""
@@ -215,7 +214,7 @@ def read_identity(path: Path) -> Identity | None:
     return identity
 
 
-def _write(path: Path, data: bytes) -> None:
+def replace_file(path: Path, data: bytes) -> None:
     """Replace a file in one step: after a crash it has the old content or the new one."""
     new = path.with_suffix(".new")
     try:
@@ -224,16 +223,21 @@ def _write(path: Path, data: bytes) -> None:
             file.flush()
             os.fsync(file.fileno())
         new.replace(path)
-        if os.name != "nt":  # Windows cannot open a directory in this way.
-            directory = os.open(path.parent, os.O_RDONLY)
-            try:
-                os.fsync(directory)
-            finally:
-                os.close(directory)
+        sync_directory(path.parent)
     except OSError as error:
         with suppress(OSError):
             new.unlink(missing_ok=True)
         raise DataDirectoryRefused(f"{path} cannot be written: {error.strerror}") from error
+
+
+def sync_directory(path: Path) -> None:
+    """Make the names in a directory durable. Raises `OSError`."""
+    if os.name != "nt":  # Windows cannot open a directory in this way.
+        directory = os.open(path, os.O_RDONLY)
+        try:
+            os.fsync(directory)
+        finally:
+            os.close(directory)
 
 
 _HOST_LENGTH: Final = 24

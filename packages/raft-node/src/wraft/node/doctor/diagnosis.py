@@ -23,6 +23,7 @@ from wraft.node.doctor.keepers import advice_for_missing, check_keepers, examine
 from wraft.node.doctor.machine import check_disk_speed, check_free_space, check_open_files
 from wraft.node.errors import RequestFailed
 from wraft.node.member.network import DEFAULT_LISTEN, Network, probe_addresses
+from wraft.node.member.stored_keys import load_keys
 from wraft.node.service.control_socket import LocalConnector, socket_address
 from wraft.node.service.requests import WAITS_FOR_DISK, GetStatus, ProbeAddresses, Report
 from wraft.node.stuck_entry import skip_advice
@@ -62,6 +63,8 @@ def examine_stopped(
     if identity is not None:
         yield Finding("member", f"{own} is not running.", "Start it with `wraft run`.")
     yield from examine_machine(directory, None)
+    if cluster_key is not None and (stored := load_keys(directory, cluster_key)) is not None:
+        cluster_key = stored.used[-1]
     if cluster_key is not None and (network.introducers or network.keeper):
         if network.keeper:
             yield from examine_keepers(network, cluster_key)
@@ -110,6 +113,8 @@ def is_running(directory: Path) -> bool:
 
 
 def _examine_cluster(report: Report) -> Iterator[Finding]:
+    if report.key_notice is not None:
+        yield Finding("key", report.key_notice.text, report.key_notice.advice)
     yield check_cluster(report)
     yield check_versions(report)
     yield check_states(report.status)

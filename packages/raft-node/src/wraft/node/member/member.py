@@ -10,7 +10,7 @@ import asyncio
 import os
 import time
 from collections.abc import Callable, Sequence
-from contextlib import AsyncExitStack, ExitStack
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, ExitStack, nullcontext
 from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Final, Generic, Self
@@ -36,6 +36,7 @@ from wraft.core.observability.metrics import Metrics
 from wraft.core.state_machine.introspection import types_of_apply
 from wraft.node.data_directory import ADDRESSES, DataDirectory, Identity, default_name
 from wraft.node.member.founding import found_cluster
+from wraft.node.member.key_rotation import Keyholder
 from wraft.node.member.network import (
     IntroducerTransport,
     Network,
@@ -75,7 +76,8 @@ class Member(Generic[Command, Result]):
     with its address, or call `init`.
 
     :param state: a new, empty state. The member replicates it
-    :param cluster_key: the cluster key, or any member's link
+    :param cluster_key: the cluster key, or any member's link. After `wraft key rotate` the member
+        has the new key in its `data_directory`; without one, give it at the next start
     :param listen: where to accept TCP connections, "0.0.0.0:7400"; with `join` alone, port 7400 of
         all interfaces
     :param join: the TCP addresses of members, "db1.example:7400". One that can be reached is enough
@@ -146,8 +148,6 @@ class Member(Generic[Command, Result]):
         key = parse_invitation(cluster_key)
         webrtc = (introducer, ice_servers, introducer_token_file)
         network = Network(listen, join, advertise, certificates, *webrtc, discover, keeper)
-        self.cluster_name = cluster_name(key)
-        """Derived from the cluster key, for logs. It does not let anyone join."""
         self.command_type: Any = types_of_apply(state)[0]
         """The type of the commands that the state's `apply` takes."""
         self.state_reference = reference_of(state)
@@ -156,8 +156,10 @@ class Member(Generic[Command, Result]):
         self.client_server = ClientServer(self._handle)
         """Serves programs that are not members."""
         self._state, self._storage = state, storage
-        self._network, self._key = network, key
+        self._network = network
         self._data_directory = None if data_directory is None else Path(data_directory)
+        self.keyholder = Keyholder(key, self.transport, self._data_directory)
+        """Takes the new key when `wraft key rotate` replaces it."""
         self._new_id = _new_id(node_id, name, self._data_directory)
         if data_directory is None and storage is None:
             # As a process it would become the only voter among windows, and never come back.
@@ -183,7 +185,9 @@ class Member(Generic[Command, Result]):
             if self._data_directory is not None:
                 directory = DataDirectory.open(self._data_directory, create=True)
                 stack.callback(directory.close)
-                identity = directory.match_identity(identity)
+                identity = directory.match_identity(
+                    identity, is_rotated=await self.keyholder.load()
+                )
                 directory.save_identity(identity)
                 storage = SqliteStorage(
                     directory.journal, cluster_name=identity.cluster_name, node_id=identity.node_id
@@ -214,8 +218,7 @@ class Member(Generic[Command, Result]):
             if directory is not None:  # The class may have a new name, or module.
                 directory.save_identity(replace(identity, state=self.state_reference))
             self.client_server.start(self.node, parts_of(self.transport))
-            if self._network.introducers:
-                await stack.enter_async_context(self._network.make_feed(self.node, self._key))
+            await stack.enter_async_context(self.keyholder.follow(self.node, self._make_feed))
             self._exit = stack.pop_all()
         return self
 
@@ -256,12 +259,21 @@ class Member(Generic[Command, Result]):
         check_number("timeout", timeout)
         return await found_cluster(self.node, self.transport, alone=alone, by=by, seconds=timeout)
 
+    def _make_feed(self, key: str) -> AbstractAsyncContextManager[object]:
+        network = self._network
+        return network.make_feed(self.node, key) if network.introducers else nullcontext()
+
     async def _handle(self, request: Request, by: str) -> object:
         if isinstance(request, Init):
             return await self.init(alone=request.alone, by=by, timeout=request.timeout)
         if isinstance(request, CreateToken | ListTokens | RevokeToken):
             return await self.tokens.handle(request, by)
         return await refuse_request(request, by)
+
+    @property
+    def cluster_name(self) -> str:
+        """Derived from the cluster key in use, for logs. It does not let anyone join."""
+        return cluster_name(self.keyholder.keys.used[0])
 
     @property
     def introducer_transport(self) -> IntroducerTransport | None:

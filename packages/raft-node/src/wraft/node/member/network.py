@@ -109,16 +109,17 @@ class Network(msgspec.Struct, frozen=True):
         has_needless_token = self.introducer_token_file and not self.keeper
         if (self.ice_servers or has_needless_token) and not self.introducers:
             raise InvalidConfig("ice_servers and introducer_token_file are for an introducer")
-        parts: list[PartTransport] = []
-        if self.uses_tcp:
-            parts.append(self._tcp(key, addresses, on_event))
+        tcp = self._tcp(key, addresses, on_event) if self.uses_tcp else None
+        makers: list[Callable[[str], PartTransport]] = []
         if self.introducers:
-            parts.append(self._webrtc(key, on_event))
+            makers.append(partial(self._webrtc, on_event=on_event))
         if self.keeper:
-            parts.append(self.make_keeper_transport(key, on_event))
-        if not parts:
+            makers.append(partial(self.make_keeper_transport, on_event=on_event))
+        if makers:
+            return RoomsTransport(key, tcp, makers)
+        if tcp is None:
             raise InvalidConfig("give listen and join, or introducer, or keeper, or transport")
-        return parts[0] if len(parts) == 1 else CombinedTransport(*parts)
+        return tcp
 
     def _tcp(
         self,
@@ -210,6 +211,48 @@ class Network(msgspec.Struct, frozen=True):
             return ""
 
 
+class RoomsTransport(CombinedTransport):
+    """TCP, if any, and transports that meet in a room of the cluster key. A `RotatingTransport`.
+
+    With two keys it is in the rooms of both. It prefers the new ones, so each connection with the
+    old key ends only when there is one with the new key.
+
+    :param makers: each makes a transport for a key, the preferred one first
+    """
+
+    def __init__(
+        self, key: str, tcp: TcpTransport | None, makers: Sequence[Callable[[str], PartTransport]]
+    ) -> None:
+        self._tcp, self._makers = tcp, makers
+        self._rooms = {key: [make(key) for make in makers]}
+        """The transports of each key, the newest key first."""
+        super().__init__(*self._in_order())
+
+    def _in_order(self) -> list[PartTransport]:
+        rooms = [part for kind in zip(*self._rooms.values(), strict=True) for part in kind]
+        return rooms if self._tcp is None else [self._tcp, *rooms]
+
+    async def use_keys(self, keys: Sequence[str], retired: Collection[str] = ()) -> None:
+        """See `RotatingTransport`."""
+        if self._tcp is not None:
+            await self._tcp.use_keys(keys, retired)
+        self._rooms = {
+            key: self._rooms.get(key) or [make(key) for make in self._makers]
+            for key in reversed(keys)
+        }
+        await self.set_parts(*self._in_order())
+
+    def peers_with_newest_key(self) -> frozenset[str]:
+        """See `RotatingTransport`."""
+        direct = frozenset[str]() if self._tcp is None else self._tcp.peers_with_newest_key()
+        return direct.union(*map(self.peers_of, next(iter(self._rooms.values()))))
+
+    @property
+    def is_key_retired(self) -> bool:
+        """See `RotatingTransport`. Nobody stays in an old room to tell that."""
+        return self._tcp is not None and self._tcp.is_key_retired
+
+
 def parts_of(transport: Transport) -> tuple[object, ...]:
     """Return the transports that this one combines, or itself."""
     return tuple(transport.parts) if isinstance(transport, CombinedTransport) else (transport,)
@@ -271,6 +314,27 @@ class AddressTransport(Protocol):
 
     async def probe(self, members: Collection[str] = ()) -> list[AddressReport]:
         """Say who answers at each known address of these members, or of all."""
+        ...
+
+
+@runtime_checkable
+class RotatingTransport(Protocol):
+    """A transport that can change its cluster key while it runs."""
+
+    async def use_keys(self, keys: Sequence[str], retired: Collection[str] = ()) -> None:
+        """Accept these keys, the newest last, and end all that was proved with others only.
+
+        :param retired: the names of keys that a rotation has replaced
+        """
+        ...
+
+    def peers_with_newest_key(self) -> frozenset[str]:
+        """Return the peers that stay connected without the older key."""
+        ...
+
+    @property
+    def is_key_retired(self) -> bool:
+        """Whether somebody has said that a rotation has replaced the newest key."""
         ...
 
 

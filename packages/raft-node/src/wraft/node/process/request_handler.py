@@ -17,6 +17,7 @@ from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.data_directory import JOURNAL
 from wraft.node.errors import NodeError
 from wraft.node.member.introducer_problems import for_operator
+from wraft.node.member.key_rotation import rotate_key
 from wraft.node.member.member import Member
 from wraft.node.member.network import parts_of, probe_addresses
 from wraft.node.service.requests import (
@@ -34,6 +35,7 @@ from wraft.node.service.requests import (
     Report,
     Request,
     RevokeToken,
+    RotateKey,
     TakeCode,
     TakenCode,
     TakeSnapshot,
@@ -101,6 +103,8 @@ class RequestHandler:
                 return await self._take_snapshot(timeout)
             case CreateToken() | ListTokens() | RevokeToken():
                 return await self._member.tokens.handle(request, by)
+            case RotateKey():
+                return await rotate_key(self._member.node, self._member.keyholder, request, by)
             case MakeCode():
                 return await make_code(self._member.transport)
             case TakeCode(code):
@@ -125,6 +129,7 @@ class RequestHandler:
             introducer_problem=problem,
             introducers=introducers,
             keepers=member.keeper_transport.keepers if member.keeper_transport else (),
+            key_notice=member.keyholder.notice(member.node),
             links=member.peer_stats(),
             storage_bytes=sum(file.stat().st_size for file in journal_files if file.is_file()),
         )

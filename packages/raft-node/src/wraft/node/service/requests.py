@@ -156,6 +156,31 @@ class TokenInfo(msgspec.Struct, frozen=True, kw_only=True):
     """One of "valid", "expired" and "revoked"."""
 
 
+class RotateKey(msgspec.Struct, frozen=True, tag="rotate-key"):
+    """Replaces the cluster key by this one, or finishes that. Returns a `RotatedKey`."""
+
+    key: str
+    timeout: Seconds
+    wait: Seconds
+    """How long to wait for members that are away."""
+
+    def __repr__(self) -> str:
+        return "RotateKey(...)"
+
+
+class RotatedKey(msgspec.Struct, frozen=True, kw_only=True):
+    """Who has the new cluster key."""
+
+    members: list[NodeId]
+    """They have it, and refuse the old one."""
+    late: list[NodeId]
+    """They have both, and drop the old one when they return."""
+    left_out: list[NodeId]
+    """They took no part."""
+    was_done: bool
+    """The rotation was finished before this request."""
+
+
 Request = (
     Init
     | GetStatus
@@ -173,6 +198,7 @@ Request = (
     | CreateToken
     | ListTokens
     | RevokeToken
+    | RotateKey
 )
 
 # Who may send which request. `Propose` and `GetState` need rights to the data: see `Guard`.
@@ -191,11 +217,18 @@ FOR_ADMINS: Final[tuple[type, ...]] = (
     RevokeToken,
 )
 """These need `Rights.admin`."""
-FOR_KEY_HOLDERS: Final[tuple[type, ...]] = (Init, MakeCode, TakeCode)
-"""No token allows these. A connection code contains the cluster key."""
+FOR_KEY_HOLDERS: Final[tuple[type, ...]] = (Init, MakeCode, TakeCode, RotateKey)
+"""No token allows these. A connection code contains the cluster key, and a rotation sets it."""
 
 WAITS_FOR_DISK: Final = "WaitsForDisk"
 """The `Refused.error` of a process whose member stopped because the disk refused a write."""
+
+
+class KeyNotice(msgspec.Struct, frozen=True):
+    """What an operator has to do about the cluster key of a member, in sentences."""
+
+    text: str
+    advice: str
 
 
 class Report(msgspec.Struct, frozen=True, kw_only=True):
@@ -219,3 +252,4 @@ class Report(msgspec.Struct, frozen=True, kw_only=True):
     introducers: tuple[IntroducerStatus, ...] = ()
     """The state of each introducer."""
     keepers: tuple[KeeperInfo, ...] = ()
+    key_notice: KeyNotice | None = None

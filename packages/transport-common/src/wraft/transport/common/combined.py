@@ -7,11 +7,13 @@ WebRTC also finds members through links of the others. So servers that are linke
 windows to each other.
 """
 
-from collections.abc import Callable, Sequence
+import asyncio
+from collections.abc import Awaitable, Callable, Sequence
+from functools import partial
 from typing import Protocol, runtime_checkable
 
 from wraft.transport.common.events import PeerState, PeerStats
-from wraft.transport.common.link import LinkObserver
+from wraft.transport.common.link import Link, LinkObserver
 
 
 class PartTransport(Protocol):
@@ -73,18 +75,22 @@ class CombinedTransport:
 
     def __init__(self, *parts: PartTransport) -> None:
         self.parts: Sequence[PartTransport] = parts
+        """The transports, the preferred one first."""
         self.max_payload = min(part.max_payload for part in parts)
         """Bytes of the largest message that `send` takes."""
-        self._connected: list[frozenset[str]] = [frozenset() for _ in parts]
+        self._connected: dict[PartTransport, frozenset[str]] = {}
         """The connected peers of each transport."""
         self._senders: dict[str, Callable[[str, bytes], bool]] = {}
         """The `send` of the first transport that has connected each peer."""
         self._peers_changed: Callable[[frozenset[str]], None]
         self._is_superseded = False
-        observer = next((part for part in parts if isinstance(part, LinkObserver)), None)
+        self._calls: dict[str, Callable[[PartTransport], None]] = {}
+        """What each part was told, for one that comes later."""
+        self._start: Callable[[PartTransport], Awaitable[None]] | None = None
+        self._links = _ObservedLinks()
         for part in parts:
-            if isinstance(part, ObservedTransport):
-                part.link_observer = observer
+            if isinstance(part, ObservedTransport) and self._links.pass_to_first(parts):
+                part.link_observer = self._links
 
     def set_incarnation(
         self,
@@ -100,13 +106,18 @@ class CombinedTransport:
                 self._is_superseded = True
                 superseded()
 
-        for part in self.parts:
-            part.set_incarnation(number, nonces, superseded_once, cloned)
+        self._tell(
+            "start", lambda part: part.set_incarnation(number, nonces, superseded_once, cloned)
+        )
 
     def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
         """Connect to some peers only. See wraft.core's `SelectiveTransport`."""
+        self._tell("peers", lambda part: part.choose_peers(needed, accept_others=accept_others))
+
+    def _tell(self, what: str, call: Callable[[PartTransport], None]) -> None:
+        self._calls[what] = call
         for part in self.parts:
-            part.choose_peers(needed, accept_others=accept_others)
+            call(part)
 
     async def start(
         self,
@@ -116,12 +127,37 @@ class CombinedTransport:
     ) -> None:
         """Start all transports. If one cannot start, stop the others and raise its error."""
         self._peers_changed = peers_changed
+        self._start = lambda part: part.start(node_id, deliver, partial(self._on_peers, part))
         try:
-            for number, part in enumerate(self.parts):
-                await part.start(node_id, deliver, self._make_observer(number))
+            for part in self.parts:
+                await self._start(part)
         except BaseException:
             await self.stop()
             raise
+
+    async def set_parts(self, *parts: PartTransport) -> None:
+        """Go on with these transports: start the new ones, and stop all others.
+
+        An `ObservedTransport` must be there from the beginning.
+        """
+        before, self.parts = self.parts, parts
+        for part in parts:
+            if part not in before:
+                for call in self._calls.values():
+                    call(part)
+                if self._start is not None:
+                    await self._start(part)
+        self._links.pass_to_first(parts)
+        if self._start is not None:
+            gone = [part for part in before if part not in parts]
+            for part in gone:
+                self._connected.pop(part, None)
+            self._update(parts)
+            await asyncio.gather(*(part.stop() for part in gone))
+
+    def peers_of(self, part: PartTransport) -> frozenset[str]:
+        """Return the peers that one of the transports has connected."""
+        return self._connected.get(part, frozenset())
 
     def send(self, peer: str, payload: bytes) -> bool:
         """Send a message. False: the peer is not connected, or too much waits already.
@@ -149,27 +185,52 @@ class CombinedTransport:
         for part in self.parts:
             await part.stop()
 
-    def _make_observer(self, number: int) -> Callable[[frozenset[str]], None]:
-        def observe(peers: frozenset[str]) -> None:
-            before = self._senders.keys()
-            self._connected[number] = peers
-            self._senders = {
-                peer: part.send
-                for part, connected in reversed([*zip(self.parts, self._connected, strict=True)])
-                for peer in connected
-            }
-            if before != self._senders.keys():
-                self._peers_changed(frozenset(self._senders))
-            self._exclude(number)
+    def _on_peers(self, part: PartTransport, peers: frozenset[str]) -> None:
+        if part in self.parts:
+            self._connected[part] = peers
+            self._update(self.parts[self.parts.index(part) + 1 :])
 
-        return observe
-
-    def _exclude(self, number: int) -> None:
-        """Tell the transports after this one which peers they need not connect to."""
-        elsewhere = frozenset[str]().union(*self._connected[: number + 1])
-        for part, connected in zip(
-            self.parts[number + 1 :], self._connected[number + 1 :], strict=True
-        ):
-            if isinstance(part, ExcludingTransport):
+    def _update(self, affected: Sequence[PartTransport]) -> None:
+        """Report the peers, and tell these transports which peers they need not connect to."""
+        before = self._senders.keys()
+        self._senders = {
+            peer: part.send for part in reversed(self.parts) for peer in self.peers_of(part)
+        }
+        if before != self._senders.keys():
+            self._peers_changed(frozenset(self._senders))
+        elsewhere = frozenset[str]()
+        for part in self.parts:
+            if part in affected and isinstance(part, ExcludingTransport):
                 part.exclude_peers(elsewhere)
-            elsewhere |= connected
+            elsewhere |= self.peers_of(part)
+
+
+class _ObservedLinks:
+    """A `LinkObserver` that passes everything on to a transport, which can change."""
+
+    def __init__(self) -> None:
+        self._links: set[Link] = set()
+        self._observer: LinkObserver | None = None
+
+    def pass_to_first(self, parts: Sequence[PartTransport]) -> bool:
+        """Choose the first of these that observes links. Return whether there is one."""
+        first = next((part for part in parts if isinstance(part, LinkObserver)), None)
+        if first is not self._observer:
+            self._observer = first
+            for link in tuple(self._links):
+                self.on_linked(link)
+        return first is not None
+
+    def on_linked(self, link: Link) -> None:
+        self._links.add(link)
+        if self._observer is not None:
+            self._observer.on_linked(link)
+
+    def on_unlinked(self, link: Link) -> None:
+        self._links.discard(link)
+        if self._observer is not None:
+            self._observer.on_unlinked(link)
+
+    def on_introduction(self, link: Link, text: bytes) -> None:
+        if self._observer is not None:
+            self._observer.on_introduction(link, text)

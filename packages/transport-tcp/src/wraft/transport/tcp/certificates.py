@@ -19,6 +19,7 @@ import tempfile
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from itertools import pairwise
 from math import inf
 from pathlib import Path
 from typing import Any, Final, NamedTuple, Protocol
@@ -32,6 +33,8 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 from wraft.transport.common.cluster_key import key_bytes
 
 _PURPOSE: Final = b"raft tcp certificate authority 1"
+_AUTHORITY: Final = "raft cluster"
+_MEMBER: Final = "raft member"
 _ORDER: Final = 0xFFFFFFFF00000000FFFFFFFFFFFFFFFFBCE6FAADA7179E84F3B9CAC2FC632551
 """The order of the curve P-256. A private key is a number from 1 to below it."""
 _FIRST_DAY: Final = dt.datetime(1970, 1, 1, tzinfo=dt.UTC)
@@ -86,20 +89,20 @@ class Certificates(Protocol):
 class DerivedCertificates:
     """A certificate that this member issues for itself, with an authority from the cluster key.
 
-    :raises ValueError: the cluster key is malformed
+    With two keys it accepts both authorities. The newer one issues the certificate, and the older
+    one certifies the newer (RFC 4210, 4.4: "new with old"). So who has either key accepts it.
+
+    :param cluster_keys: the newest last
+    :raises ValueError: a cluster key is malformed
     """
 
-    def __init__(self, cluster_key: str) -> None:
-        derived = HKDF(hashes.SHA256(), length=48, salt=None, info=_PURPOSE).derive(
-            key_bytes(cluster_key)
-        )
-        # 128 bits more than the order has: all keys are equally likely (FIPS 186-5, A.2.1).
-        number = int.from_bytes(derived, "big") % (_ORDER - 1) + 1
-        authority_key = ec.derive_private_key(number, ec.SECP256R1())
-        authority = _issue("raft cluster", authority_key, authority_key, "raft cluster")
+    def __init__(self, *cluster_keys: str) -> None:
+        keys = [_authority_key(key) for key in reversed(cluster_keys)]
+        authorities = [_issue(_AUTHORITY, key, key, _AUTHORITY) for key in keys]
         member_key = ec.generate_private_key(ec.SECP256R1())
-        certificate = _issue("raft member", member_key, authority_key, "raft cluster")
-        self._tls = _load(authority, certificate, member_key)
+        chain = [_issue(_MEMBER, member_key, keys[0], _AUTHORITY)]
+        chain += (_issue(_AUTHORITY, new, old, _AUTHORITY) for new, old in pairwise(keys))
+        self._tls = _load(authorities, chain, member_key)
 
     def current(self) -> Tls:
         """See `Certificates`."""
@@ -232,14 +235,22 @@ def _contexts() -> tuple[ssl.SSLContext, ssl.SSLContext]:
     return contexts
 
 
+def _authority_key(cluster_key: str) -> ec.EllipticCurvePrivateKey:
+    derivation = HKDF(hashes.SHA256(), length=48, salt=None, info=_PURPOSE)
+    derived = derivation.derive(key_bytes(cluster_key))
+    # 128 bits more than the order has: all keys are equally likely (FIPS 186-5, A.2.1).
+    number = int.from_bytes(derived, "big") % (_ORDER - 1) + 1
+    return ec.derive_private_key(number, ec.SECP256R1())
+
+
 def _issue(
     name: str,
     key: ec.EllipticCurvePrivateKey,
     issuer_key: ec.EllipticCurvePrivateKey,
     issuer: str,
 ) -> x509.Certificate:
-    """Issue a certificate; one that is signed with its own key is an authority."""
-    is_authority = key is issuer_key
+    """Issue a certificate; one that has the name of its issuer is an authority."""
+    is_authority = name == issuer
     usage = [ExtendedKeyUsageOID.SERVER_AUTH, ExtendedKeyUsageOID.CLIENT_AUTH]
     builder = (
         x509.CertificateBuilder()
@@ -277,13 +288,15 @@ def _key_usage(*, is_authority: bool) -> x509.KeyUsage:
 
 
 def _load(
-    authority: x509.Certificate, certificate: x509.Certificate, key: ec.EllipticCurvePrivateKey
+    authorities: list[x509.Certificate],
+    chain: list[x509.Certificate],
+    key: ec.EllipticCurvePrivateKey,
 ) -> Tls:
     server, client = _contexts()
     server.verify_mode = ssl.CERT_OPTIONAL  # Clients with a token have none. `Mesh` demands it.
     # The ssl module reads certificates and keys from files only, so the key is encrypted.
     password = secrets.token_hex(16)
-    pem = certificate.public_bytes(serialization.Encoding.PEM) + key.private_bytes(
+    pem = _pem(chain) + key.private_bytes(
         serialization.Encoding.PEM,
         serialization.PrivateFormat.PKCS8,
         serialization.BestAvailableEncryption(password.encode()),
@@ -291,8 +304,12 @@ def _load(
     with _file_with(pem) as file:
         for context in (server, client):
             context.load_cert_chain(file, password=password)
-            context.load_verify_locations(cadata=authority.public_bytes(serialization.Encoding.DER))
-    return Tls(server, client, certificate.fingerprint(hashes.SHA256()))
+            context.load_verify_locations(cadata=_pem(authorities).decode())
+    return Tls(server, client, chain[0].fingerprint(hashes.SHA256()))
+
+
+def _pem(certificates: list[x509.Certificate]) -> bytes:
+    return b"".join(one.public_bytes(serialization.Encoding.PEM) for one in certificates)
 
 
 @contextmanager

@@ -15,7 +15,7 @@ from wraft.transport.common.client_token import ClientToken, Verdict
 from wraft.transport.common.framing import FrameError
 from wraft.transport.tcp.address_book import AddressBook
 from wraft.transport.tcp.addresses import Address, parse_address, parse_addresses
-from wraft.transport.tcp.certificates import Certificates, DerivedCertificates, NoCertificate
+from wraft.transport.tcp.certificates import Certificates, NoCertificate
 from wraft.transport.tcp.client_link import ClientLink
 from wraft.transport.tcp.connection import TlsConnection, explain
 from wraft.transport.tcp.control_frames import (
@@ -26,6 +26,7 @@ from wraft.transport.tcp.control_frames import (
     Prover,
     decode_info,
 )
+from wraft.transport.tcp.keyring import Keyring
 from wraft.transport.tcp.settings import ConnectSettings, TcpSettings
 from wraft.transport.tcp.token_frames import decode_answer, encode_hello
 
@@ -76,7 +77,7 @@ class TcpClient:
             self._certificates = certificates or NoCertificate()
         else:
             self._prover = Prover(credential)
-            self._certificates = certificates or DerivedCertificates(credential)
+            self._certificates = Keyring((credential,), certificates)
         self._settings = settings or TcpSettings()
         self._id = secrets.token_hex(8)
         self._book = AddressBook(self._id, None, _ignore)
@@ -308,8 +309,7 @@ _PROBE_TIMEOUT: Final = 3.0
 
 
 async def probe(
-    cluster_key: str,
-    certificates: Certificates,
+    keyring: Keyring,
     addresses: Iterable[Address],
     book: Mapping[str, Addresses],
     members: Collection[str] = (),
@@ -320,13 +320,12 @@ async def probe(
     :param book: the addresses that members have told
     :param members: whose addresses matter: books also have those of removed members. Empty: all
     """
-    prover = Prover(cluster_key)
     owners = dict.fromkeys(map(str, addresses), "")
     reports: dict[str, AddressReport] = {}
     _add(owners, book, members)
     while waiting := owners.keys() - reports.keys():
-        attempts = [_Probe(address, owners[address], prover) for address in sorted(waiting)]
-        for report in await asyncio.gather(*(each.report(certificates) for each in attempts)):
+        attempts = [_Probe(address, owners[address], keyring) for address in sorted(waiting)]
+        for report in await asyncio.gather(*(each.report() for each in attempts)):
             reports[report.address] = report
         for attempt in attempts:
             _add(owners, attempt.book, members)
@@ -344,29 +343,29 @@ def _add(owners: dict[str, str], book: Mapping[str, Addresses], members: Collect
 class _Probe:
     """One connection. A `ConnectionOwner`."""
 
-    def __init__(self, address: str, owner: str, prover: Prover) -> None:
+    def __init__(self, address: str, owner: str, keyring: Keyring) -> None:
         self.book: Mapping[str, Addresses] = {}
         self._report = AddressReport(address=address, owner=owner)
-        self._prover = prover
+        self._keyring = keyring
         self._sent_at = 0.0
 
-    async def report(self, certificates: Certificates) -> AddressReport:
+    async def report(self) -> AddressReport:
         """Connect, and return who answers."""
         try:
             async with asyncio.timeout(_PROBE_TIMEOUT):
-                await self._connect(certificates)
+                await self._connect()
         except OSError as error:
             self._fail(explain(error))
         except ValueError as error:
             self._fail(str(error))
         return self._report
 
-    async def _connect(self, certificates: Certificates) -> None:
+    async def _connect(self) -> None:
         connection: TlsConnection
         _, connection = await asyncio.get_running_loop().create_connection(
             lambda: TlsConnection(
                 self,
-                certificates.current(),
+                self._keyring.current(),
                 server=False,
                 max_unproved=ConnectSettings().max_unproved,
             ),
@@ -391,7 +390,9 @@ class _Probe:
         name = secrets.token_hex(8)
         identity = Identity(role=CLIENT, member=name, process=name, connection=name)
         self._sent_at = time.time()
-        connection.send_control(self._prover.encode(identity, *connection.ends))
+        connection.send_control(
+            self._keyring.prover_of(connection.protocol).encode(identity, *connection.ends)
+        )
 
     def on_control(self, connection: TlsConnection, frame: bytes) -> None:
         """See `ConnectionOwner`."""
@@ -400,7 +401,7 @@ class _Probe:
             connection.settle()
             return
         try:
-            identity = self._prover.decode(frame, *connection.ends)
+            identity = self._keyring.prover_of(connection.protocol).decode(frame, *connection.ends)
         except NotAccepted as error:
             raise FrameError(str(error)) from error
         connection.is_proved = True

@@ -15,6 +15,7 @@ from wraft.transport.common.framing import MAX_FRAME, FrameError
 from wraft.transport.common.link import LOW_THRESHOLD
 from wraft.transport.tcp.certificates import Chain, Tls, chain_of_peer, fingerprint_of_peer
 from wraft.transport.tcp.control_frames import CONTROL, LENGTH, MAX_CONTROL
+from wraft.transport.tcp.keyring import KEY_IS_RETIRED, RETIRED
 
 _TLS_RECORD: Final = 16_384
 _PREFIX: Final = LENGTH.size
@@ -68,6 +69,8 @@ class TlsConnection(asyncio.Protocol):
         the TLS handshake."""
         self.chain = Chain()
         """The certificates of the other end, after the TLS handshake."""
+        self.protocol = ""
+        """What the TLS handshake has chosen: see `Keyring`."""
         self.problem = "the peer closed the connection"
         """Why it ended."""
         self.is_refused = False
@@ -211,7 +214,8 @@ class TlsConnection(asyncio.Protocol):
             return False
         except ssl.SSLError as error:
             self._flush()  # The alert tells the other end why.
-            self._lose(self._explain(error))
+            if not self._end_if_retired(self._tls):
+                self._lose(self._explain(error))
             return False
         self._flush()
         try:
@@ -219,11 +223,22 @@ class TlsConnection(asyncio.Protocol):
         except ValueError as error:
             self._lose(f"its certificate cannot be read ({error})")
             return False
+        if self._end_if_retired(self._tls):
+            return False
         self._is_encrypted = True
         self.ends = self._name_ends(self._tls)
         self._read, self._encrypt = self._tls.read, self._tls.write
         self._owner.on_encrypted(self)
         return not self._is_closed
+
+    def _end_if_retired(self, tls: ssl.SSLObject) -> bool:
+        """Note the chosen protocol. End the connection if that says that the key is an old one."""
+        self.protocol = tls.selected_alpn_protocol() or ""
+        is_retired = self.protocol.startswith(RETIRED)
+        if is_retired:
+            self.is_refused = True
+            self._lose(KEY_IS_RETIRED)
+        return is_retired
 
     def _name_ends(self, tls: ssl.SSLObject) -> tuple[bytes, bytes]:
         """Return the role, the certificate and the handshake of both ends.

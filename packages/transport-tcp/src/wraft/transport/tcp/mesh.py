@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import hmac
 import secrets
 import time
 from collections.abc import Collection, Iterable
@@ -19,7 +20,6 @@ from wraft.transport.common.link import LinkObserver
 from wraft.transport.common.member_id import name_of
 from wraft.transport.tcp.address_book import AddressBook, AddressStore, OwnAddresses
 from wraft.transport.tcp.addresses import Address
-from wraft.transport.tcp.certificates import Certificates
 from wraft.transport.tcp.client_link import ServedClients
 from wraft.transport.tcp.connection import TlsConnection
 from wraft.transport.tcp.control_frames import (
@@ -28,11 +28,11 @@ from wraft.transport.tcp.control_frames import (
     Identity,
     NotAccepted,
     PeerInfo,
-    Prover,
     decode_info,
 )
 from wraft.transport.tcp.dialer import Dialer, Turn
 from wraft.transport.tcp.events import TcpEvent
+from wraft.transport.tcp.keyring import KEY_IS_RETIRED, Keyring
 from wraft.transport.tcp.listener import PendingConnections
 from wraft.transport.tcp.peer_links import Peering, PeerLinks
 from wraft.transport.tcp.settings import TcpSettings
@@ -50,11 +50,10 @@ class Mesh:
     def __init__(
         self,
         member: str,
-        cluster_key: str,
+        keyring: Keyring,
         callbacks: Callbacks[TcpEvent],
         *,
         join: Iterable[Address],
-        certificates: Certificates,
         store: AddressStore | None,
         interest: Interest,
         observer: LinkObserver | None,
@@ -64,12 +63,13 @@ class Mesh:
         self._member = member
         self._callbacks = callbacks
         self._join, self._found = tuple(join), frozenset[Address]()
-        self._certificates = certificates
+        self._keyring = keyring
+        self.is_key_retired = False
+        """Somebody at an address has said that a rotation has replaced the newest key."""
         self._interest = interest
         self._settings = settings
         self._loop = asyncio.get_running_loop()
         self._process = secrets.token_hex(8)
-        self._prover = Prover(cluster_key)
         self._fence = Fence(member, history, callbacks, self._on_superseded)
         self._fence.seen.add(member, self._fence.own)
         self.links = PeerLinks(
@@ -91,6 +91,8 @@ class Mesh:
         """All connections, and until when each must have a link."""
         self._peerings: dict[TlsConnection, Peering] = {}
         """Those whose peer has proved who it is."""
+        self._keys: dict[TlsConnection, str] = {}
+        """The newest cluster key that the other end has proved, whether a member or a client."""
         self._released = asyncio.Event()
         self._next_round = 0.0
         self._timer: asyncio.TimerHandle | None = None
@@ -99,19 +101,21 @@ class Mesh:
         return Dialer(
             connect=lambda: self.make_connection(server=False),
             is_reached=lambda peer: peer == self._member or peer in self._connected,
-            on_failed=lambda address, reason: self._callbacks.emit(
-                AddressFailed(str(address), reason)
-            ),
+            on_failed=self._on_failed,
             on_finished=self._wake,
             rng=SystemRandom(),
             settings=self._settings.connect,
         )
 
+    def _on_failed(self, address: Address, reason: str) -> None:
+        self.is_key_retired |= reason == KEY_IS_RETIRED
+        self._callbacks.emit(AddressFailed(str(address), reason))
+
     def make_connection(self, *, server: bool) -> TlsConnection:
         """Make the protocol of a new connection."""
         return TlsConnection(
             self,
-            self._certificates.current(),
+            self._keyring.current(),
             server=server,
             max_unproved=self._settings.connect.max_unproved,
         )
@@ -142,6 +146,24 @@ class Mesh:
         for peering in self._peerings.values():
             self._inform(peering, {})
         self._wake()
+
+    def use_keys(self, keyring: Keyring) -> None:
+        """Prove the newest key to all peers, and end each connection that has proved none left."""
+        self._keyring = keyring
+        for peering in self._peerings.values():
+            self._check_proof(peering)
+            self._inform(peering, {})
+        for connection, key in list(self._keys.items()):
+            if key not in keyring.provers:
+                self.on_lost(connection, "the cluster key was rotated")
+                connection.close()
+
+    def peers_with_newest_key(self) -> frozenset[str]:
+        """Return the connected peers that have proved the newest key."""
+        current, newest = self.links.current, self._keyring.newest
+        return frozenset(
+            peer for peer in self._connected if self._keys[current[peer].connection] == newest
+        )
 
     def stop(self) -> None:
         """Close everything. No callback is called afterwards."""
@@ -178,7 +200,7 @@ class Mesh:
             self._next_round = now + self._settings.link.ping_interval
             self.links.tick(now)
             self.clients.tick(now)
-            tls = self._certificates.current()
+            tls = self._keyring.current()
             for connection, until in list(self._open.items()):
                 connection.check_certificate(tls)
                 if until <= now and not connection.settled.done():
@@ -252,6 +274,7 @@ class Mesh:
         if is_first:
             self.links.choose(peering, info)
         peering.info = info
+        self._check_proof(peering)
 
     def on_lost(self, connection: TlsConnection, detail: str) -> None:
         """See `ConnectionOwner`."""
@@ -266,6 +289,7 @@ class Mesh:
         self._pending.remove(connection)
         self.clients.on_released(connection)
         self._peerings.pop(connection, None)
+        self._keys.pop(connection, None)
         self._open.pop(connection, None)
         if not self._open:
             self._released.set()
@@ -280,17 +304,27 @@ class Mesh:
             incarnation=self._fence.own,
             clock=time.time(),
         )
-        connection.send_control(self._prover.encode(identity, *connection.ends))
+        prover = self._keyring.prover_of(connection.protocol)
+        connection.send_control(prover.encode(identity, *connection.ends))
+
+    def _check_proof(self, peering: Peering) -> None:
+        own, peer = peering.connection.ends
+        newest = self._keyring.newest
+        expected = self._keyring.provers[newest].prove(peer, own)
+        if peering.info is not None and hmac.compare_digest(peering.info.proof, expected):
+            self._keys[peering.connection] = newest
 
     def _on_identity(self, connection: TlsConnection, frame: bytes) -> None:
+        key = self._keyring.key_of(connection.protocol)
         try:
-            identity = self._prover.decode(frame, *connection.ends)
+            identity = self._keyring.provers[key].decode(frame, *connection.ends)
         except NotAccepted as error:
             raise FrameError(str(error)) from error
         # TLS has checked the usage for one direction only.
         if identity.role != CLIENT and not connection.chain.is_for_members:
             raise FrameError("its certificate is not for both serverAuth and clientAuth")
         connection.is_proved = True
+        self._keys[connection] = key
         connection.member = identity.member
         self._pending.remove(connection)
         name = identity.connection
@@ -341,6 +375,7 @@ class Mesh:
             needed=self._interest.needs(peering.peer, self._loop.time(), self._connected),
             lost=self.links.last_lost(peering.peer),
             book=book,
+            proof=self._keyring.provers[self._keyring.newest].prove(*peering.connection.ends),
         )
         peering.connection.send_control(msgspec.json.encode(info))
 

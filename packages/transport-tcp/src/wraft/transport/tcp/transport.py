@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
+from functools import partial
 from typing import TYPE_CHECKING
 
 from wraft.transport.common import AddressFailed, AddressReport, PeerStats
@@ -10,10 +11,11 @@ from wraft.transport.common.link import LinkObserver
 from wraft.transport.common.member_transport import MemberTransport
 from wraft.transport.tcp.address_book import AddressBook, AddressStore, OwnAddresses
 from wraft.transport.tcp.addresses import Address, parse_address, parse_addresses
-from wraft.transport.tcp.certificates import Certificates, DerivedCertificates
+from wraft.transport.tcp.certificates import Certificates
 from wraft.transport.tcp.client import probe
 from wraft.transport.tcp.client_link import Admit, ClientLink, Served, admit_none
 from wraft.transport.tcp.events import TcpEvent
+from wraft.transport.tcp.keyring import Keyring
 from wraft.transport.tcp.listener import Listener, is_any
 from wraft.transport.tcp.mesh import Interest, Mesh
 from wraft.transport.tcp.settings import TcpSettings
@@ -73,9 +75,12 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         self._listen = None if listen is None else parse_address(listen, listen=True)
         self._advertise = parse_addresses(advertise)
         self._join = parse_addresses(join)
-        self._discovery = self._make_discovery() if discover else None
+        self._discoveries = {cluster_key: self._make_discovery(cluster_key)} if discover else {}
+        """By the cluster key, whose hash each one announces."""
+        self._found: dict[str, Collection[Address]] = {}
         self._addresses = addresses
         self._certificates = certificates
+        self._keyring = Keyring((cluster_key,), certificates)
         self._interest = Interest(self._settings.connect.patience)
         self._listener: Listener | None = None
         self.link_observer: LinkObserver | None = None
@@ -101,10 +106,9 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         callbacks = self._prepare_start(node_id, deliver, peers_changed)
         mesh = Mesh(
             node_id,
-            self._cluster_key,
+            self._keyring,
             callbacks,
             join=self._join,
-            certificates=self._certificates or DerivedCertificates(self._cluster_key),
             store=self._addresses,
             interest=self._interest,
             observer=self.link_observer,
@@ -117,10 +121,47 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
             self._listener, self.port = listener, listener.port
         self._mesh = mesh
         mesh.start(self._own_addresses())
-        if self._discovery is not None:
-            self._discovery.start(self.port, mesh.on_found)
+        for key, discovery in self._discoveries.items():
+            discovery.start(self.port, partial(self._on_found, key))
 
-    def _make_discovery(self) -> MulticastDns:
+    async def use_keys(self, keys: Sequence[str], retired: Collection[str] = ()) -> None:
+        """Accept these cluster keys from now on, before or after `start`.
+
+        Connections stay open if the other end has proved one of them, or a token. All others end.
+
+        :param keys: one, or two while the key is rotated: the new one last
+        :param retired: the `cluster_name` of old keys. Who connects with one is told that
+        :raises ValueError: a key is malformed
+        """
+        self._keyring = Keyring(keys, self._certificates, retired)
+        if self._mesh is not None:
+            self._mesh.use_keys(self._keyring)
+        if not self._discoveries:
+            return
+        for key in keys - self._discoveries.keys():
+            self._discoveries[key] = self._make_discovery(key)
+            if self._mesh is not None:
+                self._discoveries[key].start(self.port, partial(self._on_found, key))
+        for key in self._discoveries.keys() - keys:
+            await self._discoveries[key].stop()
+            del self._discoveries[key]
+            self._on_found(key, ())
+
+    def peers_with_newest_key(self) -> frozenset[str]:
+        """Return the connected peers that have proved the last key of `use_keys`."""
+        return frozenset() if self._mesh is None else self._mesh.peers_with_newest_key()
+
+    @property
+    def is_key_retired(self) -> bool:
+        """Somebody has said, without a proof, that a rotation has replaced the newest key."""
+        return self._mesh is not None and self._mesh.is_key_retired
+
+    def _on_found(self, key: str, addresses: Collection[Address]) -> None:
+        self._found[key] = addresses
+        if self._mesh is not None:
+            self._mesh.on_found(address for each in self._found.values() for address in each)
+
+    def _make_discovery(self, key: str) -> MulticastDns:
         try:
             from wraft.transport.tcp.multicast_dns import SERVICE, MulticastDns  # noqa: PLC0415  an extra
         except ModuleNotFoundError as error:
@@ -129,7 +170,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
                 name=error.name,
             ) from error
         return MulticastDns(
-            self._cluster_key,
+            key,
             self._listen,
             on_failed=lambda reason: self._on_event(AddressFailed(SERVICE, reason)),
         )
@@ -165,17 +206,16 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
 
         :param members: leave out the addresses of all others, which may be gone. Empty: all
         """
-        key, book = self._cluster_key, AddressBook("", self._addresses, _ignore)
-        certificates = self._certificates or DerivedCertificates(key)
+        book = AddressBook("", self._addresses, _ignore)
         known = book if self._mesh is None else self._mesh.book
-        searches = self._discovery if self._mesh is None else None
+        searches = self._discoveries.get(self._keyring.newest) if self._mesh is None else None
         found = () if searches is None else await searches.find()
-        return await probe(key, certificates, (*self._join, *found), known.entries, members)
+        return await probe(self._keyring, (*self._join, *found), known.entries, members)
 
     async def stop(self) -> None:
         """Close everything. Idempotent."""
-        if self._discovery is not None:
-            await self._discovery.stop()
+        for discovery in self._discoveries.values():
+            await discovery.stop()
         if self._listener is not None:
             await self._listener.stop()
         if self._mesh is not None:
@@ -185,7 +225,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
     @property
     def is_searching(self) -> bool:
         """An address of a member was not tried yet, or others may still be found."""
-        is_discovering = self._discovery is not None and self._discovery.is_searching
+        is_discovering = any(discovery.is_searching for discovery in self._discoveries.values())
         return self._mesh is None or is_discovering or self._mesh.is_searching
 
     def stats(self) -> dict[str, PeerStats]:

@@ -1,0 +1,156 @@
+"""Who gets the new key, and what stops a rotation. Members in this process, over TCP."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import AsyncExitStack, asynccontextmanager
+from typing import Any
+
+import msgspec
+import pytest
+
+from tests.unit.transport.tcp.members import KEY, TIMEOUT, until
+from wraft.coordination import Coordination
+from wraft.core import Config, OperationRefused
+from wraft.core.memory import MemoryStorage
+from wraft.node import Member
+from wraft.node.member.key_rotation import ROTATION, Rotation, rotate_key
+from wraft.node.service.requests import RotatedKey, RotateKey
+from wraft.node.testing.cluster import RunningMember
+from wraft.transport.tcp import ConnectSettings, TcpSettings, TcpTransport
+
+pytestmark = pytest.mark.slow
+
+NEW, NEWER = "7" * 32, "6" * 32
+EAGER = TcpSettings(connect=ConnectSettings(patience=0.01))
+AnyMember = Member[Any, Any]
+
+
+class Members:
+    """One voter, and learners."""
+
+    def __init__(self, stack: AsyncExitStack) -> None:
+        self._stack = stack
+        self._join: list[str] = []
+        self.running: dict[AnyMember, RunningMember[Any, Any]] = {}
+
+    async def add(self, *, can_rotate: bool = True, priority: int = 2) -> AnyMember:
+        transport = TcpTransport(KEY, listen="127.0.0.1:0", join=self._join, settings=EAGER)
+        member = Member(
+            Coordination(),
+            KEY,
+            transport=transport,
+            storage=MemoryStorage(),
+            config=Config(target_size=1, voter_priority=priority),
+        )
+        if not can_rotate:
+            member.keyholder.transport = None
+        self.running[member] = running = RunningMember(member)
+        await running.start()
+        self._stack.push_async_callback(running.stop)
+        if not self._join:
+            member.node.admin.bootstrap()
+            self._join.append(f"127.0.0.1:{transport.port}")
+        await until(lambda: member.node.status().leader, "a leader")
+        voter = next(iter(self.running)).node
+        await until(
+            lambda: member.node_id in (*voter.status().voters, *voter.status().learners), "it"
+        )
+        return member
+
+
+@pytest.fixture
+async def members() -> AsyncIterator[Members]:
+    async with AsyncExitStack() as stack:
+        yield Members(stack)
+
+
+async def rotate(member: AnyMember, key: str = NEW, seconds: float = TIMEOUT) -> RotatedKey:
+    return await rotate_key(member.node, member.keyholder, RotateKey(key, seconds, 0.0), "a test")
+
+
+def rotation_of(member: AnyMember) -> Rotation | None:
+    data = member.node.admin.metadata.get(ROTATION)
+    return None if data is None else msgspec.msgpack.decode(data, type=Rotation)
+
+
+async def test_who_joins_with_the_old_key_meanwhile_does_not_get_the_new_one(
+    members: Members,
+) -> None:
+    voter, slow = await members.add(), await members.add(can_rotate=False)
+    rotating = asyncio.create_task(rotate(voter))
+    await until(lambda: rotation_of(voter), "the announcement")
+    thief = await members.add()
+    await until(lambda: f"key/member/{thief.node_id}" in voter.node.admin.metadata, "its offer")
+    await members.running[slow].stop()
+    result = await rotating
+    assert (result.members, result.left_out) == (
+        [voter.node_id],
+        sorted([slow.node_id, thief.node_id]),
+    )
+    await until(lambda: not thief.node.status().connected, "the end of its connection")
+    assert thief.keyholder.keys.used == (KEY,)
+
+
+async def test_a_member_that_does_not_answer_leaves_everything_as_it_was(members: Members) -> None:
+    voter, mute = await members.add(), await members.add(can_rotate=False)
+    with pytest.raises(OperationRefused, match=f"not changed: .*{mute.node_id}.* does not answer"):
+        await rotate(voter, seconds=3.0)
+    assert voter.keyholder.keys.used == (KEY,)
+    assert voter.keyholder.notice(voter.node) is None
+
+
+async def test_a_window_must_be_closed_first(members: Members) -> None:
+    voter, window = await members.add(), await members.add(priority=1)
+    with pytest.raises(OperationRefused, match=f"{window.node_id} is a browser window"):
+        await rotate(voter)
+    assert not voter.node.admin.metadata
+    await members.running[window].stop()
+    await until(lambda: not voter.node.status().connected, "the end of its connection")
+    assert (await rotate(voter)).left_out == [window.node_id]
+
+
+async def test_a_key_that_the_cluster_has_or_had_is_not_a_new_one(members: Members) -> None:
+    voter = await members.add()
+    with pytest.raises(OperationRefused, match="has or had the key"):
+        await rotate(voter, KEY)
+    assert not (await rotate(voter)).was_done
+    assert (await rotate(voter)).was_done
+    with pytest.raises(OperationRefused, match="has or had the key"):
+        await rotate(voter, KEY)
+
+
+async def test_another_key_takes_the_place_of_one_whose_file_was_lost(
+    members: Members, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    voter, learner = await members.add(), await members.add()
+    with monkeypatch.context() as patch:
+        patch.setattr(TcpTransport, "peers_with_newest_key", lambda _: frozenset())
+        rotating = asyncio.create_task(rotate(voter))
+        await until(lambda: NEW in learner.keyholder.keys.used, "the new key")
+        rotating.cancel()
+        await asyncio.wait([rotating])
+    notice = voter.keyholder.notice(voter.node)
+    assert notice is not None
+    assert "not finished" in notice.text
+    await rotate(voter, NEWER)
+    assert voter.keyholder.keys.used == learner.keyholder.keys.used == (NEWER,)
+    with pytest.raises(OperationRefused, match="has or had the key"):
+        await rotate(voter, NEW)
+
+
+async def test_viewers_are_served_with_the_new_key_only(
+    members: Members, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    serving: list[str] = []
+
+    @asynccontextmanager
+    async def feed(_member: AnyMember, key: str) -> AsyncIterator[None]:
+        serving.append(key)
+        yield
+        serving.remove(key)
+
+    monkeypatch.setattr(Member, "_make_feed", feed)
+    await rotate(await members.add())
+    assert serving == [NEW]
