@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.processes import MemberProcess, wraft
+from tests.headless.processes import MemberProcess, wait_until, wraft
 
 pytestmark = pytest.mark.slow
 
@@ -28,6 +28,11 @@ def test_members_that_know_no_address_start_a_cluster(tmp_path: Path) -> None:
         assert members[2].run("get", "colour") == "red\n"
         fourth = wraft("doctor", *options, "--data", tmp_path / "d", "--discover")
         assert f"{members[0].node_id} answers at 127.0.0.1:" in fourth.out
+        # After a rotation they are found by the new key, and not by the old one.
+        members[0].run("key rotate", "--out", tmp_path / "new.key", "--wait", "90")
+        search = ("doctor", *options, "--data", tmp_path / "d", "--discover")
+        wait_until(lambda: "answers at" in wraft(*search, "--key-file", tmp_path / "new.key").out)
+        wait_until(lambda: "No member was found" in wraft(*search).out)
         for member in members:
             assert member.stop() == 0
     finally:

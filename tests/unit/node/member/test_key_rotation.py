@@ -35,14 +35,14 @@ class Members:
         self._join: list[str] = []
         self.running: dict[AnyMember, RunningMember[Any, Any]] = {}
 
-    async def add(self, *, can_rotate: bool = True, priority: int = 2) -> AnyMember:
+    async def add(self, *, can_rotate: bool = True) -> AnyMember:
         transport = TcpTransport(KEY, listen="127.0.0.1:0", join=self._join, settings=EAGER)
         member = Member(
             Coordination(),
             KEY,
             transport=transport,
             storage=MemoryStorage(),
-            config=Config(target_size=1, voter_priority=priority),
+            config=Config(target_size=1),
         )
         if not can_rotate:
             member.keyholder.transport = None
@@ -101,16 +101,6 @@ async def test_a_member_that_does_not_answer_leaves_everything_as_it_was(members
     assert voter.keyholder.notice(voter.node) is None
 
 
-async def test_a_window_must_be_closed_first(members: Members) -> None:
-    voter, window = await members.add(), await members.add(priority=1)
-    with pytest.raises(OperationRefused, match=f"{window.node_id} is a browser window"):
-        await rotate(voter)
-    assert not voter.node.admin.metadata
-    await members.running[window].stop()
-    await until(lambda: not voter.node.status().connected, "the end of its connection")
-    assert (await rotate(voter)).left_out == [window.node_id]
-
-
 async def test_a_key_that_the_cluster_has_or_had_is_not_a_new_one(members: Members) -> None:
     voter = await members.add()
     with pytest.raises(OperationRefused, match="has or had the key"):
@@ -154,3 +144,11 @@ async def test_viewers_are_served_with_the_new_key_only(
     monkeypatch.setattr(Member, "_make_feed", feed)
     await rotate(await members.add())
     assert serving == [NEW]
+
+
+async def test_a_learner_that_does_not_reach_all_members_names_the_voters(members: Members) -> None:
+    voter, learner, away = [await members.add() for _ in range(3)]
+    await members.running[away].stop()
+    await until(lambda: away.node_id not in learner.node.status().connected, "the loss")
+    with pytest.raises(OperationRefused, match=f"run this at a voter, {voter.node_id}"):
+        await rotate(learner)

@@ -143,7 +143,8 @@ def advice_without_majority(status: Status) -> str:
         return ""
     return (
         f"Start {', '.join(lost)} again. Only if their disks are lost for ever: stop this member "
-        "and run `wraft force-new-cluster`."
+        "and run `wraft force-new-cluster`. If they run, and have rotated the cluster key without "
+        "this member: stop it and run `wraft key adopt`."
     )
 
 

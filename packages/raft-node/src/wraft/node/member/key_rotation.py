@@ -291,6 +291,13 @@ async def rotate_key(
     loop = asyncio.get_running_loop()
     end = loop.time() + request.timeout
     await node.read(lambda _: None, timeout=request.timeout)  # Now the metadata is up to date.
+    status = node.status()
+    others = _members(status) - {status.node_id, *status.connected}
+    if others and status.node_id in status.learners and not status.keepers:
+        # In a large cluster a learner has no connection to other learners.
+        raise OperationRefused(
+            f"this member cannot tell who is away: run this at a voter, {_names(status.voters)}"
+        )
     attempt = _Attempt(node, holder, request, by)
     reason = "the cluster is slow"
     while loop.time() < end:
