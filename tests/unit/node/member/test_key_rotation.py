@@ -18,6 +18,7 @@ from wraft.node import Member
 from wraft.node.member.key_rotation import ROTATION, Rotation, rotate_key
 from wraft.node.service.requests import RotatedKey, RotateKey
 from wraft.node.testing.cluster import RunningMember
+from wraft.transport.common.cluster_key import cluster_name
 from wraft.transport.tcp import ConnectSettings, TcpSettings, TcpTransport
 
 pytestmark = pytest.mark.slow
@@ -152,3 +153,14 @@ async def test_a_learner_that_does_not_reach_all_members_names_the_voters(member
     await until(lambda: away.node_id not in learner.node.status().connected, "the loss")
     with pytest.raises(OperationRefused, match=f"run this at a voter, {voter.node_id}"):
         await rotate(learner)
+
+
+async def test_what_a_thief_has_left_in_the_metadata_does_not_keep_the_old_key(
+    members: Members,
+) -> None:
+    voter, learner = await members.add(), await members.add()
+    forged = Rotation(cluster_name(NEWER), old=(), retired=(cluster_name(KEY),))
+    await voter.node.admin.set_metadata({ROTATION: msgspec.msgpack.encode(forged)})
+    await until(lambda: learner.keyholder.keys.retired, "its effect")
+    assert (await rotate(voter)).left_out == []
+    assert voter.keyholder.keys.used == learner.keyholder.keys.used == (NEW,)

@@ -218,7 +218,8 @@ class Keyholder:
         if rotation is None:
             return
         # After a crash the metadata can be older than the keys. So only a retirement drops a key.
-        retired = tuple(dict.fromkeys((*self.keys.retired, *rotation.retired)))
+        earlier = {*self.keys.retired} - {*rotation.old}
+        retired = tuple(sorted(earlier.union(rotation.retired)))
         used = tuple(key for key in self.keys.used if cluster_name(key) not in retired)
         used = used or self.keys.used
         if new := self._unseal(rotation, own):
@@ -369,7 +370,9 @@ class _Attempt:
             raise OperationRefused("another rotation of the key has begun meanwhile")
         _check_members(status)
         keys = self._holder.keys
-        retired = tuple(dict.fromkeys((*keys.retired, *(latest.retired if latest else ()))))
+        # A thief may have called the key in use retired, so that there seems nothing to do.
+        known = {*keys.retired, *(latest.retired if latest else ())}
+        retired = tuple(sorted(known - {cluster_name(keys.used[-1])}))
         if self._key in keys.used or self._name in retired:
             raise OperationRefused(
                 "the cluster has or had the key in this file: give --out a file that does not exist"
