@@ -49,7 +49,7 @@ def test_each_process_logs_who_has_changed_what(servers: Cluster) -> None:
         assert sys.platform != "linux" or f"(process {os.getpid()})" in created["by"]
         assert logged(member, "target_size")["by"] == f"token {token} (deploy) from 127.0.0.1"
         assert secret not in member.log
-    a.run("token revoke", token, "--timeout", "60")
+    assert token in a.run("token revoke", "--all", "--json", "--timeout", "60")
     assert logged(b, "changed")["by"].endswith("with token revoke")
 
     b.kill()

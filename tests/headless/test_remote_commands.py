@@ -76,6 +76,8 @@ def test_a_token_is_created_listed_and_revoked(cluster: Cluster, tmp_path: Path)
         refused = wraft(*command, *holder)
         assert refused.code == ExitCode.FAILED
         assert f"the token {token_id} was revoked" in refused.error
+    one.run("token create", "--read", "\x1b[2K\rhidden")
+    assert "\\x1b[2K\\rhidden" in one.run("token list")
     secret = file.read_text().strip().rpartition("_")[2]
     for member in cluster.running:
         assert secret not in member.log

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from pathlib import Path
 from time import monotonic
@@ -18,7 +18,7 @@ from tests.unit.transport.tcp.ports import free_ports
 from wraft.coordination import Cluster, Coordination
 from wraft.core import InvalidConfig, OperationRefused, Stopped
 from wraft.core.memory import MemoryStorage
-from wraft.node import ALL_RIGHTS, Client, ClientRefused, Rights, testing
+from wraft.node import ALL_RIGHTS, Client, ClientRefused, Member, Rights, testing
 from wraft.node.client.client import connector
 from wraft.node.client.command_connection import CommandConnection
 from wraft.node.errors import RequestFailed
@@ -178,6 +178,64 @@ async def test_a_token_that_revokes_itself_gets_the_response_and_nothing_more(
             with pytest.raises(RequestFailed, match="was revoked"):
                 await command.call(CreateToken(60, ALL_RIGHTS), str)
         assert len(await members.members[0].tokens.list()) == 1
+
+
+def before_next_change(
+    member: Member[Any, Any], first: Callable[[], Awaitable[object]], patch: pytest.MonkeyPatch
+) -> None:
+    """Let something happen between the member's checks and its next change of the metadata."""
+    set_metadata = member.node.admin.set_metadata
+
+    async def late(*values: Any, **options: Any) -> int:
+        patch.setattr(member.node.admin, "set_metadata", set_metadata)
+        await first()
+        return await set_metadata(*values, **options)
+
+    patch.setattr(member.node.admin, "set_metadata", late)
+
+
+async def test_a_token_makes_no_token_after_it_was_revoked(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(client_server, "_RESPONSE_GRACE", 3600.0)
+    async with cluster() as members:
+        member, token = members.members[0], ClientToken(members.token)
+        before_next_change(member, lambda: member.tokens.revoke(token.id), monkeypatch)
+        async with CommandConnection(connector(members.addresses[0], token, None)) as command:
+            with pytest.raises(RequestFailed, match="was revoked"):
+                await command.call(CreateToken(60, ALL_RIGHTS), str)
+        assert len(await member.tokens.list()) == 1
+
+
+async def test_revoking_all_also_ends_the_tokens_that_are_made_meanwhile(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async with cluster() as members:
+        member = members.members[0]
+        before_next_change(member, lambda: member.tokens.create(ALL_RIGHTS), monkeypatch)
+        revoked = await member.tokens.revoke_all()
+        listed = await member.tokens.list()
+        assert [one.state for one in listed] == ["revoked", "revoked"]
+        assert revoked == tuple(one.id for one in listed)
+
+
+async def test_a_record_that_is_no_token_does_not_keep_others_from_ending() -> None:
+    """A thief of the key may have left it."""
+    async with cluster() as members, staying_at(members.addresses[0], members.token) as ends:
+        member = members.members[0]
+        await member.node.admin.set_metadata({"token/000000000000": b"nonsense"})
+        await member.tokens.revoke(id_of(members.token))
+        await eventually(lambda: bool(ends))
+        assert [one.state for one in await member.tokens.list()] == ["revoked"]
+
+
+@pytest.mark.slow
+async def test_tokens_that_are_made_at_once_leave_room_for_a_new_key() -> None:
+    async with cluster(3) as members:
+        stores = [member.tokens for member in members.members]
+        large = Rights(read=("x" * 40_000,))
+        made = await asyncio.gather(*(one.create(large) for one in stores), return_exceptions=True)
+        assert ["revoke some first" in str(one) for one in made].count(True) == 2
+        await asyncio.gather(*(one.create(ALL_RIGHTS) for one in stores * 2))
+        assert len(await stores[0].list()) == 8
 
 
 async def test_no_file_of_a_member_has_the_secret(tmp_path: Path) -> None:

@@ -8,6 +8,7 @@ import re
 import shlex
 from typing import Final
 
+from wraft.core.checks import printable
 from wraft.node.cli.options import (
     InvalidArgument,
     add_out_option,
@@ -63,7 +64,11 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
     add_out_option(create, "--token-file")
     add("list", "show all tokens, without their secrets")
     revoke = add("revoke", "end a token for ever, with its connections and watches")
-    revoke.add_argument("id", metavar="ID", help="as `list` shows it")
+    which = revoke.add_mutually_exclusive_group(required=True)
+    which.add_argument("id", nargs="?", metavar="ID", help="as `list` shows it")
+    which.add_argument(
+        "--all", action="store_true", help="all tokens, after a leak of the key or of --admin"
+    )
 
 
 def _duration(text: str) -> float:
@@ -85,11 +90,11 @@ def run(options: argparse.Namespace) -> ExitCode:
         else:
             _print_table(tokens)
     else:
-        call_member(find_member(options), RevokeToken(options.timeout, options.id), object)
+        ids = call_member(find_member(options), RevokeToken(options.timeout, options.id), list[str])
         if options.json:
-            write_json({"revoked": options.id})
+            write_json({"revoked": ids})
         else:
-            write_line(f"Revoked the token {options.id}.")
+            write_line("No token is valid now." if options.all else f"Revoked the token {ids[0]}.")
     return ExitCode.DONE
 
 
@@ -116,8 +121,10 @@ def _create(options: argparse.Namespace) -> None:
 def _print_table(tokens: list[TokenInfo]) -> None:
     rows = [("ID", "NAME", "STATE", "ENDS (UTC)", "RIGHTS")]
     rows += [(one.id, one.name, one.state, _date(one.ends), _options(one.rights)) for one in tokens]
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    for row in rows:
+    # Whoever has made a token must not hide it here, by moving the cursor of a terminal.
+    cells = [tuple(map(printable, row)) for row in rows]
+    widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
+    for row in cells:
         write_line("  ".join(map(str.ljust, row, widths)).rstrip())
 
 

@@ -15,7 +15,14 @@ from wraft.coordination.remote import Access
 from wraft.core import UnsupportedVersion
 from wraft.core.clients import ClientPort, RequestId, SessionCommands
 from wraft.core.state_machine.introspection import types_of_apply
-from wraft.node.service.requests import FOR_ADMINS, FOR_KEY_HOLDERS, GetState, Propose, Request
+from wraft.node.service.requests import (
+    FOR_ADMINS,
+    FOR_KEY_HOLDERS,
+    CreateToken,
+    GetState,
+    Propose,
+    Request,
+)
 from wraft.node.service.rights import Caller, session_name
 from wraft.transport.common.decoding import JsonDecoder
 
@@ -52,6 +59,8 @@ class Guard:
         if isinstance(request, FOR_ADMINS):
             if not self._rights.admin:
                 raise PermissionDenied(f"this token may not ask for {name}: it needs --admin")
+            if isinstance(request, CreateToken):
+                return msgspec.structs.replace(request, creator=self._id)
         elif isinstance(request, Propose):
             if not self._rights.is_all:
                 self._check_command(self._state, self._decode(request.command))

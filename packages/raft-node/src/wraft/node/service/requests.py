@@ -127,6 +127,8 @@ class CreateToken(msgspec.Struct, frozen=True, tag="create-token"):
     rights: Rights
     name: str = ""
     expires: Seconds | None = None
+    creator: str = ""
+    """The id of the token that asks, which must still be valid. The member sets it."""
 
 
 class ListTokens(msgspec.Struct, frozen=True, tag="list-tokens"):
@@ -136,10 +138,11 @@ class ListTokens(msgspec.Struct, frozen=True, tag="list-tokens"):
 
 
 class RevokeToken(msgspec.Struct, frozen=True, tag="revoke-token"):
-    """Calls `Tokens.revoke`."""
+    """Calls `Tokens.revoke`. Returns the ids."""
 
     timeout: Seconds
-    id: str
+    id: str | None
+    """None: all tokens."""
 
 
 class TokenInfo(msgspec.Struct, frozen=True, kw_only=True):

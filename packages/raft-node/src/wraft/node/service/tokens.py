@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+import asyncio
+from contextlib import suppress
 from math import inf
+from random import SystemRandom
+from time import monotonic
 from typing import Any, Final
 
 import msgspec
 from msgspec.structs import replace
 
-from wraft.core import InvalidConfig, MsgpackDecoder, Node, OperationRefused
+from wraft.core import Config, InvalidConfig, MsgpackDecoder, Node, OperationRefused, OutcomeUnknown
 from wraft.core.checks import check_number, check_type
 from wraft.node.service.requests import CreateToken, ListTokens, RevokeToken, TokenInfo
 from wraft.node.service.rights import Rights
@@ -20,6 +24,10 @@ _MAX_BYTES: Final = 64 * 1024
 _KEPT_AFTER_END: Final = 32
 """So many revoked or expired tokens stay, the latest. A member can prove to their clients why."""
 _MAX_NAME: Final = 64
+_PAUSE: Final = 0.1
+"""Seconds at most before the next try, if another change came first."""
+
+_random = SystemRandom()
 
 
 class _Record(msgspec.Struct, frozen=True, array_like=True):
@@ -51,6 +59,7 @@ class Tokens:
 
     def __init__(self, node: Node[Any, Any]) -> None:
         self._node = node
+        self._creating = asyncio.Lock()
         self._index = -1
         self._decoded: dict[str, _Record] = {}
 
@@ -70,18 +79,41 @@ class Tokens:
         :raises InvalidConfig: an argument is invalid, or there is no right at all
         :raises OperationRefused: the tokens would take more than 64 KiB, which is about 400 of them
         """
-        _check(rights, name, expires)
-        await self.catch_up(timeout)
-        text, now = new_token(), self._node.now()
+        return await self._create(CreateToken(_limit(timeout), rights, name, expires), by)
+
+    async def _create(self, request: CreateToken, by: str) -> str:
+        """Write only if nothing has changed since the checks: a revocation may come at any time."""
+        _check(request.rights, request.name, request.expires)
+        text, end = new_token(), monotonic() + request.timeout
         token = ClientToken(text)
-        ends = inf if expires is None else now + expires
-        new = _encode(_Record(token.verifier, name, rights, now, ends))
-        records = self._records()
+        async with self._creating:
+            while True:
+                seconds = max(end - monotonic(), _PAUSE)
+                await self.catch_up(seconds)
+                verdict = self.validity(request.creator)[0]
+                if request.creator and verdict is not Verdict.ACCEPTED:
+                    raise OperationRefused(verdict.explain(request.creator))
+                now, admin = self._node.now(), self._node.admin
+                ends = inf if request.expires is None else now + request.expires
+                record = _Record(token.verifier, request.name, request.rights, now, ends)
+                values, index = self._adding(token.id, record), admin.metadata_index
+                try:
+                    await admin.set_metadata(values, expected_index=index, by=by, timeout=seconds)
+                except OperationRefused:
+                    if monotonic() >= end:
+                        raise
+                    await asyncio.sleep(_random.uniform(0, _PAUSE))
+                else:
+                    return text
+
+    def _adding(self, token_id: str, record: _Record) -> dict[str, bytes | None]:
+        """Return the change that adds a token, and deletes as many old ones as it must."""
+        records, new, now = self._records(), _encode(record), record.created
         ended = [one for one in records if records[one].verdict(now) is not Verdict.ACCEPTED]
         ended.sort(key=lambda one: records[one].ends)
-        sizes = {one: len(_PREFIX + one) + len(_encode(record)) for one, record in records.items()}
-        size = sum(sizes.values()) + len(_PREFIX + token.id) + len(new)
-        values: dict[str, bytes | None] = {_PREFIX + token.id: new}
+        sizes = {one: len(_PREFIX + one) + len(_encode(records[one])) for one in records}
+        size = sum(sizes.values()) + len(_PREFIX + token_id) + len(new)
+        values: dict[str, bytes | None] = {_PREFIX + token_id: new}
         while len(ended) > _KEPT_AFTER_END or (ended and size > _MAX_BYTES):
             oldest = ended.pop(0)
             values[_PREFIX + oldest] = None
@@ -90,8 +122,7 @@ class Tokens:
             raise OperationRefused(
                 f"the tokens would take {size} bytes, but may take {_MAX_BYTES}: revoke some first"
             )
-        await self._node.admin.set_metadata(values, by=by, timeout=timeout)
-        return text
+        return values
 
     async def list(self, *, timeout: float | None = None) -> tuple[TokenInfo, ...]:  # noqa: ASYNC109 - as above
         """Return all valid tokens and the latest that have ended, the oldest first."""
@@ -116,23 +147,53 @@ class Tokens:
         if record is None:  # Without the argument: it may be a whole token.
             raise OperationRefused("there is no token with this id: `wraft token list` shows all")
         if not record.is_revoked:
-            revoked = replace(record, ends=min(record.ends, self._node.now()), is_revoked=True)
-            values = {_PREFIX + token_id: _encode(revoked)}
-            by = f"{by or 'a program'} with token revoke"  # The log says only "changed".
-            await self._node.admin.set_metadata(values, by=by, timeout=timeout)
+            await self._revoke({token_id: record}, by, timeout)
+
+    async def revoke_all(
+        self,
+        *,
+        by: str = "",
+        timeout: float | None = None,  # noqa: ASYNC109 - as above
+    ) -> tuple[str, ...]:
+        """End all tokens, also those that a stolen one makes meanwhile. Return their ids.
+
+        :raises OutcomeUnknown: some may be left; call it again
+        """
+        end = monotonic() + _limit(timeout)
+        revoked: dict[str, _Record] = {}
+        while True:
+            await self.catch_up(timeout)
+            left = {one: record for one, record in self._records().items() if not record.is_revoked}
+            if not left:
+                return tuple(revoked)
+            if revoked and monotonic() >= end:
+                raise OutcomeUnknown("somebody keeps making tokens, so some are left: try again")
+            await self._revoke(left, by, timeout)
+            revoked |= left
+
+    async def _revoke(self, records: dict[str, _Record], by: str, seconds: float | None) -> None:
+        now = self._node.now()
+        values = {
+            _PREFIX + one: _encode(replace(record, ends=min(record.ends, now), is_revoked=True))
+            for one, record in records.items()
+        }
+        by = f"{by or 'a program'} with token revoke"  # The log says only "changed".
+        await self._node.admin.set_metadata(values, by=by, timeout=seconds)
 
     # --- for the server of clients ----------------------------------------------------------------
 
     async def handle(self, request: CreateToken | ListTokens | RevokeToken, by: str) -> object:
         """Carry out the request of a command, and return its result."""
         match request:
-            case CreateToken(timeout, rights, name, expires):
-                return await self.create(rights, name=name, expires=expires, by=by, timeout=timeout)
+            case CreateToken():
+                return await self._create(request, by)
             case ListTokens(timeout):
                 return await self.list(timeout=timeout)
             case RevokeToken(timeout, token_id):
+                if token_id is None:
+                    return await self.revoke_all(by=by, timeout=timeout)
                 await self.revoke(token_id, by=by, timeout=timeout)
-                return None
+                return (token_id,)
 
     async def catch_up(self, seconds: float | None) -> None:
         """Wait until this member knows each change that was committed before this call."""
@@ -170,13 +231,19 @@ class Tokens:
     def _records(self) -> dict[str, _Record]:
         admin = self._node.admin
         if admin.metadata_index != self._index:
-            self._index = admin.metadata_index
-            self._decoded = {
-                name.removeprefix(_PREFIX): _decode(value)
-                for name, value in admin.metadata.items()
-                if name.startswith(_PREFIX)
-            }
+            self._index, self._decoded = admin.metadata_index, {}
+            for name, value in admin.metadata.items():
+                if name.startswith(_PREFIX):
+                    with suppress(msgspec.DecodeError):  # Any program can set metadata.
+                        self._decoded[name.removeprefix(_PREFIX)] = _decode(value)
         return self._decoded
+
+
+def _limit(timeout: float | None) -> float:
+    if timeout is None:
+        return Config().change_timeout
+    check_number("timeout", timeout)
+    return timeout
 
 
 def _check(rights: Rights, name: str, expires: float | None) -> None:
