@@ -66,6 +66,7 @@ async def test_a_member_with_both_keys_connects_to_one_with_either(
         await both.transport.stop()
 
 
+@pytest.mark.slow
 async def test_a_member_with_the_old_key_loses_its_connection_and_is_told_why(
     start: StartMember, own: Any, monkeypatch: pytest.MonkeyPatch
 ) -> None:
