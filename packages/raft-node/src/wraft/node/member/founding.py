@@ -43,7 +43,8 @@ async def found_cluster(
     """See `Member.init`."""
     clock = asyncio.get_running_loop().time
     end = clock() + seconds
-    alone |= isinstance(transport, KeeperTransport)
+    preferred = parts_of(transport)[0]  # Keepers come last, so then they are the only network.
+    alone |= isinstance(preferred, KeeperTransport)
     await _look_for_cluster(node, transport, 1 if alone else node.config.target_size, end)
     node.admin.bootstrap(await_voters=not alone, by=by)
     status = node.status()
@@ -60,9 +61,9 @@ async def found_cluster(
             )
         await asyncio.sleep(_POLL_INTERVAL)
         status = node.status()
-    if isinstance(transport, KeeperTransport):
+    if isinstance(preferred, KeeperTransport):
         try:
-            await transport.keep(node.admin, by=by)
+            await preferred.keep(node.admin, by=by)
         except RaftError as error:
             raise OutcomeUnknown(
                 f"the cluster {status.cluster} was founded, but is not kept: {error} "
