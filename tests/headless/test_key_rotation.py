@@ -196,7 +196,7 @@ def test_a_second_run_finishes_it_after_a_crash(
             restart(*victims)
         key = new.read_text()
         result = rotate(rng.choice(members), new)
-        assert result["left_out"] == []
+        assert result["left_out"] == result["unconfirmed"] == []
         assert new.read_text() == key
         for member in members:
             wait_until(lambda m=member: "started with an old one" in notice(m))  # type: ignore[misc]

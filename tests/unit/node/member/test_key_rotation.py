@@ -94,6 +94,21 @@ async def test_who_joins_with_the_old_key_meanwhile_does_not_get_the_new_one(
     assert thief.keyholder.keys.used == (KEY,)
 
 
+@pytest.mark.parametrize("is_removed", [False, True])
+async def test_who_takes_the_new_key_and_leaves_without_a_word_is_named(
+    members: Members, monkeypatch: pytest.MonkeyPatch, is_removed: bool
+) -> None:
+    voter, thief = await members.add(), await members.add()
+    monkeypatch.setattr(thief.transport, "peers_with_newest_key", frozenset)
+    rotating = asyncio.create_task(rotate(voter))
+    await until(lambda: NEW in thief.keyholder.keys.used, "the new key")
+    if is_removed:
+        await voter.node.admin.change_members(remove=[thief.node_id], timeout=TIMEOUT)
+    await members.running[thief].stop()
+    for result in await rotating, await rotate(voter):
+        assert (result.unconfirmed, result.left_out) == ([thief.node_id], [])
+
+
 async def test_a_member_that_does_not_answer_leaves_everything_as_it_was(members: Members) -> None:
     voter, mute = await members.add(), await members.add(can_rotate=False)
     with pytest.raises(OperationRefused, match=f"not changed: .*{mute.node_id}.* does not answer"):

@@ -143,6 +143,16 @@ async def test_a_proof_is_worthless_on_another_connection(start: StartMember) ->
         assert (await other.frame()).endswith(b'{"verdict":"unknown"}')
 
 
+async def test_no_proof_is_sent_that_is_not_bound_to_its_connection(
+    start: StartMember, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    member = await start(1)
+    serve(member, Verdict.ACCEPTED, TOKEN.verifier)
+    monkeypatch.setattr(ssl.SSLObject, "get_channel_binding", lambda *_: None)
+    with pytest.raises(NoMemberFound, match="cannot bind a proof"):
+        await TcpClient(TOKEN, member.address).connect(print, print)
+
+
 async def test_without_a_certificate_nobody_becomes_a_member(start: StartMember) -> None:
     """Not even with the proof of a member, neither in place of a token nor after one."""
     member = await start(1)

@@ -134,9 +134,15 @@ def _describe(result: RotatedKey, file: Path) -> None:
         write_line(
             f"These have it, and drop the old one when they return: {', '.join(result.late)}."
         )
+    if result.unconfirmed:
+        write_line(
+            f"These may have it, too, but have left: {', '.join(result.unconfirmed)}. If you do "
+            "not trust one, remove it, and rotate again with another file."
+        )
     if result.left_out:
         write_line(
             f"These took no part: {', '.join(result.left_out)}. If one has the old key, stop it, "
-            "and run `wraft key adopt` there with the new one. Or remove it."
+            "and run `wraft key adopt` there with the new one. Or remove it. If the old key has "
+            "leaked, a thief can change its data while it runs: then delete its data directory."
         )
     write_line("Put the new key into the key file of each member, and restart one after the other.")

@@ -72,6 +72,8 @@ class Rotation(msgspec.Struct, frozen=True, array_like=True):
     """All keys that were ever replaced."""
     sealed: dict[NodeId, tuple[bytes, bytes]] = {}
     """The offer of each member, and the new key that is encrypted for it."""
+    receivers: tuple[NodeId, ...] = ()
+    """All for whom it was ever encrypted. They stay when the rotation is finished."""
 
     @property
     def is_finished(self) -> bool:
@@ -325,6 +327,8 @@ class _Attempt:
         self._name = cluster_name(request.key)
         self._invited = _members(node.status())
         """Who joins from now on does so with the old key, and does not get the new one."""
+        self._receivers: set[NodeId] = set()
+        """Who may have the new key. A thief can hide that in the metadata, but not here."""
         self._patient_until = asyncio.get_running_loop().time() + request.wait
         self._before = _decode(node.admin.metadata.get(ROTATION), Rotation)
 
@@ -338,6 +342,7 @@ class _Attempt:
         if rotation is None or rotation.new != self._name or not self._is_about_own_keys(rotation):
             await self._announce(rotation, status)
             return None
+        self._receivers.update(rotation.receivers)
         members = _members(status)
         found = {one: _decode(metadata.get(_MEMBER + one), Progress) for one in members}
         said = {one: progress for one, progress in found.items() if progress is not None}
@@ -349,12 +354,15 @@ class _Attempt:
             return RotatedKey(
                 members=sorted(holders - late),
                 late=sorted(late),
-                left_out=sorted(members - holders),
+                unconfirmed=sorted(self._receivers - holders),
+                left_out=sorted(members - holders - self._receivers),
                 was_done=self._before == rotation,
             )
         if not rotation.sealed:
             self._require(said, status, "does not answer. If it is a page, close it")
         if sealed := self._seal(rotation, said):
+            self._receivers.update(sealed)
+            rotation = replace(rotation, receivers=tuple(sorted(self._receivers)))
             await self._write({ROTATION: replace(rotation, sealed=rotation.sealed | sealed)})
         else:
             self._require(holders, status, "is not connected with the new key: see its log")

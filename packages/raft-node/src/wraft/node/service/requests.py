@@ -178,6 +178,8 @@ class RotatedKey(msgspec.Struct, frozen=True, kw_only=True):
     """They have it, and refuse the old one."""
     late: list[NodeId]
     """They have both, and drop the old one when they return."""
+    unconfirmed: list[NodeId]
+    """It was sent to them, but they have not confirmed it, or are no members any more."""
     left_out: list[NodeId]
     """They took no part."""
     was_done: bool

@@ -225,8 +225,12 @@ class TlsConnection(asyncio.Protocol):
             return False
         if self._end_if_retired(self._tls):
             return False
+        # TLS 1.3 does not define this binding (RFC 9266), so a later Python might give none.
+        if not (handshake := self._tls.get_channel_binding("tls-unique")):
+            self._lose("this Python cannot bind a proof to a connection: use another version")
+            return False
         self._is_encrypted = True
-        self.ends = self._name_ends(self._tls)
+        self.ends = self._name_ends(self._tls, handshake)
         self._read, self._encrypt = self._tls.read, self._tls.write
         self._owner.on_encrypted(self)
         return not self._is_closed
@@ -240,12 +244,11 @@ class TlsConnection(asyncio.Protocol):
             self._lose(KEY_IS_RETIRED)
         return is_retired
 
-    def _name_ends(self, tls: ssl.SSLObject) -> tuple[bytes, bytes]:
+    def _name_ends(self, tls: ssl.SSLObject, handshake: bytes) -> tuple[bytes, bytes]:
         """Return the role, the certificate and the handshake of both ends.
 
         Members can share a certificate, so the certificates alone do not name a connection.
         """
-        handshake = tls.get_channel_binding("tls-unique") or b""
         own, other = (b"server", b"client") if self.is_server else (b"client", b"server")
         return (
             own + self._contexts.fingerprint + handshake,
