@@ -87,6 +87,19 @@ def test_a_site_that_does_not_fit_takes_no_space(
     assert page.evaluate("caches.keys()") == []
 
 
+def test_a_file_that_was_cut_off_is_not_kept(
+    browser_with_workers: BrowserContext, served: Site
+) -> None:
+    file = next(served.folder.glob("packages/*/library.bin"))
+    path = f"/{file.relative_to(served.folder)}"
+    with serve(served.folder) as site:
+        site.add(path, file.read_bytes()[:1000])
+        page = browser_with_workers.new_page()
+        page.goto(site.origins[0])
+        assert page.evaluate(INSTALL) == "redundant"
+        assert page.evaluate("path => caches.match(path).then(Boolean)", path) is False
+
+
 def publish(folder: Path, title: str) -> str:
     """Write a service worker for a new version of the counter; return its page, not written yet."""
     page = folder / "counter/index.html"
@@ -98,7 +111,7 @@ def publish(folder: Path, title: str) -> str:
         (folder / "sw.js").read_text(encoding="utf-8").partition("FILES = ")[2].partition(";")[0]
     )
     version = text.partition('data-version="')[2].partition('"')[0]
-    worker = service_worker(version, {"counter/": text}, files)
+    worker = service_worker(version, {"counter/": text}, files, {})
     (folder / "sw.js").write_text(worker, encoding="utf-8")
     return text
 

@@ -64,6 +64,14 @@ def test_after_a_failed_download_the_user_can_try_again(
     wait_for(page, "running")
 
 
+def test_a_download_that_ends_early_is_reported(
+    context: BrowserContext, open_page: OpenPage
+) -> None:
+    context.route("**/*.wasm", lambda route: route.fulfill(body=b"\0asm"))
+    page = open_page(allow_errors=True)
+    expect(page.get_by_test_id("error-text")).to_contain_text("(cut off)")
+
+
 def test_missing_settings_are_reported(context: BrowserContext, open_page: OpenPage) -> None:
     context.route("**/site.json", lambda route: route.fulfill(status=404))
     page = open_page(allow_errors=True)

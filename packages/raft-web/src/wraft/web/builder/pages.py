@@ -144,14 +144,26 @@ def check_page(static: str, imports: Mapping[str, str]) -> str:
     )
 
 
-def service_worker(version: str, pages: Mapping[str, str], files: Sequence[str]) -> str:
+def service_worker(
+    version: str,
+    pages: Mapping[str, str],
+    files: Sequence[str],
+    contents: Mapping[str, Sequence[bytes]],
+) -> str:
     """Return the script that keeps the site in the browser.
 
     :param pages: the HTML by URL; all URLs are relative to the script
     :param files: the URLs of the files that pages use
+    :param contents: by URL, each content with which a file may arrive
     """
-    digests = {url: _integrity(page) for url, page in pages.items()}
-    return _fill("sw.js", version=version, pages=json.dumps(digests), files=json.dumps(files))
+    digests = {url: " ".join(map(_integrity, forms)) for url, forms in contents.items()}
+    return _fill(
+        "sw.js",
+        version=version,
+        pages=json.dumps({url: _integrity(page.encode()) for url, page in pages.items()}),
+        files=json.dumps(files),
+        digests=json.dumps(digests),
+    )
 
 
 def _policy(imports: Mapping[str, str], trusted_origins: Sequence[str] = ()) -> str:
@@ -164,14 +176,14 @@ def _policy(imports: Mapping[str, str], trusted_origins: Sequence[str] = ()) -> 
     return (
         f"default-src {own} data: blob:; "
         f"script-src {own} 'unsafe-eval' 'wasm-unsafe-eval' "
-        f"'{_integrity(_import_map(imports))}'; "
+        f"'{_integrity(_import_map(imports).encode())}'; "
         f"style-src {own} 'unsafe-inline'; worker-src 'self' blob:; frame-src {own}; "
         f"connect-src * ws: wss: data: blob:; form-action {own}; object-src 'none'; base-uri 'none'"
     )
 
 
-def _integrity(text: str) -> str:
-    return f"sha256-{b64encode(sha256(text.encode()).digest()).decode()}"
+def _integrity(content: bytes) -> str:
+    return f"sha256-{b64encode(sha256(content).digest()).decode()}"
 
 
 def _import_map(imports: Mapping[str, str]) -> str:

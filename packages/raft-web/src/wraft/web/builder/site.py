@@ -285,7 +285,8 @@ def _write_versions(out: SiteFolder, pages: Mapping[str, str], kept: Sequence[st
     pages = {path: page.replace("{{version}}", version) for path, page in pages.items()}
     for path, page in pages.items():
         out.write(f"{path}index.html", page)
-    out.write("sw.js", service_worker(version, pages, kept))
+    contents = {name: out.as_received(name) for name in out.versioned_files()}
+    out.write("sw.js", service_worker(version, pages, kept, contents))
 
 
 def _write_static(out: SiteFolder, qr_reader: Path, preact: Path) -> str:

@@ -51,6 +51,13 @@ class SiteFolder:
         names = (name for name in self._written if name.startswith(VERSIONED))
         return sorted(name for name in names if not name.endswith((".br", ".gz")))
 
+    def as_received(self, name: str) -> list[bytes]:
+        """Return what a script may get for a file: its content, and that of its compressed copy."""
+        content = (self.folder / name).read_bytes()
+        if f"{name}.gz" not in self._written:
+            return [content]
+        return sorted({content, gzip.decompress((self.folder / f"{name}.gz").read_bytes())})
+
     def finish(self) -> None:
         """Remove the files of earlier builds that this one did not write."""
         for name in self._before - self._written:

@@ -159,6 +159,8 @@ class DevSite:
         """Write the app's page with a script that reloads it, and the page with three windows."""
         name, entry = re.escape(self.app.name), json.dumps(self.app.entry)
         page = _ARCHIVE.sub("dev/app.bin", page)
+        size = len(self.files["/dev/app.bin"])
+        page = re.sub(r'(?<="dev/app\.bin": )\[.*?\]', f"[{size}, {size}]", page)
         page = re.sub(rf"static/[0-9a-f]+/({name}-[^\"]+\.(?:css|js))", r"dev/\1", page)
         page = page.replace(f'"entry": {entry}', f'"entry": "{_IN_PAGE}:{self.app.entry}"')
         modules = sorted({path.name for path in (self._path / "src").iterdir()})

@@ -69,9 +69,15 @@ function downloadAll(sizes, fail) {
     field("amount").textContent = left ? `${Math.floor((100 * loaded) / total)} %` : "Starting…";
   };
   const count = async (response, [compressed, plain]) => {
-    const share = (await isGzip(response)) ? 1 : compressed / plain;
+    const size = (await isGzip(response)) ? compressed : plain;
     const reader = response.body.getReader();
-    for (let part; (part = (await reader.read()).value); show()) loaded += part.length * share;
+    let received = 0;
+    for (let part; (part = (await reader.read()).value); show()) {
+      received += part.length;
+      loaded += (part.length * compressed) / size;
+    }
+    // Firefox reports no error if the connection ends early, and Pyodide would wait forever.
+    if (received < size) throw new Error(`${response.url} (cut off)`);
     left -= 1;
     show();
   };

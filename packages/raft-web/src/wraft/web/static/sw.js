@@ -3,10 +3,14 @@
 const VERSION = "{{version}}";
 const PAGES = {{pages}};
 const FILES = {{files}};
+// Firefox reports no error if a connection ends early. Half a file must not be kept for good.
+const DIGESTS = {{digests}};
 
 const scope = registration.scope;
 const name = scope + VERSION;
 const VERSIONED = /^(pyodide|packages|static)\//;
+
+const checked = (path) => new Request(scope + path, { integrity: DIGESTS[path] });
 
 // Each step can be repeated: if the site is not complete yet, the browser tries again later.
 async function install() {
@@ -18,7 +22,7 @@ async function install() {
   await cache.addAll([...pages, new Request(`${scope}site.json`, { cache: "no-cache" })]);
   for (const path of FILES) {
     const kept = await caches.match(scope + path);
-    await (kept ? cache.put(scope + path, kept) : cache.add(scope + path));
+    await (kept ? cache.put(scope + path, kept) : cache.add(checked(path)));
   }
   await skipWaiting();
 }
@@ -57,10 +61,10 @@ async function settings(request) {
 const kept = async (request, from) => (await from.match(request)) ?? fetch(request);
 
 // A file that few pages need is kept once one has needed it.
-async function versioned(request) {
+async function versioned(request, path) {
   const found = await caches.match(request);
   if (found) return found;
-  const response = await fetch(request);
+  const response = await fetch(path in DIGESTS ? checked(path) : request);
   const copy = response.clone();
   if (response.ok) caches.open(name).then((cache) => cache.put(request, copy));
   return response;
@@ -76,7 +80,7 @@ addEventListener("fetch", (event) => {
     event.respondWith(caches.open(name).then((cache) => kept(scope + path, cache)));
     event.waitUntil(removeUnused());
   } else if (VERSIONED.test(path)) {
-    event.respondWith(versioned(request));
+    event.respondWith(versioned(request, path));
   } else if (path === "site.json") {
     event.respondWith(settings(request));
   }
