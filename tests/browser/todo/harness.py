@@ -42,6 +42,8 @@ class LocalChange:
 class LocalRoom:
     """What the app uses of `wraft.web.Room`."""
 
+    can_write = True
+
     people: Sequence[Person] = ()
 
     def __init__(self, refresh: Callable[[], object]) -> None:
