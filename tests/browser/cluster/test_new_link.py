@@ -17,8 +17,8 @@ if TYPE_CHECKING:
 
 pytestmark = pytest.mark.slow
 
-HAS_TOLD_KEEPER = """() => Object.entries(localStorage).every(
-    ([name, text]) => !name.startsWith("raft-web-link/") || !JSON.parse(text).old_key)"""
+HAS_TOLD_KEEPER = """() => Object.entries(localStorage).every(([name, text]) =>
+    !name.startsWith("raft-web-link/") || !Object.keys(JSON.parse(text).old_keys).length)"""
 
 
 def test_after_a_removal_the_other_device_moves_along_to_a_new_link(

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import secrets
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -13,7 +14,7 @@ from msgspec.structs import replace
 from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.web.shell.browser import Add, Browser, Crypto, Devices
 from wraft.core import CLOSED, Admin, Stopped
-from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.common.cluster_key import Durability, durability_of, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web.administration.device_keys import DeviceKeys, decode_closing
 from wraft.web.administration.new_link import NewLink
@@ -33,21 +34,36 @@ async def keys_of_three() -> list[DeviceKeys]:
 
 
 async def test_only_the_chosen_devices_can_open_the_new_key() -> None:
-    (ann, bob, eve), key = await keys_of_three(), new_key(Durability.DISK)
+    ann, bob, eve = await keys_of_three()
     ann.learn(BOB, eve.public)  # Eve claims his id, and has the old key.
-    data = await ann.seal(key, ANN, [BOB])
-    assert bytes.fromhex(key) not in data
+    data = await ann.seal(ANN, [BOB])
     closing = decode_closing(data)
-    assert [await ann.open(closing, ANN), await bob.open(closing, BOB)] == [key, key]
+    key = await ann.open(closing, ANN)
+    assert key
+    assert bytes.fromhex(key) not in data
+    assert await bob.open(closing, BOB) == key
+    assert await bob.open(decode_closing(await ann.seal(ANN, [BOB])), BOB) != key
     assert [await eve.open(closing, member) for member in (ANN, BOB, EVE)] == [None] * 3
 
 
 async def test_nobody_makes_a_link_in_the_name_of_another_device_or_changes_who_moves() -> None:
-    (ann, bob, eve), key = await keys_of_three(), new_key(Durability.DISK)
-    assert await bob.open(decode_closing(await eve.seal(key, ANN, [BOB])), BOB) is None
-    closing = decode_closing(await ann.seal(key, ANN, [BOB]))
+    ann, bob, eve = await keys_of_three()
+    assert await bob.open(decode_closing(await eve.seal(ANN, [BOB])), BOB) is None
+    closing = decode_closing(await ann.seal(ANN, [BOB]))
     assert await bob.open(replace(closing, sealed={**closing.sealed, EVE: b""}), BOB) is None
     assert await bob.open(decode_closing(b"\xc1"), BOB) is None
+
+
+@pytest.mark.parametrize("durability", Durability)
+async def test_a_founder_cannot_lead_a_device_into_a_list_that_exists(
+    monkeypatch: pytest.MonkeyPatch, durability: Durability
+) -> None:
+    (_, bob, eve), other = await keys_of_three(), new_key(durability)
+    monkeypatch.setattr(secrets, "token_bytes", lambda size: bytes.fromhex(other)[:size])
+    key = await bob.open(decode_closing(await eve.seal(EVE, [BOB])), BOB)
+    assert key
+    assert key[1:] != other[1:]
+    assert durability_of(key) is bob._store.durability
 
 
 async def meet(devices: Devices, count: int, *, target_size: int = 1) -> list[Browser]:
@@ -95,6 +111,7 @@ async def test_chosen_devices_move_with_their_ids_and_changes_and_the_others_rea
         await has_total(one, 10)
     assert [one.app.member.me.id for one in (ann, bob)] == ids
     assert ann.key == bob.key != eve.key
+    assert durability_of(ann.key) is durability
     await eve.shows("old-link", "This one shows nothing newer. Ask for the new link.")
     assert eve.app.member.state.total == 7
     assert not any(ann.key in text for text in eve.area.items.values())
@@ -199,8 +216,9 @@ async def test_without_a_majority_nothing_changes_and_the_dialog_says_what_to_do
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("links", [1, 2])
 async def test_the_keeper_follows_also_if_it_is_away_at_first(
-    devices: Devices, tmp_path: Path
+    devices: Devices, tmp_path: Path, links: int
 ) -> None:
     keeper = TappedKeeper(tmp_path)
     await keeper.start()
@@ -213,9 +231,13 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
         await keeper.stop()
         await devices.restarts(ann)
         await ann.until(lambda: "keepers" in ann.runner._new_link._tasks)
+        for _ in range(links - 1):
+            await ann.shows("role", "leader")
+            make_link(ann)
+            await devices.restarts(ann)
         await devices.reload(ann)
         await keeper.start()
-        await ann.until(lambda: not ann.runner._new_link._notes.old_key)
+        await ann.until(lambda: not ann.runner._new_link._notes.old_keys)
         await ann.until(lambda: bool(ann.app.member.status.keepers))
         (old,) = await NativeKeeperTransport(devices.key, keeper.url).inspect()
         assert (old.is_closed, old.keeper_id) == (True, None)

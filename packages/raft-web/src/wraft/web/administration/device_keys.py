@@ -6,6 +6,7 @@ the first public key that it has seen for an id. `docs/reference/security.md` ha
 
 from __future__ import annotations
 
+import hmac
 import secrets
 import time
 from collections.abc import Collection
@@ -29,7 +30,8 @@ MAX_DEVICES: Final = 500
 
 _PUBLIC_BYTES: Final = 65
 _NONCE_BYTES: Final = 12
-_SEALED_BYTES: Final = _NONCE_BYTES + 16 + 16  # with the key and the tag
+_SEED_BYTES: Final = 16
+_SEALED_BYTES: Final = _NONCE_BYTES + _SEED_BYTES + 16  # with the tag
 
 
 class Crypto(Protocol):
@@ -43,7 +45,7 @@ class Crypto(Protocol):
 
 
 class Closing(Struct, frozen=True, array_like=True):
-    """The metadata that closes a cluster: its successor's key, for each device that moves along."""
+    """The metadata that closes a cluster: the seed of the next key, for each device that moves."""
 
     founder: MemberId
     sealed: dict[MemberId, bytes]
@@ -103,14 +105,14 @@ class DeviceKeys:
         device = self._stored.devices.get(member)
         return None if device is None else time.time() - device.since
 
-    async def seal(self, key: str, own: str, others: Collection[str]) -> bytes:
-        """Return an encoded `Closing` that gives `key` to this member and to these others."""
-        members = {own, *others}
+    async def seal(self, own: str, others: Collection[str]) -> bytes:
+        """Return an encoded `Closing` that gives a new key to this member and to these others."""
+        members, seed = {own, *others}, secrets.token_bytes(_SEED_BYTES)
         sealed = dict.fromkeys(members, b"")  # An invalid public key gets nothing.
         for member in members:
             if cipher := await self._cipher(own, member, (own, member, sorted(members))):
                 nonce = secrets.token_bytes(_NONCE_BYTES)
-                sealed[member] = nonce + (await cipher.encrypt([(nonce, key_bytes(key), b"")]))[0]
+                sealed[member] = nonce + (await cipher.encrypt([(nonce, seed, b"")]))[0]
         return msgspec.msgpack.encode(Closing(own, sealed))
 
     async def open(self, closing: Closing, own: str) -> str | None:
@@ -120,7 +122,13 @@ class DeviceKeys:
             return None
         cipher = await self._cipher(own, founder, (founder, own, sorted(closing.sealed)))
         opened = cipher and await cipher.decrypt([(data[:_NONCE_BYTES], data[_NONCE_BYTES:], b"")])
-        return opened[0].hex() if opened and opened[0].hex() != self._store.key else None
+        return self._key_from(opened[0]) if opened else None
+
+    def _key_from(self, seed: bytes) -> str:
+        """A founder who could choose the key could lead this device into another of its lists."""
+        key = hmac.digest(seed, f"wraft new link key 1 {self._store.name}".encode(), sha256)
+        durability = key_bytes(self._store.key)[0] & 0x80
+        return (bytes([durability | key[0] & 0x7F]) + key[1:16]).hex()
 
     async def _cipher(self, own: str, peer: str, roles: object) -> Cipher | None:
         device = _Device(self.public, 0) if peer == own else self._stored.devices.get(peer)

@@ -23,7 +23,6 @@ from typing import TYPE_CHECKING, Any, Final
 from msgspec import Struct
 
 from wraft.core import CLOSED, NoLeader, OperationRefused, RaftError, StorageFull, StorageInUse
-from wraft.transport.common.cluster_key import new_key
 from wraft.web.administration.device_keys import decode_closing
 from wraft.web.page.messages import error_text
 from wraft.web.storage.cluster_store import LINK_NOTES, StorageMismatch, WaitingChanges
@@ -66,9 +65,8 @@ class _Notes(Struct):
 
     offers: bool = False  # The user has removed a device.
     message: str = ""
-    old_key: str = ""  # to close at the keepers
+    old_keys: dict[str, bool] = {}  # to close at the keepers, each with whether it has a copy there
     keeps: bool = False  # The keepers shall store this cluster, as they did the old one.
-    has_old_copy: bool = False
 
 
 def offer_new_link(store: ClusterStore) -> None:
@@ -254,7 +252,7 @@ class NewLink:
             raise OperationRefused("this page is out of date, so reload it first")
         if not self._keys.save():  # After a reload it could not open its own key.
             raise StorageFull("this browser has no space")
-        closing = await self._keys.seal(new_key(self._store.durability), node.node_id, chosen)
+        closing = await self._keys.seal(node.node_id, chosen)
         for attempts_left in reversed(range(_ATTEMPTS)):
             if CLOSED in admin.metadata:
                 return
@@ -328,13 +326,16 @@ class NewLink:
             )
         finally:
             lock.release()
+        # The keepers may not have followed the link before this one yet.
+        notes = _Notes(old_keys=dict(self._notes.old_keys), keeps=self._notes.keeps)
         if closing.founder == own:
-            is_kept = bool(node.status().keepers)
-            notes = _Notes(False, _MADE, self._store.key, is_kept, is_kept)
+            notes.message = _MADE
+            notes.keeps |= bool(node.status().keepers)
+            notes.old_keys[self._store.key] = notes.keeps
         else:
             name = self._room.name_of(closing.founder)
             message = f"{name} made a new link, and this device uses it now."
-            notes = _Notes(message=message + _TOO_LATE * self._has_asked)
+            notes.message = message + _TOO_LATE * self._has_asked
         if not new.save(LINK_NOTES, notes):
             raise StorageFull("this browser has no space")
 
@@ -370,26 +371,31 @@ class NewLink:
         if notes.message:
             self._services.messages.show(notes.message, "note")
             self._note(message="")
-        if (notes.old_key or notes.keeps) and time.monotonic() >= self._next_attempt:
+        if self._new_key:  # What is left to do moves along.
+            return
+        if (notes.old_keys or notes.keeps) and time.monotonic() >= self._next_attempt:
             self._start("keepers", self._tell_keepers)
 
     async def _tell_keepers(self) -> None:
         notes, keepers = self._notes, self._keepers
-        if keepers is not None and notes.keeps:
+        if keepers is None or (self._closing and self._new_key == ""):  # It stays behind.
+            self._note(keeps=False)
+        elif notes.keeps:
             with suppress(RaftError):  # Each is tried again.
                 await keepers.keep(self._node.admin)
                 self._note(keeps=False)
-        if keepers is not None and notes.old_key:
-            with suppress(RaftError):
-                await self._keepers_of(notes.old_key).close_room()
-                self._note(has_old_copy=False)
-        if keepers is None:
-            self._note(keeps=False, has_old_copy=False)
-        if not notes.has_old_copy:  # A mark alone is not worth another attempt.
-            self._note(old_key="")
+        for key, has_copy in list(notes.old_keys.items()):
+            try:
+                if keepers is not None:
+                    await self._keepers_of(key).close_room()
+            except RaftError:
+                if has_copy:  # A mark alone is not worth another attempt.
+                    continue
+            del notes.old_keys[key]
+            self._note()
         self._next_attempt = time.monotonic() + _RETRY_INTERVAL
         self._services.messages.dismiss(_SERVER_WAITS)
-        if notes.old_key or notes.keeps:
+        if notes.old_keys or notes.keeps:
             self._services.messages.show(_SERVER_WAITS)
 
 
