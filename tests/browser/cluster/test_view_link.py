@@ -118,3 +118,35 @@ def test_it_goes_on_when_keeping_is_turned_on_and_off(make_world: MakeWorld) -> 
     neighbour.reload()
     expect(neighbour.by_id("opening")).to_contain_text("Nobody who has this list is here.")
     neighbour.picture("nobody")
+
+
+@pytest.mark.parametrize("choice", ["keep-on-server", "keep-on-devices"])
+def test_a_new_link_ends_the_link_to_view_also_in_a_browser_that_moves(
+    make_world: MakeWorld, choice: str
+) -> None:
+    world = make_world()
+    ann, neighbour, *_ = world.phones
+    world.open(ann).add("Bread")
+    ann.by_id("invite").click()
+    ann.by_id(choice).click()
+    expect(ann.by_id("invite-link")).to_be_visible()
+    ann.by_id("close-invite").click()
+    old, tab = link_to_view(ann), Window(ann.page.context, ann.origin)
+    tab.open(old)
+    tab.expect_titles("Bread")
+    ann.by_id("panel-toggle").click()
+    ann.by_id("new-link").click()
+    ann.by_id("make-link").click()
+    expect(ann.by_id("message")).to_contain_text("This is the new link.")
+    ann.add("Secret")
+    if choice == "keep-on-devices":  # A person who is alone is asked after each start.
+        ann.by_id("invite").click()
+        ann.by_id(choice).click()
+        ann.by_id("close-invite").click()
+    neighbour.open(link_to_view(ann))
+    neighbour.expect_titles("Bread", "Secret")
+    expect(tab.by_id("view-bar")).to_contain_text("has a new link")
+    tab.expect_titles("Bread")
+    tab.reload()
+    expect(tab.by_id("opening")).to_contain_text("has a new link")
+    assert tab.errors == []
