@@ -1,5 +1,6 @@
 """Settings of all tests."""
 
+import os
 import signal
 from collections.abc import Iterator
 from pathlib import Path
@@ -70,6 +71,13 @@ def pytest_configure() -> None:
     """
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
+def pytest_runtest_logreport(report: pytest.TestReport) -> None:
+    """Write each failure to build/failures.txt at once: pytest shows it only after a long run."""
+    if report.failed and "PYTEST_XDIST_WORKER" in os.environ:
+        with (Path(__file__).parents[1] / "build" / "failures.txt").open("a") as file:
+            file.write(f"=== {report.nodeid}\n{report.longreprtext}\n")
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
