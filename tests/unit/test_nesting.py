@@ -121,7 +121,7 @@ def test_a_deep_announcement_of_a_person_is_ignored(levels: int) -> None:
         clock=lambda: 0.0,
         changed=lambda: None,
     )
-    asks = (ZERO, NO_TEXT, ZERO, NO_TEXT, b"\xc3", b"\xc2", b"\xc2")
+    asks = (ZERO, NO_TEXT, ZERO, NO_TEXT, b"\xc3", b"\xc2", b"\xc2", b"\xc4\x00")
     people.on_message("b", MARK + array_with(levels, *asks))
     assert not sent
     people.on_message("b", MARK + array_with(3, *asks))

@@ -127,6 +127,7 @@ async def test_it_warns_if_the_limit_of_open_files_is_too_low() -> None:
     assert "--connections 36" in errors
 
 
+@pytest.mark.slow
 async def test_a_lack_of_open_files_is_logged_once() -> None:
     async with running("--join-seconds", "1", ulimit="-n 100") as (process, url):
         port = int(url.split(":")[2].partition("/")[0])

@@ -54,6 +54,7 @@ def statuses(sessions: Sessions, item: SessionCommands) -> list[AnswerStatus | N
         st.integers(0, 2**63 - 1),
     )
 )
+@pytest.mark.slow
 def test_commands_are_decoded_as_they_were(commands: SessionCommands) -> None:
     assert decode_session_commands(encode_session_commands(commands)) == commands
 

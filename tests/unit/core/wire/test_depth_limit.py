@@ -50,6 +50,7 @@ def depth_of(value: Any) -> int:
 @example([[*long, []]])
 @example([*range(70_000), [[]]])
 @example({str(number): [] for number in range(70_000)})
+@pytest.mark.slow
 def test_the_depth_of_any_value(value: object) -> None:
     data = msgspec.msgpack.encode(value)
     depth = depth_of(value)

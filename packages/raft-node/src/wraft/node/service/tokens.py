@@ -139,7 +139,7 @@ class Tokens:
     ) -> None:
         """End a token for ever, with its connections and watches. It can be called again.
 
-        :param token_id: the 12 digits after "wraft_" in the token
+        :param token_id: the 12 digits after ``wraft_`` in the token
         :raises OperationRefused: there is no such token
         """
         await self.catch_up(timeout)
