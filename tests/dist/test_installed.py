@@ -34,6 +34,7 @@ def test_a_package_runs_the_programs_of_its_readme(packages: str, install: Insta
 def test_raft_node_starts_a_cluster_and_programs_use_it(install: Install) -> None:
     environment = install("wraft")
     (commands,) = readme("wraft-node", "sh")
+    commands += readme("wraft-coordination", "sh")[0].replace("--data data", "--data a")
     (program,) = readme("wraft-coordination")
     program = program.replace("db1.example:7400,db2.example:7400", "localhost:7401")
     commands += f"python -W error - <<'PROGRAM'\n{program}PROGRAM\n"
