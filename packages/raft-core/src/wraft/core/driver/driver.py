@@ -336,7 +336,7 @@ class Driver:
             raise StateFailed(self._machine.problem)
         try:
             return self._machine.snapshot()
-        except Exception as error:
+        except Exception as error:  # `State.snapshot` is the user's code.
             raise StateFailed(f"the state cannot be saved: {error}") from error
 
     def require_running(self) -> None:
