@@ -251,9 +251,22 @@ class Seats(Struct):
     def toggle(self, _context: Context, seat: int) -> None:
         self.taken ^= {seat}
 
+    @command
+    def first(self, _context: Context) -> int:
+        return next(iter(self.taken))
+
 
 def test_the_suite_accepts_a_set_that_a_snapshot_gives_another_order() -> None:
     check_state(Seats, *(Seats.toggle(seat) for seat in (*range(40), *range(7), *range(9, 40))))
+
+
+def test_a_set_is_named_also_if_a_snapshot_reverses_it() -> None:
+    """Both numbers want the last slot of the set. So each copy has the opposite order."""
+    seats = Replica(Seats())
+    for seat in (7, 15):
+        seats.propose(Seats.toggle(seat))
+    with pytest.raises(StateMistake, match="depends on the order of a set"):
+        seats.propose(Seats.first())
 
 
 @cache

@@ -226,10 +226,12 @@ def _when_repeated(again: Callable[[], str | None], watch: Watch) -> str | None:
     :param again: applies the entry to a new copy, and returns how that differs
     """
     with other_order(watch) as places:
-        if not again():
-            return None
+        is_same = not again()
+    # A restored set can have another order by itself. If it is the opposite one, that run has
+    # restored the first order, and only the next one differs.
+    if is_same and not places:
+        return None
     if found := again():
-        # A restored set can have another order by itself.
         for place in places if again() == found else ():
             with other_order(watch, only=place):
                 if again() != found:
@@ -239,7 +241,7 @@ def _when_repeated(again: Callable[[], str | None], watch: Watch) -> str | None:
             "depend only on the fields, its arguments and its context, and two fields must not "
             "share a list or another object that changes"
         )
-    for place in places:
+    for place in () if is_same else places:
         with other_order(watch, only=place):
             if found := again():
                 return _set_mistake(place, found)
