@@ -6,10 +6,12 @@ import json
 from typing import Any
 from unittest.mock import patch
 
+import anyio
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import StorageFull, Superseded
+from wraft.core.consensus import snapshots
 from wraft.core.memory import MemoryNetwork
 from wraft.web.shell import old_versions
 from wraft.web.storage.cluster_store import last_bookmark
@@ -126,3 +128,27 @@ async def test_a_device_that_is_called_a_clone_can_save_its_state_after_a_reload
     with pytest.raises(Superseded):
         await devices.tasks.pop(victim)
     assert offered(victim) == 7
+
+
+async def test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(snapshots, "TRAILING_BYTES", 0)
+    leader = await devices.add(bootstrap=True)
+    victim = await devices.add()
+    await victim.app.member.propose(Add(7))
+    await victim.until(lambda: victim.app.member.state.total == 7)
+    node, pair = leader.runner._node, [one.runner._node.node_id for one in (leader, victim)]
+    devices.network.disconnect(*pair)
+    monkeypatch.setattr(node._machine, "snapshot", lambda: b"junk")
+    with anyio.fail_after(30):
+        while node.status().first_log_index <= victim.app.member.status.last_log_index + 1:
+            await node.propose(Add(1))
+            node.admin.take_snapshot()
+    devices.network.connect(*pair)
+    await victim.until(lambda: victim.app.member.status.state_problem is not None)
+    await devices.reload(victim)
+    assert victim.app.member.state.total == 0
+    assert offered(victim) == 7
+    delete(victim)
+    assert not victim.page.shell.is_shown("old-version")

@@ -130,6 +130,7 @@ class MemberRunner:
         self._connection = ConnectionProblems()
         self._names = MemberNames(store)
         self._asked_to_keep = False
+        self._was_unreadable = False
         self._saved_title = ""
         self._refusal = ""  # the text of the last `Refused`
         self.old_versions = OldVersions(services, store)
@@ -452,6 +453,11 @@ class MemberRunner:
             self._restart(AfterStop.REJOIN)
         elif status.problem == str(Superseded()):  # Its journal never starts again.
             self._keep_state("cloned")
+        # A snapshot that cannot be read has replaced the journal. Only the memory has the state.
+        is_unreadable = status.state_problem is not None and not status.applied_index
+        if is_unreadable and not self._was_unreadable:
+            self._keep_state("unreadable")
+        self._was_unreadable = is_unreadable
         self._new_link.on_status(status)
         self._panel.on_status(status)
         if self._display is not None:

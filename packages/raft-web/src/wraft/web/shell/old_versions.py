@@ -24,12 +24,13 @@ if TYPE_CHECKING:
 MAX_VERSIONS: Final = 5
 """With more, another device could fill the storage of the whole site."""
 
-Reason = Literal["replaced", "corrupt", "cloned"]
+Reason = Literal["replaced", "corrupt", "cloned", "unreadable"]
 
 _SENTENCES: Final[dict[str, str]] = {
     "replaced": "Another version of this {noun} was chosen. This device still has its old one.",
     "corrupt": "This device had another version of this {noun} than the others. You can save it.",
     "cloned": "This device still has the version of this {noun} from before it had to stop.",
+    "unreadable": "This device still has the last version of this {noun} that it could read.",
 }
 _NO_SPACE: Final = "This browser has no space to keep this version aside. Save it as a file."
 
