@@ -330,6 +330,21 @@ def test_a_bug_halts_the_member(monkeypatch: pytest.MonkeyPatch) -> None:
     assert rig.driver.problem == "a bug in this program: ZeroDivisionError: unexpected"
 
 
+def test_ctrl_c_in_the_middle_of_a_command_halts_the_member(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """Otherwise it would go on with the next entry, and differ from the others."""
+    rig = Rig("abc").follow()
+
+    def interrupt(_state: object, _command: object) -> None:
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(type(rig.machine.state), "apply", interrupt)
+    with pytest.raises(KeyboardInterrupt):
+        rig.deliver("b", AppendEntries(1, 1, 1, 2, (Entry(2, 1, COMMAND, command("c", 1, "k")),)))
+    assert rig.driver.problem == "KeyboardInterrupt has interrupted it: start it again"
+
+
 def test_a_callback_can_halt_the_member() -> None:
     rig = Rig("abc").lead()
     rig.deliver("c", Forward((ForwardedProposal(70, command("c", 70, "theirs")),)))

@@ -1,5 +1,6 @@
 """A State behind bytes: commands are applied once, and errors of ``apply`` are results."""
 
+from asyncio import CancelledError
 from typing import Any, ClassVar
 
 import pytest
@@ -154,7 +155,7 @@ def test_a_result_that_is_too_large_is_lost_but_no_failure() -> None:
         machine.decode_result(over)
 
 
-@pytest.mark.parametrize("error", [MemoryError, RecursionError, SystemExit])
+@pytest.mark.parametrize("error", [MemoryError, RecursionError, SystemExit, CancelledError])
 def test_errors_that_other_members_may_not_have_are_not_results(error: type[BaseException]) -> None:
     class Exhausted(Struct):
         def apply(self, command: int) -> int:

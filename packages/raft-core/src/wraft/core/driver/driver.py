@@ -612,6 +612,10 @@ class Driver:
             # In an unknown state this member could harm the others.
             _log.exception("member %s stops", self.raft.node_id)
             self.halt(InvariantBroken(f"a bug in this program: {type(error).__name__}: {error}"))
+        except BaseException as error:  # Ctrl-C, say. An entry may be applied in part.
+            self._pumping = False  # So that ``halt`` tells the observers.
+            self.halt(Stopped(f"{type(error).__name__} has interrupted it: start it again"))
+            raise
         finally:
             self._pumping = False
         self.deadline = self._next_deadline()

@@ -209,7 +209,7 @@ class StateMachine(Generic[Command, Result]):
 
         :raises UnsupportedVersion: this version cannot decode a command
         :raises StateFailed: there was no more memory or stack, which may be so only on this
-            member, or ``apply`` called ``sys.exit``
+            member, or ``apply`` raised what is no ``Exception``, as ``sys.exit`` does
         """
         batch = decode_session_commands(data)
         timeline = self.timeline
@@ -351,7 +351,7 @@ class StateMachine(Generic[Command, Result]):
                     message = f"applied, but its result cannot be encoded: {type(error).__name__}"
                     outcomes.append(Outcome(FAILED, message.encode()))
                     continue
-            except (Exception, SystemExit) as error:  # noqa: BLE001 - the user's code; see apply()
+            except BaseException as error:  # noqa: BLE001 - the user's code; see apply()
                 outcomes.append(self._failure(error))
                 continue
             if on_applied is not None:
@@ -371,11 +371,13 @@ class StateMachine(Generic[Command, Result]):
             for command, result in applied:
                 self.on_applied(command, result)
 
-    def _failure(self, error: Exception | SystemExit) -> Outcome:
+    def _failure(self, error: BaseException) -> Outcome:
         """Return the outcome of a command that has raised this.
 
         :raises StateFailed: other members may not have this error
         """
+        if isinstance(error, KeyboardInterrupt):
+            raise error
         name = type(error).__name__
         try:
             text = str(error)
@@ -383,7 +385,7 @@ class StateMachine(Generic[Command, Result]):
             text = "(its __str__ has failed)"
         if isinstance(error, _Fatal):
             raise StateFailed(text) from error.__cause__
-        if isinstance(error, MemoryError | RecursionError | SystemExit):
+        if isinstance(error, MemoryError | RecursionError) or not isinstance(error, Exception):
             raise StateFailed(f"a command could not be applied here: {name}: {text}") from error
         if isinstance(error, Refused) and self._rollback is not None:
             name = Refused.__name__
@@ -451,7 +453,7 @@ class StateMachine(Generic[Command, Result]):
             command = self.decode_command(data)
             try:
                 applied.append((command, self._apply_or_roll_back(command, data, "", -timer)))
-            except (Exception, SystemExit) as error:  # noqa: BLE001 - the user's code; see apply()
+            except BaseException as error:  # noqa: BLE001 - the user's code; see apply()
                 self._failure(error)
                 if not isinstance(error, Refused):  # Nobody waits for its outcome.
                     _log.exception("the timer %r has failed", command)
