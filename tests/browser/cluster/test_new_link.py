@@ -67,8 +67,8 @@ def test_the_keeper_stores_the_new_link_and_tells_visitors_of_the_old_one(
     old = world.link
     world.open(away).expect_titles("before")
     away.close()
-    ann.by_id("panel-toggle").click()
-    ann.by_id("new-link").scroll_into_view_if_needed()
+    ann.by_id("invite").click()
+    expect(ann.by_id("new-link")).to_be_in_viewport(ratio=1)
     ann.picture("menu")
     ann.by_id("new-link").click()
     ann.picture("dialog")

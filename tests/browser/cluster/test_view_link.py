@@ -134,7 +134,7 @@ def test_a_new_link_ends_the_link_to_view_also_in_a_browser_that_moves(
     old, tab = link_to_view(ann), Window(ann.page.context, ann.origin)
     tab.open(old)
     tab.expect_titles("Bread")
-    ann.by_id("panel-toggle").click()
+    ann.by_id("invite").click()
     ann.by_id("new-link").click()
     ann.by_id("make-link").click()
     expect(ann.by_id("message")).to_contain_text("This is the new link.")

@@ -226,7 +226,7 @@ def test_a_removed_device_gets_the_room_again_from_a_keeper(
     assert python(ben, "room.me.id") != before
 
     # It moves to a new link in the same way, also if the page names the old one again.
-    for name in "panel-toggle", "new-link", "make-link":
+    for name in "invite", "new-link", "make-link":
         ben.get_by_test_id(name).click()
     expect(ben.get_by_test_id("message")).to_contain_text("This is the new link.")
     assert (new_key := python(ben, "room.key")) != key

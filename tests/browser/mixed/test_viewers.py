@@ -62,7 +62,7 @@ def test_a_viewer_learns_that_the_link_was_replaced(windows: list[Window]) -> No
     ann.add("before")
     neighbour.open(link_to_view(ann))
     neighbour.expect_titles("before")
-    ann.by_id("panel-toggle").click()
+    ann.by_id("invite").click()
     ann.by_id("new-link").click()
     ann.by_id("make-link").click()
     expect(ann.by_id("message")).to_contain_text("This is the new link.")

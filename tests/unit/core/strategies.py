@@ -77,7 +77,7 @@ messages: st.SearchStrategy[Message] = st.one_of(
     st.builds(LogSurvey),
     fetches,
     st.builds(FetchReply, numbers, numbers, numbers, numbers, fetches, st.none() | numbers),
-    st.builds(LogSummary, numbers, numbers, numbers, st.booleans()),
+    st.builds(LogSummary, numbers, numbers, numbers, st.booleans(), st.booleans()),
 )
 
 records: st.SearchStrategy[Record] = st.one_of(

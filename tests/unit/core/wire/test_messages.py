@@ -93,7 +93,7 @@ FORMS: list[tuple[AnyMessage, object]] = [
     (DigestRequest(3, 2, 9), [42, 3, 2, 9]),
     (DigestReply(3, 2, b"l", b"d", 7, warns=False), [43, 3, 2, b"l", b"d", 7, False]),
     (DigestVerdict(3, 2, ("a", "b"), ("c",), 7), [44, 3, 2, ["a", "b"], ["c"], 7]),
-    (LogSummary(9, 3, 8, True), [18, 9, 3, 8, True]),
+    (LogSummary(9, 3, 8, True), [18, 9, 3, 8, True, False]),
     (ReadIndex(11), [9, 11]),
     (ReadIndexReply(11, 8), [10, 11, 8]),
     (

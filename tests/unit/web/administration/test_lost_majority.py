@@ -87,7 +87,7 @@ def test_logs_are_surveyed_at_intervals_while_there_is_no_leader() -> None:
     assert len(times) == 2, "a short election needs no survey"
 
 
-def test_a_non_member_surveys_nothing() -> None:
+def test_a_member_of_a_closed_cluster_surveys_nothing() -> None:
     watch = MajorityWatch(pytest.fail)
     for now in (0.0, 10.0):
-        watch.update(make_status(node_id="x", leader=None), now)
+        watch.update(make_status(closed=True, leader=None), now)

@@ -16,9 +16,10 @@ from tests.unit.web.shell.browser import Add, Browser, Crypto, Devices
 from wraft.core import CLOSED, Admin, Stopped
 from wraft.transport.common.cluster_key import Durability, durability_of, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport
+from wraft.web.administration import lost_majority, new_link
 from wraft.web.administration.device_keys import DeviceKeys, decode_closing
 from wraft.web.administration.new_link import NewLink
-from wraft.web.storage.cluster_store import last_bookmark
+from wraft.web.storage.cluster_store import LINK_NOTES, last_bookmark
 
 ANN, BOB, EVE = (f"{name}-00000000" for name in ("ann", "bob", "eve"))
 
@@ -244,3 +245,100 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
         await devices.close(ann)
     finally:
         await keeper.stop()
+
+
+def has_message(browser: Browser, text: str) -> bool:
+    return any(text in message for message in browser.messages)
+
+
+@pytest.mark.slow
+async def test_a_device_that_moves_has_the_old_copy_deleted_if_the_founder_leaves_at_once(
+    devices: Devices, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    keeper = TappedKeeper(tmp_path)
+    await keeper.start()
+    try:
+        devices.keepers = (keeper.url,)
+        ann, bob = await meet(devices, 2)
+        await ann.runner.keep()
+        await bob.until(lambda: bool(bob.app.member.status.keepers))
+        make_link(ann, bob)
+        for one in ann, bob:
+            await one.until(devices.tasks[one].done)
+        monkeypatch.setattr(new_link, "_PATIENCE", 0.0)
+        await devices.restarts(bob)
+        await bob.until(lambda: has_message(bob, "Changes wait for"))
+        await bob.until(lambda: not bob.runner._new_link._notes.old_keys)
+        (old,) = await NativeKeeperTransport(devices.key, keeper.url).inspect()
+        assert (old.is_closed, old.keeper_id) == (True, None)
+
+        await devices.restarts(ann)
+        await ann.until(lambda: bool(ann.app.member.status.keepers))
+        await bob.until(lambda: not has_message(bob, "Changes wait for"))
+        await has_total(bob, 7)
+        for one in ann, bob:
+            await devices.close(one)
+    finally:
+        await keeper.stop()
+
+
+@pytest.mark.slow
+async def test_a_device_that_goes_ahead_leaves_the_old_copy_to_a_founder_that_is_not_ready(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def hang(*_: object) -> None:
+        await asyncio.Event().wait()
+
+    ann, bob = await meet(devices, 2)
+    monkeypatch.setattr(ann.runner._new_link, "_prepare", hang)
+    make_link(ann, bob)
+    await bob.shows("old-link", "is making a new link. If this lasts, ask them to open")
+    bob.click("open-new-link")
+    await bob.until(devices.tasks[bob].done)
+    notes = bob.store.with_key(bob.store.newest_key()).load(LINK_NOTES, new_link._Notes)
+    assert notes.founder
+    assert not notes.old_keys
+
+
+@pytest.mark.slow
+async def test_the_founder_reads_who_has_not_come_along(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ann, bob = await meet(devices, 2)
+    missing = f"Not here yet: {bob.app.member.me.name}."
+    make_link(ann, bob)
+    for one in ann, bob:
+        await one.until(devices.tasks[one].done)
+    with monkeypatch.context() as impatient:
+        impatient.setattr(new_link, "_PATIENCE", 0.0)
+        await devices.restarts(ann)
+    await ann.until(lambda: has_message(ann, missing))
+    await devices.restarts(bob)
+    await ann.until(lambda: not has_message(ann, missing))
+
+    await bob.until(lambda: has_message(bob, "this device uses it now"))
+    make_link(ann)
+    await bob.shows("old-link", "Ask for the new link.")
+    assert not has_message(bob, "this device uses it now")
+
+
+@pytest.mark.slow
+async def test_without_keepers_latecomers_read_that_there_is_or_may_be_a_new_link(
+    devices: Devices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(lost_majority, "SURVEY_INTERVAL", 0.05)
+    monkeypatch.setattr(lost_majority, "OFFER_AFTER", 0.05)
+    ann, away, eve = await meet(devices, 3)
+    await devices.close(away)
+    make_link(ann)
+    await eve.shows("old-link", "Ask for the new link.")
+    await devices.restarts(ann)
+    await devices.close(eve)
+    await devices.reload(away)
+    await away.until(lambda: away.page.shell.is_shown("maybe-old-link"))
+
+    await devices.reload(eve)  # She knows of it, and cannot lead.
+    newcomer = await devices.add()
+    for one in away, newcomer:
+        await one.shows("old-link", "Somebody made a new link")
+        assert not one.page.shell.is_shown("maybe-old-link")

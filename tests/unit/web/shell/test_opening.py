@@ -49,7 +49,7 @@ def test_a_member_has_the_data_when_it_has_applied_the_entry_that_added_it() -> 
         (
             {"connected": ("b",)},
             {"peers": ["connected", "waiting"], "is_stuck": True},
-            "opens it. 2 more devices wait.",
+            "a new link, ask for that. 2 more devices wait.",
             True,
         ),
     ],

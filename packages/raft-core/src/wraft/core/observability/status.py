@@ -37,6 +37,7 @@ class PeerLogSummary(Struct, frozen=True):
     last_log_term: Term
     commit_index: Index
     recovering: bool
+    closed: bool = False
 
 
 class Status(Struct, frozen=True, kw_only=True):
@@ -250,6 +251,7 @@ def _log_summaries(raft: Raft) -> dict[NodeId, PeerLogSummary]:
             summary.last_log_term,
             summary.commit_index,
             summary.recovering,
+            summary.closed,
         )
         for peer, summary in sorted(raft.log_summaries.items())
         if peer in raft.connected

@@ -394,13 +394,14 @@ class LogSurvey(Struct, frozen=True, array_like=True, tag=17, gc=False):
 class LogSummary(Struct, frozen=True, array_like=True, tag=18, gc=False):
     """The end of the sender's durable log, and the highest index that it knows to be committed.
 
-    ``recovering``: the log may lack acknowledged entries.
+    ``recovering``: the log may lack acknowledged entries. ``closed``: see ``Status.closed``.
     """
 
     last_log_index: Index
     last_log_term: Term
     commit_index: Index
     recovering: bool = False
+    closed: bool = False
 
 
 class Acknowledged(Struct, frozen=True, array_like=True, tag=19, gc=False):

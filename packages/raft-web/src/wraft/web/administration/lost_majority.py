@@ -36,7 +36,8 @@ class MajorityWatch:
     """Watches whether the majority is lost.
 
     :param survey_logs: `Admin.survey_logs`. Only its replies show that all voters catch
-        up after amnesia, in which case none of them starts an election
+        up after amnesia, in which case none of them starts an election. They also tell a newcomer
+        that the link was replaced
     """
 
     def __init__(self, survey_logs: Callable[[], None]) -> None:
@@ -51,7 +52,7 @@ class MajorityWatch:
 
         :param now: seconds on a monotonic clock
         """
-        if not _lacks_leader(status):
+        if not _seeks_leader(status):
             self._surveyed = None
         elif self._surveyed is None:
             self._surveyed = now  # most elections end before a survey is worth it
@@ -98,10 +99,14 @@ def is_member(status: Status, node_id: str) -> bool:
     return node_id in {*status.voters, *status.outgoing, *status.learners}
 
 
-def _lacks_leader(status: Status) -> bool:
-    """This member runs, belongs to a cluster that is not closed, and knows no leader."""
+def _seeks_leader(status: Status) -> bool:
+    """This node runs, and knows neither a leader nor that the cluster is closed."""
     runs = status.problem is None and not status.removed and not status.closed
-    return runs and status.leader is None and is_member(status, status.node_id)
+    return runs and status.leader is None
+
+
+def _lacks_leader(status: Status) -> bool:
+    return _seeks_leader(status) and is_member(status, status.node_id)
 
 
 # --- the offer ------------------------------------------------------------------------------------

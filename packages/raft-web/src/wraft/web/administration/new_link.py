@@ -6,7 +6,8 @@
 3. The founder commits `READY`. Until then the others stay: after a crash it needs their votes to
    learn of step 1.
 4. Each stops its member, takes its waiting changes along, and opens the new link.
-5. There the founder has the keepers store the new cluster, and replace the old one by a mark.
+5. There the founder has the keepers store the new cluster. It has them replace the old one by a
+   mark, and so do the others: any of these pages may be closed too early.
 
 Each step can be repeated, and none deletes the old copy. So a device that was interrupted goes on
 when it opens either link.
@@ -57,7 +58,7 @@ _NO_MAJORITY: Final = (
     "Nothing was changed: too few devices are here, or the server does not answer. Wait for them. "
     "If they are gone for good, first go on with this device's copy, under “Details”."
 )
-_SERVER_WAITS: Final = "The server has not followed the new link yet. This page tries again."
+_SERVER_WAITS: Final = "The server has not followed the new link yet. Keep this page open."
 
 
 class _Notes(Struct):
@@ -67,6 +68,8 @@ class _Notes(Struct):
     message: str = ""
     old_keys: dict[str, bool] = {}  # to close at the keepers, each with whether it has a copy there
     keeps: bool = False  # The keepers shall store this cluster, as they did the old one.
+    movers: dict[str, str] = {}  # on the founder: the names of members that have yet to come
+    founder: str = ""  # on the others: its name, until this cluster has a leader
 
 
 def offer_new_link(store: ClusterStore) -> None:
@@ -123,7 +126,12 @@ class NewLink:
         self._earlier = b""
         self._left_behind: list[ClusterStore] = []
         """Earlier clusters in which changes of this device wait."""
-        self._next_attempt = 0.0
+        self._about_move = self._notes.message
+        self._about_others = ""
+        self._missing = dict(self._notes.movers)
+        self._patient_until = time.monotonic() + _PATIENCE
+        # Those who follow the founder leave the old copy for a while to those who are slower.
+        self._next_attempt = self._patient_until if self._notes.founder else 0.0
 
     def close(self) -> None:
         """The member stops."""
@@ -148,18 +156,30 @@ class NewLink:
         noun = self._services.settings.noun
         if self._moved_to:
             return f"This is the old link. The {noun} goes on under a new one."
-        # A mark is only a keeper's word, so it counts only while nobody leads.
-        keepers = () if self._keepers is None or status.leader else self._keepers.keepers
-        if self._closing is None and not any(keeper.is_closed for keeper in keepers):
+        if self._closing is None and not self._others_say_closed(status):
             return ""
+        name = self._room.name_of(self._closing.founder) if self._closing else "Somebody"
+        if self._new_key and not self._may_leave.is_set() and not self._is_founder:
+            return f"{name} is making a new link. If this lasts, ask them to open the {noun} again."
         if self._new_key != "":
             return "Moving to a new link…"
-        name = self._room.name_of(self._closing.founder) if self._closing else "Somebody"
         waits = any(change.error is None for change in self._room.changes)
         return (
             f"{name} made a new link for this {noun}. This one shows nothing newer. Ask for the "
             "new link." + (" Open it in this browser to add your changes that wait." * waits)
         )
+
+    def _others_say_closed(self, status: Status) -> bool:
+        """This is only the word of a keeper or a device, so it counts only while nobody leads."""
+        keepers = () if self._keepers is None else self._keepers.keepers
+        return status.leader is None and (
+            any(keeper.is_closed for keeper in keepers)
+            or any(log.closed for log in status.log_summaries.values())
+        )
+
+    @property
+    def _is_founder(self) -> bool:
+        return self._closing is not None and self._closing.founder == self._node.node_id
 
     def draw(self, status: Status, *, has_app: bool) -> None:
         """Update the banners."""
@@ -170,6 +190,11 @@ class NewLink:
         document.show_part("link-offer", shown=can_make and self._notes.offers)
         document.show_part("link-menu", shown=can_make)
         document.show_part("left-behind", shown=can_make and bool(self._left_behind))
+        # Without keepers, nobody may be left to say that this link was replaced.
+        is_alone = (
+            self._keepers is None and not status.connected and document.is_shown("new-cluster")
+        )
+        document.show_part("maybe-old-link", shown=can_make and is_alone)
         document.find("testid", "invite").hidden = bool(notice)
 
     def offer(self) -> None:
@@ -216,6 +241,7 @@ class NewLink:
         document.show_part("movers", shown=bool(rows))
         document.show_part("no-movers", shown=not rows)
         document.show_text("new-link-problem", "" if self._node.status().leader else _NO_MAJORITY)
+        document.find("part", "invite").close()
         document.find("part", "new-link").showModal()
 
     def _row(self, person: Person, seconds: float) -> JsElement:
@@ -274,7 +300,10 @@ class NewLink:
             self._may_leave.set()
         if status.closed and self._closing is None and not self._moved_to:
             self._closing, self._new_key = decode_closing(metadata[CLOSED]), None
-            self._document.find("part", "new-link").close()
+            for dialog in "new-link", "invite":
+                self._document.find("part", dialog).close()
+            for outdated in self._about_move, self._about_others:
+                self._services.messages.dismiss(outdated)
             self._start("move", self._move)
         if metadata.get(EARLIER, b"") != self._earlier:
             self._earlier = metadata.get(EARLIER, b"")
@@ -289,19 +318,24 @@ class NewLink:
         self._redraw()
         if not key:
             return
+        new = self._store.with_key(key)
         try:
-            await self._prepare(closing, self._store.with_key(key))
+            await self._prepare(closing, new)
         except (RaftError, StorageMismatch) as error:
             self._services.messages.show(
                 f"This device cannot use the new link: {error_text(error)}. Nothing is lost."
             )
             return
-        if closing.founder == node.node_id:
+        if self._is_founder:
             await asyncio.sleep(_MOMENT)
             with suppress(RaftError):  # Then the others follow by a click.
                 await node.admin.set_metadata({READY: b"1"}, timeout=_PATIENCE)
         else:
             await self._may_leave.wait()
+            if READY in node.admin.metadata:  # Until then the founder may need the old copy.
+                notes = new.load(LINK_NOTES, _Notes)
+                notes.old_keys[self._store.key] = self._notes.keeps or bool(node.status().keepers)
+                new.save(LINK_NOTES, notes)
         deadline = time.monotonic() + _PATIENCE
         while node.status().leader == node.node_id and time.monotonic() < deadline:
             await asyncio.sleep(_MOMENT)  # Only the leader can tell the others, so it goes last.
@@ -332,8 +366,9 @@ class NewLink:
             notes.message = _MADE
             notes.keeps |= bool(node.status().keepers)
             notes.old_keys[self._store.key] = notes.keeps
+            notes.movers = {one: self._room.name_of(one) for one in closing.sealed if one != own}
         else:
-            name = self._room.name_of(closing.founder)
+            name = notes.founder = self._room.name_of(closing.founder)
             message = f"{name} made a new link, and this device uses it now."
             notes.message = message + _TOO_LATE * self._has_asked
         if not new.save(LINK_NOTES, notes):
@@ -373,11 +408,37 @@ class NewLink:
             self._note(message="")
         if self._new_key:  # What is left to do moves along.
             return
+        if self._closing is None and (self._missing or notes.founder):
+            self._look_for_others()
         if (notes.old_keys or notes.keeps) and time.monotonic() >= self._next_attempt:
             self._start("keepers", self._tell_keepers)
 
+    def _look_for_others(self) -> None:
+        """Say who has not come. A device that has missed the closing cannot find its way here."""
+        status, notes = self._node.status(), self._notes
+        is_late = time.monotonic() >= self._patient_until
+        for member in status.connected:
+            self._missing.pop(member, None)
+        if notes.movers and (is_late or not self._missing):
+            self._note(movers={})
+        if notes.founder and status.leader:
+            self._note(founder="")
+        text, noun = "", self._services.settings.noun
+        if is_late and self._missing:
+            text = f"Not here yet: {', '.join(self._missing.values())}. Send them the new link."
+        elif is_late and notes.founder:
+            text = f"Changes wait for {notes.founder}. Ask them to open the {noun} again."
+        if text != self._about_others:
+            self._services.messages.dismiss(self._about_others)
+            self._about_others = text
+            if text:
+                self._services.messages.show(text, "note")
+
     async def _tell_keepers(self) -> None:
         notes, keepers = self._notes, self._keepers
+        if notes.keeps and keepers is not None:  # Only this page can finish the move.
+            self._services.messages.dismiss(_SERVER_WAITS)
+            self._services.messages.show(_SERVER_WAITS, "note")
         if keepers is None or (self._closing and self._new_key == ""):  # It stays behind.
             self._note(keeps=False)
         elif notes.keeps:

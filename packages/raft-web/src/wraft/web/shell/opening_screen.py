@@ -117,7 +117,10 @@ def describe_opening(
 
 def nobody_text(noun: str) -> str:
     """Say why nothing is shown."""
-    return f"Nobody who has this {noun} is here. It appears as soon as one of them opens it."
+    return (
+        f"Nobody who has this {noun} is here. It appears as soon as one of them opens it. If they "
+        "have made a new link, ask for that."
+    )
 
 
 def _waiting(others: int) -> str:

@@ -147,7 +147,8 @@ class Viewing:
         if self._document.is_offline():
             problem = "This device is offline."
         if self._is_mounted:
-            return f"It may be out of date. {problem or f'Nobody who has this {noun} is here.'}"
+            nobody = f"Nobody who has this {noun} is here. If that lasts, ask for a new link."
+            return f"It may be out of date. {problem or nobody}"
         if time.monotonic() - self._began < STUCK_AFTER:
             return f"Looking for the {noun}…"
         if not problem and any(one.viewer.index for one in self._replicas):

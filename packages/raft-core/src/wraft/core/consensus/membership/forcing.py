@@ -33,8 +33,9 @@ def start_survey(raft: RaftState, survey: LogSurvey) -> None:
 
 def on_log_survey(raft: RaftState, sender: NodeId, _survey: LogSurvey) -> None:
     """Reply, in every role, once all that the summary counts is durable."""
-    log = raft.log
-    summary = LogSummary(log.last_index, log.last_term, raft.commit_index, raft.recovering)
+    log, committed = raft.log, raft.commit_index
+    closed = any(one.is_closed for index, one in raft.configurations if index <= committed)
+    summary = LogSummary(log.last_index, log.last_term, committed, raft.recovering, closed)
     raft.send((sender,), summary, durable=True)
 
 
