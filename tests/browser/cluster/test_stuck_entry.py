@@ -37,6 +37,7 @@ def test_windows_go_on_without_a_change_that_recurses_also_while_one_is_closed(
     one.by_id("confirm").click()
     expect(one.by_id("total")).to_have_text("1")
     expect(other.by_id("removed")).to_be_visible()
+    expect(one.by_id("link-offer")).to_be_visible()
     other.by_id("rejoin").click()  # A removed device never joins again unasked.
     expect(one.by_id("total")).to_have_text("2")
     closed.open(cluster.fragment)

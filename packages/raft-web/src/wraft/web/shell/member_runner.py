@@ -310,7 +310,7 @@ class MemberRunner:
                 others_are_gone_for_ever=True,
                 skip=(stuck,) if stuck else (),
             )
-            if not stuck and not all(map(is_keeper, forced.gone)):
+            if not all(map(is_keeper, forced.gone)):
                 offer_new_link(store)
         else:
             await clear_cluster(store.area, store.browser, store.app, store.name)

@@ -147,7 +147,7 @@ class Viewing:
         if self._document.is_offline():
             problem = "This device is offline."
         if self._is_mounted:
-            nobody = f"Nobody who has this {noun} is here. If that lasts, ask for a new link."
+            nobody = f"Nobody who has this {noun} is here. Ask whether there is a new link."
             return f"It may be out of date. {problem or nobody}"
         if time.monotonic() - self._began < STUCK_AFTER:
             return f"Looking for the {noun}…"
