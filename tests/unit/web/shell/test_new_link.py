@@ -266,6 +266,7 @@ async def test_a_device_that_moves_has_the_old_copy_deleted_if_the_founder_leave
         for one in ann, bob:
             await one.until(devices.tasks[one].done)
         monkeypatch.setattr(new_link, "_PATIENCE", 0.0)
+        monkeypatch.setattr(new_link, "_RETRY_INTERVAL", 0.1)
         await devices.restarts(bob)
         await bob.until(lambda: has_message(bob, "Changes wait for"))
         await bob.until(lambda: not bob.runner._new_link._notes.old_keys)
