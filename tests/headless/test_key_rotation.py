@@ -157,7 +157,8 @@ def test_a_member_that_was_away_is_told_what_to_do(new_cluster: Cluster, tmp_pat
     c.kill()
     refused = wraft_process("run", "--data", c.directory, *c.options, "--key-file", new)
     assert "wraft key adopt" in refused.error
-    c.run("key adopt", "--key-file", new)
+    assert "has this key already" in c.run("key adopt", "--key-file", new_cluster.key_file)
+    assert a.report["cluster_name"] in c.run("key adopt", "--key-file", new)
     restart(c, key=new)
     assert c.run("get", "colour", "--timeout", str(TIMEOUT)) == "red\n"
     wait_until(lambda: not notice(c))

@@ -5,20 +5,25 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
+from pathlib import Path
 from typing import Any
 
 import msgspec
 import pytest
 
+from tests.unit.transport.keeper.keepers import TappedKeeper
 from tests.unit.transport.tcp.members import KEY, TIMEOUT, until
 from wraft.coordination import Coordination
-from wraft.core import Config, OperationRefused
+from wraft.core import Config, OperationRefused, RaftError
 from wraft.core.memory import MemoryStorage
 from wraft.node import Member
+from wraft.node.errors import DataDirectoryRefused
 from wraft.node.member.key_rotation import ROTATION, Rotation, rotate_key
+from wraft.node.member.stored_keys import Keys, adopt_key, load_keys, save_keys
 from wraft.node.service.requests import RotatedKey, RotateKey
 from wraft.node.testing.cluster import RunningMember
 from wraft.transport.common.cluster_key import cluster_name
+from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.transport.tcp import ConnectSettings, TcpSettings, TcpTransport
 
 pytestmark = pytest.mark.slow
@@ -179,3 +184,60 @@ async def test_what_a_thief_has_left_in_the_metadata_does_not_keep_the_old_key(
     await until(lambda: learner.keyholder.keys.retired, "its effect")
     assert (await rotate(voter)).left_out == []
     assert voter.keyholder.keys.used == learner.keyholder.keys.used == (NEW,)
+
+
+async def test_no_rotation_leaves_a_copy_at_a_keeper_that_was_away(tmp_path: Path) -> None:
+    away, *others = keepers = [TappedKeeper(tmp_path / name) for name in "abc"]
+    async with AsyncExitStack() as stack:
+        for keeper in keepers:
+            await keeper.start()
+            stack.push_async_callback(keeper.stop)
+        urls = [keeper.url for keeper in (*others, away)]
+        member = Member(Coordination(), KEY, keeper=urls, storage=MemoryStorage())
+        await stack.enter_async_context(member)
+        await member.init(timeout=TIMEOUT)
+        transport = member.keeper_transport
+        assert transport is not None
+        await away.stop()
+        with pytest.raises(RaftError, match="A copy is left"):
+            await transport.stop_keeping(member.node.admin, timeout=0.2)
+        await until(lambda: not any(one.keeper_id for one in transport.keepers), "the deletion")
+        with pytest.raises(OperationRefused, match=f"keeper {away.url} may still have a copy"):
+            await rotate(member)
+
+        await away.start()  # Its copy is deleted when the leader meets it. The rotation waits.
+        await rotate_key(member.node, member.keyholder, RotateKey(NEW, TIMEOUT, TIMEOUT), "a test")
+        found = await NativeKeeperTransport(KEY, urls).inspect()
+        assert [(one.connected, one.keeper_id) for one in found] == [(True, None)] * 3
+
+
+@pytest.mark.parametrize("is_right", [True, False])
+async def test_the_stored_keys_stay_until_the_log_confirms_an_adopted_one(
+    tmp_path: Path, is_right: bool
+) -> None:
+    def member(key: str) -> AnyMember:
+        config = Config(target_size=1)
+        return Member(
+            Coordination(), key, listen="127.0.0.1:0", data_directory=tmp_path, config=config
+        )
+
+    async with member(KEY) as first:
+        await first.init(timeout=TIMEOUT)
+    old, new, adopted = map(cluster_name, (KEY, NEW, NEWER))
+    save_keys(tmp_path, Keys((NEW,), earlier=(KEY,), retired=(old,)))
+    adopt_key(tmp_path, NEWER, old)
+    # The log has the rotation that it missed, or a step of the one that it has followed.
+    rotation = Rotation(adopted, (new,), (old, new)) if is_right else Rotation(new, (old,), ())
+    async with member(NEWER) as second:
+        holder, admin = second.keyholder, second.node.admin
+        await admin.set_metadata({ROTATION: msgspec.msgpack.encode(rotation)}, timeout=TIMEOUT)
+        if is_right:
+            await until(lambda: new in holder.keys.retired, "the retirement")
+        else:
+            assert holder.transport is not None
+            await holder._step(second.node, holder.transport)
+    if is_right:
+        with pytest.raises(DataDirectoryRefused, match="an old one"):
+            load_keys(tmp_path, KEY)
+    else:
+        assert load_keys(tmp_path, KEY) == Keys((NEW,), (KEY,), (old,))

@@ -31,6 +31,10 @@ async def start(directory: Path, key: str) -> tuple[str, ...]:
     return holder.keys.used
 
 
+def adopt(directory: Path, key: str) -> bool:
+    return adopt_key(directory, key, cluster_name(FIRST))
+
+
 async def test_a_start_with_a_later_key_ends_the_use_of_earlier_ones(directory: Path) -> None:
     for key, earlier in (FIRST, ()), (SECOND, (FIRST,)), (THIRD, (FIRST, SECOND)):
         assert await start(directory, key) == (THIRD,)
@@ -38,21 +42,31 @@ async def test_a_start_with_a_later_key_ends_the_use_of_earlier_ones(directory: 
             with pytest.raises(DataDirectoryRefused, match="the given key is an old one"):
                 await start(directory, old)
             with pytest.raises(DataDirectoryRefused, match="the given key is an old one"):
-                adopt_key(directory, old)
+                adopt(directory, old)
 
 
 async def test_another_key_opens_nothing_until_it_is_adopted(directory: Path) -> None:
     with pytest.raises(DataDirectoryRefused, match="wraft key adopt"):
         await start(directory, OTHER)
-    adopt_key(directory, OTHER)
+    adopt(directory, OTHER)
     assert await start(directory, OTHER) == (OTHER,)
+
+
+async def test_adopting_a_wrong_key_loses_no_stored_key(directory: Path) -> None:
+    assert adopt(directory, OTHER)
+    assert await start(directory, OTHER) == (OTHER,)
+    assert await start(directory, FIRST) == (THIRD,)
+    assert await start(directory, THIRD) == (THIRD,)
+    for key in FIRST, OTHER:
+        with pytest.raises(DataDirectoryRefused):
+            await start(directory, key)
 
 
 async def test_adopting_the_new_key_keeps_the_old_one_of_an_unfinished_rotation(
     tmp_path: Path,
 ) -> None:
     save_keys(tmp_path, Keys((FIRST, SECOND)))
-    adopt_key(tmp_path, SECOND)
+    adopt(tmp_path, SECOND)
     assert await start(tmp_path, SECOND) == (FIRST, SECOND)
 
 

@@ -27,7 +27,7 @@ from wraft.node.errors import ExitCode, RequestFailed
 from wraft.node.member.stored_keys import adopt_key
 from wraft.node.service.control_socket import LocalConnector
 from wraft.node.service.requests import RotatedKey, RotateKey
-from wraft.transport.common.cluster_key import Durability, new_key
+from wraft.transport.common.cluster_key import Durability, cluster_name, new_key
 
 _ROTATE: Final = "replace the cluster key while the cluster runs, or finish that after a crash"
 _ADOPT: Final = "give the new key to a stopped member that has missed a rotation, or to a backup"
@@ -84,17 +84,28 @@ def run(options: argparse.Namespace) -> ExitCode:
         return ExitCode.DONE
     key = cluster_key(None, options.key_file)
     with stopped_member(directory) as member:
-        adopt_key(directory, key)
+        is_new = adopt_key(directory, key, member.identity.cluster_name)
+    node_id, name = member.identity.node_id, cluster_name(key)
     if options.json:
-        write_json({"member": member.identity.node_id})
+        write_json({"member": node_id, "cluster_name": name, "was_done": not is_new})
     else:
-        write_line(f"Done. Start {member.identity.node_id} with this key.")
+        write_line(
+            f"Done. Start {node_id} with this key."
+            if is_new
+            else f"{node_id} has this key already: nothing was changed."
+        )
+        write_line(
+            "It is the right one if `wraft status` at a member that runs shows the cluster name "
+            f"{name}. If not, nothing is lost: adopt the right one."
+        )
     return ExitCode.DONE
 
 
 def _rotate(directory: Path, options: argparse.Namespace) -> RotatedKey:
     if not options.out.exists():
         _create_key_file(options.out)
+    if not options.out.is_file():  # A read of /dev/stdout would never end.
+        raise InvalidArgument("--out must be a regular file: the key has to outlast a crash")
     try:
         key = cluster_key(None, options.out)
     except InvalidArgument:

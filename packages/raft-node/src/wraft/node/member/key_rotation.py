@@ -41,10 +41,11 @@ from wraft.core import (
     Transport,
 )
 from wraft.node.errors import NodeError
-from wraft.node.member.network import RotatingTransport
+from wraft.node.member.network import RotatingTransport, parts_of
 from wraft.node.member.stored_keys import Keys, load_keys, save_keys
 from wraft.node.service.requests import KeyNotice, RotatedKey, RotateKey
 from wraft.transport.common.cluster_key import cluster_name, key_bytes
+from wraft.transport.keeper import KeeperTransport
 
 T = TypeVar("T")
 _Service = Callable[[str], AbstractAsyncContextManager[object]]
@@ -219,6 +220,9 @@ class Keyholder:
         rotation = _decode(metadata.get(ROTATION), Rotation)
         if rotation is None:
             return
+        known = {rotation.new, *rotation.old, *rotation.retired}
+        if known.isdisjoint(map(cluster_name, self.keys.used)):
+            return  # The key is newer than this metadata, or a wrong one that was adopted.
         # After a crash the metadata can be older than the keys. So only a retirement drops a key.
         earlier = {*self.keys.retired} - {*rotation.old}
         retired = tuple(sorted(earlier.union(rotation.retired)))
@@ -377,6 +381,7 @@ class _Attempt:
         if latest != self._before:
             raise OperationRefused("another rotation of the key has begun meanwhile")
         _check_members(status)
+        self._check_copies()
         keys = self._holder.keys
         # A thief may have called the key in use retired, so that there seems nothing to do.
         known = {*keys.retired, *(latest.retired if latest else ())}
@@ -388,6 +393,21 @@ class _Attempt:
         old = {*map(cluster_name, keys.used), *((latest.new, *latest.old) if latest else ())}
         rotation = Rotation(self._name, tuple(sorted(old - {*retired, self._name})), retired)
         await self._write({**self._without_progress(), ROTATION: rotation})
+
+    def _check_copies(self) -> None:
+        """Only the old key deletes a keeper's copy, so none may be left when that is dropped."""
+        parts = parts_of(self._holder.transport)
+        keepers = [
+            one for part in parts if isinstance(part, KeeperTransport) for one in part.keepers
+        ]
+        if left := {one.url for one in keepers if one.keeper_id or not one.connected}:
+            problem = (
+                f"the keeper {_names(left)} may still have a copy, which the old key opens. Run "
+                "`wraft members keep --off` when it answers. If you cannot wait for that, start "
+                "this member without that --keeper"
+            )
+            is_patient = asyncio.get_running_loop().time() < self._patient_until
+            raise _Repeat(problem) if is_patient else OperationRefused(problem)
 
     def _seal(
         self, rotation: Rotation, said: Mapping[NodeId, Progress]

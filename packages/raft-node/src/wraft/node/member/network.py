@@ -253,7 +253,7 @@ class RoomsTransport(CombinedTransport):
         return self._tcp is not None and self._tcp.is_key_retired
 
 
-def parts_of(transport: Transport) -> tuple[object, ...]:
+def parts_of(transport: object) -> tuple[object, ...]:
     """Return the transports that this one combines, or itself."""
     return tuple(transport.parts) if isinstance(transport, CombinedTransport) else (transport,)
 

@@ -73,22 +73,33 @@ def save_keys(directory: Path, keys: Keys) -> None:
 
     :raises DataDirectoryRefused: the file cannot be written
     """
-    sealed = {}
+    _write(directory, keys, {})
+
+
+def adopt_key(directory: Path, key: str, first: str) -> bool:
+    """Let the stopped member in this directory go on with a key that it has missed.
+
+    Only the cluster can tell whether the key is right. So the stored keys stay, until the member
+    learns of the rotation and saves its keys. Return False if the member has this key already.
+
+    :param first: the name of the key that the member began with
+    :raises DataDirectoryRefused: it knows that this key is an old one, or the file is unusable
+    """
+    file = _read(directory, key)
+    if cluster_name(key) in ((first,) if file is None else file.sealed):
+        return False
+    file = file or _File({}, ())
+    _write(directory, Keys((key,), retired=file.retired), file.sealed)
+    return True
+
+
+def _write(directory: Path, keys: Keys, others: dict[str, bytes]) -> None:
+    sealed = dict(others)
     for key in (*keys.earlier, *keys.used):
         nonce = os.urandom(_NONCE_BYTES)
         box = _cipher(key).encrypt(nonce, msgspec.json.encode(keys), None)
         sealed[cluster_name(key)] = nonce + box
     replace_file(directory / KEYS, msgspec.json.encode(_File(sealed, keys.retired)) + b"\n")
-
-
-def adopt_key(directory: Path, key: str) -> None:
-    """Let the stopped member in this directory go on with a key that it has missed.
-
-    :raises DataDirectoryRefused: it knows that this key is an old one, or the file is unusable
-    """
-    file = _read(directory, key)
-    if file is None or cluster_name(key) not in file.sealed:
-        save_keys(directory, Keys((key,), retired=() if file is None else file.retired))
 
 
 def _read(directory: Path, given: str) -> _File | None:
