@@ -244,7 +244,7 @@ async def test_no_file_of_a_member_has_the_secret(tmp_path: Path) -> None:
     stored = contents_of(tmp_path / "member-0")
     secret = token.rpartition("_")[2]
     assert b"a name to find" in stored
-    for form in secret.encode(), bytes.fromhex(secret), ClientToken(token)._client_key:
+    for form in secret.encode(), bytes.fromhex(secret), ClientToken(token).client_key:
         assert form not in stored
 
 

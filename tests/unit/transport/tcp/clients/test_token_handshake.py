@@ -2,13 +2,15 @@
 
 import asyncio
 import hashlib
+import hmac
 import ssl
-from base64 import b64encode
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
+from copy import copy
 
 import msgspec
 import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from tests.unit.transport.tcp.clients.test_tcp_client import Echo
 from tests.unit.transport.tcp.conftest import StartMember
@@ -19,11 +21,19 @@ from wraft.transport.common.client_token import Admission, ClientToken, Verdict,
 from wraft.transport.tcp import ClientLink, ConnectSettings, NoMemberFound, TcpClient, TcpSettings
 from wraft.transport.tcp.certificates import DerivedCertificates, NoCertificate
 from wraft.transport.tcp.control_frames import CONTROL, LENGTH, Identity, Prover
-from wraft.transport.tcp.token_frames import TokenAnswer, decode_answer, encode_hello
+from wraft.transport.tcp.token_frames import (
+    TOKEN_PREFIX,
+    Claim,
+    TokenAnswer,
+    decode_answer,
+    encode_hello,
+    verifier_of,
+)
 
 pytestmark = pytest.mark.slow
 
 TOKEN = ClientToken(new_token())
+VERIFIER = verifier_of(TOKEN)
 NAME = "c" * 16
 
 
@@ -84,22 +94,42 @@ def as_member(ends: tuple[bytes, bytes]) -> bytes:
     return Prover(KEY).encode(Identity(member=NAME, process=NAME, connection=NAME), *ends)
 
 
-def test_the_keys_are_those_of_scram() -> None:
-    """The example of RFC 7677, section 3. Its salted password is the secret."""
-    salt = bytes.fromhex("5b6d99689d12358eeca04b141236fa81")
-    secret = hashlib.pbkdf2_hmac("sha256", b"pencil", salt, 4096)
-    nonce = b"r=rOprNGfwEbeRWgbNEkqO%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0"
-    message = b"n=user,r=rOprNGfwEbeRWgbNEkqO,%s,s=W22ZaJ0SNY7soEsUEjb6gQ==,i=4096,c=biws,%s"
-    message %= nonce, nonce
+def test_the_frames_are_those_of_the_reference() -> None:
+    """As docs/reference/security.md has them."""
+    secret, ends = bytes(range(32)), (b"client's end", b"member's end")
     token = ClientToken(f"wraft_{'0' * 12}_{secret.hex()}")
-    assert b64encode(token.prove(message)) == b"dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ="
-    signature = token.verifier.sign(message)
-    assert b64encode(signature) == b"6rriTRBi23WpRR/wtup+mMhUZUn/dB5nLTJRsjl95G4="
+    client_key = Ed25519PrivateKey.from_private_bytes(hmac.digest(secret, b"Client Key", "sha256"))
+    server_key = hmac.digest(secret, b"Server Key", "sha256")
+    assert verifier_of(token) == Verifier(client_key.public_key().public_bytes_raw(), server_key)
+    hello = b'{"token":"000000000000","client":"cccccccccccccccc"}'
+    message, answer = b"".join(ends) + hello, b'{"verdict":"revoked"}'
+    frame = encode_hello(token, NAME, *ends)
+    assert frame == b"wraft token 1\n" + client_key.sign(message) + hello
+    claim = Claim(frame, *reversed(ends))
+    _, reply = claim.answer(Admission(Verdict.REVOKED, verifier_of(token)), NAME, {})
+    assert reply == hmac.digest(server_key, message + answer, "sha256") + answer
+
+
+def test_who_poses_as_the_cluster_with_its_log_does_not_get_the_token() -> None:
+    """With SCRAM, the stored key and one proof would give it the client's key."""
+    seen, own = (b"client", b"impostor"), (b"impostor", b"member")
+    frame = encode_hello(TOKEN, NAME, *seen)
+    proof, hello = frame.removeprefix(TOKEN_PREFIX)[:32], frame[frame.rindex(b"{") :]
+    frames = [frame]
+    for stored in msgspec.structs.astuple(VERIFIER):
+        mask = hmac.digest(stored, b"".join(seen) + hello, "sha256")
+        for guess in stored, bytes(a ^ b for a, b in zip(proof, mask, strict=True)):
+            thief = copy(TOKEN)
+            thief.client_key = guess
+            frames.append(encode_hello(thief, NAME, *own))
+    admission = Admission(Verdict.ACCEPTED, VERIFIER)
+    verdicts = {Claim(one, *reversed(own)).answer(admission, NAME, {})[0] for one in frames}
+    assert verdicts == {Verdict.UNKNOWN}
 
 
 async def test_a_token_opens_a_link(start: StartMember) -> None:
     member = await start(1)
-    served = serve(member, Verdict.ACCEPTED, TOKEN.verifier)
+    served = serve(member, Verdict.ACCEPTED, VERIFIER)
     received: list[bytes] = []
     link = await TcpClient(TOKEN, member.address).connect(received.append, print)
     link.send(b"echo")
@@ -114,13 +144,9 @@ async def test_what_members_store_is_no_token_and_a_stranger_learns_nothing(
     start: StartMember, verdict: Verdict
 ) -> None:
     member = await start(1)
-    served = serve(member, verdict, TOKEN.verifier)
-    thief = ClientToken(new_token())
-    thief.id, thief.verifier, thief._client_key = (
-        TOKEN.id,
-        TOKEN.verifier,
-        TOKEN.verifier.stored_key,
-    )
+    served = serve(member, verdict, VERIFIER)
+    thief = copy(TOKEN)
+    thief.client_key = VERIFIER.public_key
     async with stranger(member) as connection:
         connection.send(encode_hello(thief, NAME, *connection.ends))
         told = "unavailable" if verdict is Verdict.UNAVAILABLE else "unknown"
@@ -132,7 +158,7 @@ async def test_what_members_store_is_no_token_and_a_stranger_learns_nothing(
 async def test_a_proof_is_worthless_on_another_connection(start: StartMember) -> None:
     """So whoever answers at an address cannot pass it on to a member."""
     member = await start(1)
-    serve(member, Verdict.ACCEPTED, TOKEN.verifier)
+    serve(member, Verdict.ACCEPTED, VERIFIER)
     async with stranger(member) as one, stranger(member) as other:
         hello = encode_hello(TOKEN, NAME, *one.ends)
         for connection in one, other:
@@ -147,7 +173,7 @@ async def test_no_proof_is_sent_that_is_not_bound_to_its_connection(
     start: StartMember, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     member = await start(1)
-    serve(member, Verdict.ACCEPTED, TOKEN.verifier)
+    serve(member, Verdict.ACCEPTED, VERIFIER)
     monkeypatch.setattr(ssl.SSLObject, "get_channel_binding", lambda *_: None)
     with pytest.raises(NoMemberFound, match="cannot bind a proof"):
         await TcpClient(TOKEN, member.address).connect(print, print)
@@ -156,7 +182,7 @@ async def test_no_proof_is_sent_that_is_not_bound_to_its_connection(
 async def test_without_a_certificate_nobody_becomes_a_member(start: StartMember) -> None:
     """Not even with the proof of a member, neither in place of a token nor after one."""
     member = await start(1)
-    serve(member, Verdict.ACCEPTED, TOKEN.verifier)
+    serve(member, Verdict.ACCEPTED, VERIFIER)
     async with stranger(member) as connection:
         connection.send(as_member(connection.ends))
         assert await connection.reader.read(1) == b""
@@ -180,7 +206,7 @@ async def test_a_client_believes_nobody_who_does_not_know_its_token(
         await reader.read()
 
     member = await start(1)
-    serve(member, Verdict.ACCEPTED, TOKEN.verifier)
+    serve(member, Verdict.ACCEPTED, VERIFIER)
     (port,) = free_ports(1)
     async with attacker(DerivedCertificates("f" * 32), answer) as address:
         for others, is_final in ((), True), ((f"127.0.0.1:{port}",), False):

@@ -83,6 +83,8 @@ class Tokens:
 
     async def _create(self, request: CreateToken, by: str) -> str:
         """Write only if nothing has changed since the checks: a revocation may come at any time."""
+        from wraft.transport.tcp import verifier_of  # noqa: PLC0415  loads slowly
+
         _check(request.rights, request.name, request.expires)
         text, end = new_token(), monotonic() + request.timeout
         token = ClientToken(text)
@@ -95,7 +97,7 @@ class Tokens:
                     raise OperationRefused(verdict.explain(request.creator))
                 now, admin = self._node.now(), self._node.admin
                 ends = inf if request.expires is None else now + request.expires
-                record = _Record(token.verifier, request.name, request.rights, now, ends)
+                record = _Record(verifier_of(token), request.name, request.rights, now, ends)
                 values, index = self._adding(token.id, record), admin.metadata_index
                 try:
                     await admin.set_metadata(values, expected_index=index, by=by, timeout=seconds)

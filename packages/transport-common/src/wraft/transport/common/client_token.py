@@ -1,12 +1,10 @@
-"""The token of a client, and the proofs with which it and a member recognize each other.
+"""The token of a client, and the keys with which it and a member recognize each other.
 
-The keys and proofs are those of SCRAM-SHA-256 (RFC 5802, section 3). The secret is random, so it is
-not stretched. `docs/reference/security.md` has the protocol.
+The secret is random, so it is not stretched. `docs/reference/security.md` has the protocol.
 """
 
 from __future__ import annotations
 
-import hashlib
 import hmac
 import re
 import secrets
@@ -17,7 +15,6 @@ import msgspec
 
 TOKEN_ID: Final = "[0-9a-f]{12}"  # noqa: S105 - a pattern
 """The regular expression of a token's id. The id is no secret."""
-PROOF_SIZE: Final = 32
 
 _TOKEN: Final = re.compile(f"wraft_({TOKEN_ID})_([0-9a-f]{{64}})")
 
@@ -25,19 +22,10 @@ _TOKEN: Final = re.compile(f"wraft_({TOKEN_ID})_([0-9a-f]{{64}})")
 class Verifier(msgspec.Struct, frozen=True, array_like=True):
     """What members store of a token. The token cannot be computed from it."""
 
-    stored_key: bytes
+    public_key: bytes
+    """Ed25519. It checks the client's proof, and cannot make one."""
     server_key: bytes
-
-    def accepts(self, proof: bytes, message: bytes) -> bool:
-        """Whether the holder of the token has made this proof for this message."""
-        if len(proof) != PROOF_SIZE:
-            return False
-        client_key = _xor(proof, _mac(self.stored_key, message))
-        return hmac.compare_digest(hashlib.sha256(client_key).digest(), self.stored_key)
-
-    def sign(self, message: bytes) -> bytes:
-        """Return the member's proof for a message."""
-        return _mac(self.server_key, message)
+    """HMAC-SHA256. It makes the member's proof."""
 
 
 class ClientToken:
@@ -55,14 +43,8 @@ class ClientToken:
             )
         self.id = match[1]
         secret = bytes.fromhex(match[2])
-        self._client_key = _mac(secret, b"Client Key")
-        self.verifier = Verifier(
-            hashlib.sha256(self._client_key).digest(), _mac(secret, b"Server Key")
-        )
-
-    def prove(self, message: bytes) -> bytes:
-        """Return the client's proof for a message."""
-        return _xor(self._client_key, _mac(self.verifier.stored_key, message))
+        self.client_key = hmac.digest(secret, b"Client Key", "sha256")
+        self.server_key = hmac.digest(secret, b"Server Key", "sha256")
 
 
 def new_token() -> str:
@@ -100,11 +82,3 @@ class Admission(NamedTuple):
     verdict: Verdict
     verifier: Verifier | None = None
     """None: it has no token with this id."""
-
-
-def _mac(key: bytes, message: bytes) -> bytes:
-    return hmac.digest(key, message, "sha256")
-
-
-def _xor(one: bytes, other: bytes) -> bytes:
-    return bytes(a ^ b for a, b in zip(one, other, strict=True))

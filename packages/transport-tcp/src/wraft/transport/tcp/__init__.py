@@ -11,6 +11,7 @@ from wraft.transport.tcp.client_link import ClientLink
 from wraft.transport.tcp.events import TcpEvent
 from wraft.transport.tcp.listener import Listener
 from wraft.transport.tcp.settings import ConnectSettings, TcpSettings
+from wraft.transport.tcp.token_frames import verifier_of
 from wraft.transport.tcp.transport import TcpTransport
 
 __all__ = [
@@ -25,4 +26,5 @@ __all__ = [
     "TcpSettings",
     "TcpTransport",
     "parse_address",
+    "verifier_of",
 ]
