@@ -6,9 +6,10 @@ from functools import partial
 from typing import Any
 
 import pytest
+from aiortc.rtcsctptransport import SCTP_TSN_MODULO, WEBRTC_BINARY, DataChunk
 
 from tests.headless.transport.members import Member as Endpoint
-from tests.headless.transport.members import until
+from tests.headless.transport.members import connected, until
 from wraft.core import Viewer
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.core.wire.codec import encode_header, encode_message
@@ -19,7 +20,7 @@ from wraft.node import Member
 from wraft.transport.keeper import view_key_of
 from wraft.transport.keeper.feed import INVITED, follow_members, room_key
 from wraft.transport.keeper.native import NativePlatform
-from wraft.transport.webrtc import VIEWING
+from wraft.transport.webrtc import SERVING_VIEWERS, VIEWING
 from wraft.transport.webrtc.native.transport import NativeTransport
 
 pytestmark = pytest.mark.slow
@@ -70,3 +71,28 @@ async def test_a_message_of_raft_from_a_viewer_ends_its_link_and_changes_nothing
     after = member.node.status()
     assert (after.term, after.last_log_index, after.problem) == (before.term, index, None)
     assert (after.leader, after.connected, after.learners) == (member.node_id, (), ())
+
+
+@pytest.mark.parametrize("gap", [0, 1000], ids=["in order", "after a gap"])
+async def test_a_process_collects_no_message_that_a_viewer_never_completes(
+    server: Server, key: str, gap: int
+) -> None:
+    hub = Endpoint("member-00000000", server.url, key, SERVING_VIEWERS)
+    changed = Endpoint("guest-00000000", server.url, key)
+    try:
+        for endpoint in hub, changed:
+            await endpoint.start()
+        await connected(hub, changed)
+        association, chunk = changed.connection(hub)._association, DataChunk()
+        chunk.protocol, chunk.user_data = WEBRTC_BINARY, bytes(1000)
+        first = association._local_tsn + gap
+        for number in range(2000):
+            if hub.lost:
+                break
+            chunk.tsn = (first + number) % SCTP_TSN_MODULO
+            await association._send_chunk(chunk)
+            await asyncio.sleep(0.001)  # A full socket would lose them.
+        assert hub.lost[:1] == [(changed.node_id, "protocol_error")]
+    finally:
+        for endpoint in hub, changed:
+            await endpoint.transport.stop()

@@ -77,6 +77,7 @@ class PeerConnection(Protocol):
     onicecandidate: Proxy | None
     onicecandidateerror: Proxy | None
     onconnectionstatechange: Proxy | None
+    ondatachannel: Proxy | None
 
     def createDataChannel(self, label: str, options: object) -> DataChannel: ...
     def setLocalDescription(self) -> Awaitable[None]: ...

@@ -81,7 +81,7 @@ class PeerLinks(LinkTable[Peering]):
 
     def connect(self, peer: str, offer: str, ice_servers: Sequence[IceServer]) -> Peering | None:
         """Make a connection and its link. None if the backend cannot: then that is reported."""
-        peering = Peering(self._owner, peer, offer)
+        peering = Peering(self._owner, peer, offer, is_limited=self._limits_peers)
         if not any(server.is_relay() for server in ice_servers):
             peering.hint = _NO_TURN_SERVER
         try:
