@@ -220,18 +220,24 @@ async def test_members_enter_the_room_only_once_there_is_a_link_to_view(world: W
         assert feed.INVITED in ann.admin.metadata
 
 
-async def test_viewers_prefer_a_follower_and_move_on_when_it_leaves(world: World) -> None:
+async def test_a_viewer_moves_on_when_its_member_leaves(world: World) -> None:
     ann, of_ann = await world.begin("tea")
+    guest = await world.view()
+    await guest.sees("tea")
     async with world.run("bob") as (_, of_bob):
-        await until(lambda: sorted(name[:6] for name in world.room) == ["leader", "member"])
-        guests = [await world.view() for _ in range(8)]
-        for guest in guests:
-            await guest.sees("tea")
-        assert (len(of_ann.viewers), len(of_bob.viewers)) == (0, 8)
-        await ann.admin.change_members(remove=["bob"])
-    await ann.propose("jam")
-    for guest in guests:
+        await of_ann.__aexit__()
+        await ann.propose("jam")
         await guest.sees("tea", "jam")
+        assert len(of_bob.viewers) == 1
+
+
+async def test_a_viewer_says_that_nobody_is_there_only_if_no_member_is(world: World) -> None:
+    slow, inbox = await world.sit("member-00000000")
+    guest = await world.view()
+    await inbox.get()
+    assert "not answered yet" in guest.status.problem
+    slow.leave()
+    await until(lambda: guest.status == SourceStatus())
 
 
 async def test_a_viewer_gets_nothing_that_is_not_committed(world: World) -> None:

@@ -40,7 +40,7 @@ INVITED: Final = "viewers"
 """The name of the metadata that says that a link to view exists."""
 
 # The names in the room. A viewer has the smaller id, so it makes the offer and need not ask for it.
-_VIEWER, _LEADER, _MEMBER = "guest", "leader", "member"
+_VIEWER, _MEMBER = "guest", "member"
 
 
 class RoomTransport(Transport, Protocol):
@@ -167,7 +167,6 @@ class Feed:
         self._port = node.serve_viewers()
         self._signer: Signer
         self._transport: RoomTransport | None = None
-        self._name = ""
         self._is_invited = False
         self._tasks: list[asyncio.Task[None]] = []
         self._wake = asyncio.Event()
@@ -236,18 +235,15 @@ class Feed:
             await asyncio.sleep(_RETRY_SECONDS)
             self._wake.set()  # The status does not say when the state is there.
             return
-        name = _LEADER if status.leader == status.node_id and status.connected else _MEMBER
-        if self._transport is None or (name != self._name and not self.viewers):
-            await self._close()
-            await self._open(name)
+        if self._transport is None:
+            await self._open()
         await self._serve(position, has_leader=status.leader is not None)
 
-    async def _open(self, name: str) -> None:
+    async def _open(self) -> None:
         self._signer = await signer_of(self._cluster_key, self._platform)
         key = room_key(await view_key_of(self._cluster_key, self._platform))
-        self._name = name
         self._transport = self._connect(key, on_event=lambda _: None)
-        await self._transport.start(new_member_id(name), self._on_message, self._on_viewers)
+        await self._transport.start(new_member_id(_MEMBER), self._on_message, self._on_viewers)
 
     async def _close(self) -> None:
         transport = self._transport
@@ -262,7 +258,7 @@ class Feed:
             while self.viewers and (left := deadline - time.monotonic()) > 0:
                 await _wait(self._wake, left)
         await transport.stop()
-        self._transport = None
+        self._transport = self._snapshot = None  # A repair changes the state, not the position.
         self._on_viewers(frozenset())
 
     def _on_viewers(self, viewers: frozenset[str]) -> None:
@@ -356,6 +352,7 @@ _COME_BACK_SECONDS: Final = 5.0, 60.0
 """The first delay, and the longest."""
 
 _NO_CONNECTION: Final = "This device cannot connect to those who have the data."
+_NO_ANSWER: Final = "Those who have it have not answered yet."
 _NO_LEADER: Final = "Too few of those who can make changes are here."
 
 
@@ -414,25 +411,25 @@ class _Follower:
                 return
             finally:
                 await transport.stop()
-            if self._status.is_live or self._status.problem == _NO_LEADER:
-                self._update(is_live=False, problem="")
+            self._update(is_live=False)
             self._failures += 1
             if not self._status.is_replaced:
                 delays = (0.3, 5.0) if member else _COME_BACK_SECONDS
                 await asyncio.sleep(retry_delay(self._rng, self._failures, *delays))
 
     async def _choose(self, transport: RoomTransport) -> str | None:
-        """Wait for a member. Prefer one that has not failed, then one that does not lead."""
+        """Wait for a member. Prefer one that has not failed."""
         while True:
             await _wait(self._wake)
             present = transport.stats()
-            if members := [peer for peer in present if name_of(peer) in {_LEADER, _MEMBER}]:
+            if members := [peer for peer in present if name_of(peer) == _MEMBER]:
                 break
+            self._update(problem=transport.problem or "")
             if len(present) >= _MAX_WAITING:
                 return None
-            self._update(problem=transport.problem or "")
+        self._update(problem=self._status.problem or _NO_ANSWER)
         self._rng.shuffle(members)
-        member = min(members, key=lambda one: (self._tried[one], name_of(one) == _LEADER))
+        member = min(members, key=self._tried.__getitem__)
         self._tried = Counter({one: self._tried[one] + (one == member) for one in members})
         return member
 
