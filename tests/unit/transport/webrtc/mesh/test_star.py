@@ -1,11 +1,13 @@
 """Hubs and spokes: the members and the viewers in the room of a link to view."""
 
+import json
+
 import pytest
 
 from tests.unit.transport.webrtc.simulated_member import SimulatedMember
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 from wraft.transport.common import LossReason
-from wraft.transport.webrtc import SERVING_VIEWERS, VIEWING
+from wraft.transport.webrtc import SERVING_VIEWERS, VIEWING, IntroducerState, SignalIgnored
 
 HUB, OTHER_HUB = "member-00000001", "member-00000002"
 
@@ -55,6 +57,18 @@ def test_a_hub_ends_a_link_with_a_flood_of_frames() -> None:
     network.clock.run_for(0.1)
     assert hub.losses() == [(spoke.member, LossReason.PROTOCOL_ERROR)]
     assert len(hub.received[spoke.member]) <= 100
+
+
+def test_a_hub_leaves_a_flood_of_signals_and_keeps_its_links() -> None:
+    network, hub, spoke = connect()
+    flood = json.dumps({"type": "signal", "sender": "guest-ffffffff", "body": {}})
+    for _ in range(4000):
+        if hub.mesh.introducers.state is IntroducerState.JOINED:
+            hub.socket.owner.on_received(flood)
+    assert len(hub.events_of(SignalIgnored)) <= 3000
+    late = start_spoke(network, 1)
+    network.clock.wait_for(lambda: hub.peers == {spoke.member, late.member}, within=30)
+    assert hub.losses() == []
 
 
 def test_a_hub_sends_large_messages_and_takes_none() -> None:

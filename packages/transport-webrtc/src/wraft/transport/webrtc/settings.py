@@ -54,7 +54,8 @@ class Topology(enum.Enum):
     """Members, which trust each other."""
     HUB = enum.auto()
     """Begins no connection, and accepts all. It does not trust its peers: it limits how many
-    connect in a second, and ends a link that carries many frames, or a message above 64 KiB."""
+    connect in a second, and ends a link that carries many frames, or a message above 64 KiB. After
+    a flood of signals it leaves the room for some seconds."""
     SPOKE = enum.auto()
     """Connects only to the peers of `choose_peers`, however long they take."""
 

@@ -52,6 +52,8 @@ _SUSPENDED = 20.0
 have closed the connection meanwhile, because its pings were not answered."""
 _HUB_REQUESTS = 5.0, 256.0
 """How many requests for a connection a hub takes in a second, and at once."""
+_HUB_FRAMES = 100.0, 3000.0
+"""The same for frames of its introducers. A spoke needs about ten to connect."""
 
 
 class Mesh:
@@ -97,6 +99,7 @@ class Mesh:
         )
         self._is_hub = settings.topology is Topology.HUB
         self._requests = RateLimit(clock(), *_HUB_REQUESTS)
+        self._frames = RateLimit(clock(), *_HUB_FRAMES)
         self._negotiator = Negotiator(
             member, rng=rng, settings=settings.negotiation, topology=settings.topology
         )
@@ -272,6 +275,9 @@ class Mesh:
 
     def on_introducer_frame(self, frame: introducer.ServerFrame) -> None:
         """See `IntroducersOwner`."""
+        if self._is_hub and not self._frames.allows(self._clock()):
+            self.introducers.back_off()  # To read and ignore them would still take all its time.
+            return
         match frame:
             case introducer.Joined(member):
                 self._callbacks.emit(PeerJoined(member))
