@@ -5,12 +5,13 @@ from typing import Any
 
 import pytest
 
-from tests.unit.web.shell.browser import Add, Browser, Counter
+from tests.unit.web.shell.browser import Add, Browser, Counter, Devices
 from wraft.core import Refused, SourceStatus, Viewer
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.transport.common.view_key import ViewKey
+from wraft.transport.keeper.feed import INVITED
 from wraft.web.shell.viewing import Viewing
 
 
@@ -76,6 +77,18 @@ async def test_an_app_that_ignores_can_write_is_disabled_and_refused(screen: Scr
         await app.member.propose(Add(1))
     assert "You can only look" in screen.text("message")
     assert (screen.total(), app.member.can_write, app.member.status.leader) == (1, False, None)
+
+
+@pytest.mark.slow
+async def test_a_link_to_view_that_was_given_without_a_majority_works_later(
+    devices: Devices,
+) -> None:
+    ann, bob = await devices.add(bootstrap=True), await devices.add()
+    await devices.close(ann)
+    bob.runner.act("link-to-view", bob.page.shell.find("testid", "link-to-view"))
+    for device in bob, ann:
+        await devices.reload(device)
+    await ann.until(lambda: INVITED in ann.runner._node.admin.metadata)
 
 
 async def test_it_says_that_the_link_was_replaced(screen: Screen) -> None:

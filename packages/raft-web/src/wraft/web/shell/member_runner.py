@@ -55,6 +55,7 @@ from wraft.web.shell.opening_screen import has_data
 from wraft.web.shell.window_member import WindowInternals, WindowMember
 from wraft.web.storage.browser_storage import BrowserStorage
 from wraft.web.storage.cluster_store import (
+    HAS_VIEWERS,
     MAX_TITLE,
     MemberNames,
     WaitingChanges,
@@ -174,6 +175,8 @@ class MemberRunner:
         async with self._node as node, self._make_feed(node) as self._feed:
             if bootstrap and not node.status().voters:  # It has waited for this cluster before.
                 node.admin.bootstrap()
+            if self._store.load(HAS_VIEWERS, bool):
+                self._feed.invite()
             entered()
             self._display = display = self._make_display(transport, is_new=bootstrap)
             self._stop_if_storage_lost()
@@ -464,6 +467,7 @@ class MemberRunner:
             self._display.on_status()
 
     def _invite_viewers(self) -> None:
+        self._store.save(HAS_VIEWERS, value=True)
         if self._feed is not None:
             self._feed.invite()
 
