@@ -66,7 +66,7 @@ VERSION_BUGS = (
     Bug(
         "running out of stack is a result",
         "_failure",
-        "MemoryError | RecursionError | SystemExit",
+        "MemoryError | RecursionError",
         "ZeroDivisionError",
         (*_SAFETY, "progress"),
         _UPDATES,
