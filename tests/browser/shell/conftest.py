@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from urllib.parse import urlsplit
 
 import pytest
-from playwright.sync_api import BrowserContext, Page, Request
+from playwright.sync_api import BrowserContext, Page, Request, Route
 
 from tests.browser.console import collect_errors
 from tests.browser.site import Site
@@ -48,6 +49,27 @@ def open_page(context: BrowserContext, site: Site) -> Iterator[OpenPage]:
 def wait_for(page: Page, screen: str) -> None:
     """Wait until the shell shows this screen."""
     page.wait_for_selector(f"html[data-raft={screen}]", state="attached")
+
+
+@contextmanager
+def python_held(where: Page | BrowserContext) -> Iterator[None]:
+    """Python does not arrive during the block.
+
+    Hold requests only with this. One that is never let go leaves a task in Playwright, and the
+    warning about that fails whichever test runs when it is collected.
+    """
+    held: list[Route] = []
+
+    def hold(route: Route) -> None:
+        held.append(route)
+
+    where.route("**/*.wasm", hold)
+    try:
+        yield
+    finally:
+        where.unroute("**/*.wasm", hold)
+        for route in held:
+            route.fallback()  # Unlike `continue_`, this also works if its page is gone.
 
 
 def fact(page: Page, name: str) -> str:

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
 from tests.browser.accessible import SHAPES, small_targets, violations
-from tests.browser.shell.conftest import OpenPage, wait_for
+from tests.browser.shell.conftest import OpenPage, python_held, wait_for
 from tests.browser.site import Site
 
 pytestmark = pytest.mark.slow
@@ -85,11 +85,10 @@ def test_fingers_can_touch_every_control(running: Page) -> None:
 
 
 def test_loading_and_error_screen(context: BrowserContext, open_page: OpenPage) -> None:
-    context.route("**/*.wasm", lambda route: None)  # it never arrives
-    page = open_page(allow_errors=True)
-    assert problems(page) == []
-    page.close()
-    context.unroute_all(behavior="ignoreErrors")
+    with python_held(context):
+        page = open_page(allow_errors=True)
+        assert problems(page) == []
+        page.close()
     page = open_page(allow_errors=True, script=REMOVE_WEBRTC)
     wait_for(page, "error")
     assert problems(page) == []

@@ -6,16 +6,16 @@ import json
 import shutil
 import threading
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import pytest
-from playwright.sync_api import Browser, BrowserContext, BrowserType, Error, Page, Route, expect
+from playwright.sync_api import Browser, BrowserContext, BrowserType, Page, expect
 
 from tests.browser.browsers import TIMEOUT
 from tests.browser.console import collect_errors
-from tests.browser.shell.conftest import wait_for
+from tests.browser.shell.conftest import python_held, wait_for
 from tests.browser.shell.test_snapshot import from_snapshot
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
@@ -135,22 +135,6 @@ def test_a_private_window_loads_6_5_mb_from_a_host_that_compresses_nothing(
     print(sum(size for _, size in sent), "bytes")
     assert sum(size for _, size in sent) <= 6_500_000, sent
     assert errors == []
-
-
-@contextmanager
-def python_held(page: Page) -> Iterator[None]:
-    """Python does not arrive during the block."""
-    held: list[Route] = []
-
-    def hold(route: Route) -> None:
-        held.append(route)
-
-    page.route("**/*.wasm", hold)
-    yield
-    page.unroute("**/*.wasm")
-    for route in held:
-        with suppress(Error):  # `unroute` has let it go on, or its page is gone
-            route.continue_()
 
 
 def type_early(page: Page, *texts: str) -> None:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 
 import pytest
-from playwright.sync_api import BrowserContext, Page, Route, expect
+from playwright.sync_api import BrowserContext, Page, expect
 
-from tests.browser.shell.conftest import OpenPage, wait_for
+from tests.browser.shell.conftest import OpenPage, python_held, wait_for
 from tests.browser.site import Site
 
 pytestmark = pytest.mark.slow
@@ -43,20 +43,16 @@ def fragment(site: Site, running: Page) -> str:
 def test_the_app_replaces_its_last_view(
     context: BrowserContext, fragment: str, open_page: OpenPage
 ) -> None:
-    held: list[Route] = []
-
-    def hold(route: Route) -> None:
-        held.append(route)
-
-    context.route("**/*.wasm", hold)
-    with context.expect_event("request", lambda request: request.url.endswith(".wasm")):
-        page = open_page(fragment)
-    expect(page.get_by_test_id("total")).to_have_text("1")
-    expect(page.get_by_test_id("last-view")).to_have_text(re.compile(r"^As of .*\d.*\. Opening…$"))
-    expect(page.locator("[data-screen=loading]")).to_be_hidden()
-    expect(page.get_by_role("progressbar")).to_be_visible()
-    assert page.get_by_test_id("add-1").evaluate("button => button.closest('[inert]') !== null")
-    held[0].continue_()
+    with python_held(context):
+        with context.expect_event("request", lambda request: request.url.endswith(".wasm")):
+            page = open_page(fragment)
+        expect(page.get_by_test_id("total")).to_have_text("1")
+        expect(page.get_by_test_id("last-view")).to_have_text(
+            re.compile(r"^As of .*\d.*\. Opening…$")
+        )
+        expect(page.locator("[data-screen=loading]")).to_be_hidden()
+        expect(page.get_by_role("progressbar")).to_be_visible()
+        assert page.get_by_test_id("add-1").evaluate("button => button.closest('[inert]') !== null")
     wait_for(page, "running")
     expect(page.get_by_test_id("last-view")).to_be_hidden()
     expect(page.get_by_test_id("total")).to_have_count(1)
@@ -68,11 +64,11 @@ def test_the_address_without_a_key_shows_the_last_one(
     context: BrowserContext, fragment: str, open_page: OpenPage
 ) -> None:
     assert fragment
-    context.route("**/*.wasm", lambda _: None)
-    expect(open_page().get_by_test_id("total")).to_have_text("1")
-    lists = open_page("#overview")
-    expect(lists.locator("[data-screen=loading]")).to_be_visible()
-    expect(lists.get_by_test_id("total")).to_have_count(0)
+    with python_held(context):
+        expect(open_page().get_by_test_id("total")).to_have_text("1")
+        lists = open_page("#overview")
+        expect(lists.locator("[data-screen=loading]")).to_be_visible()
+        expect(lists.get_by_test_id("total")).to_have_count(0)
 
 
 @pytest.mark.both
@@ -80,18 +76,18 @@ def test_no_script_runs_from_a_last_view(
     context: BrowserContext, running: Page, fragment: str, open_page: OpenPage
 ) -> None:
     running.evaluate(REPLACE_VIEW, HOSTILE)
-    context.route("**/*.wasm", lambda _: None)
-    page = open_page(fragment, allow_errors=True)  # The policy of the page logs what it refuses.
-    expect(page.get_by_test_id("hostile")).to_have_text("changed")
-    assert page.locator("#app-root :is(script, iframe, meta, [onerror], [onload])").count() == 0
-    assert page.evaluate("window.ran") is None
+    with python_held(context):
+        page = open_page(fragment, allow_errors=True)  # Its policy logs what it refuses.
+        expect(page.get_by_test_id("hostile")).to_have_text("changed")
+        assert page.locator("#app-root :is(script, iframe, meta, [onerror], [onload])").count() == 0
+        assert page.evaluate("window.ran") is None
 
 
 def test_without_its_data_a_cluster_has_no_last_view(
     context: BrowserContext, running: Page, fragment: str, open_page: OpenPage
 ) -> None:
     running.evaluate(REMOVE_BOOKMARK)
-    context.route("**/*.wasm", lambda _: None)
-    page = open_page(fragment)
-    expect(page.locator("[data-screen=loading]")).to_be_visible()
-    expect(page.get_by_test_id("total")).to_have_count(0)
+    with python_held(context):
+        page = open_page(fragment)
+        expect(page.locator("[data-screen=loading]")).to_be_visible()
+        expect(page.get_by_test_id("total")).to_have_count(0)

@@ -5,9 +5,9 @@ from __future__ import annotations
 import re
 
 import pytest
-from playwright.sync_api import BrowserContext, Page, Route, expect
+from playwright.sync_api import BrowserContext, Page, expect
 
-from tests.browser.shell.conftest import OpenPage, wait_for
+from tests.browser.shell.conftest import OpenPage, python_held, wait_for
 from tests.browser.site import Site
 
 KEY = "0123456789abcdef0123456789abcdef"
@@ -29,17 +29,11 @@ def test_the_front_page_links_to_the_apps_and_the_licences(
 
 @pytest.mark.slow
 def test_loading_shows_its_progress(context: BrowserContext, open_page: OpenPage) -> None:
-    held: list[Route] = []
-
-    def hold(route: Route) -> None:
-        held.append(route)
-
-    context.route("**/*.wasm", hold)
-    with context.expect_event("request", lambda request: request.url.endswith(".wasm")):
-        page = open_page()
-    expect(page.get_by_role("heading", name="counter")).to_be_visible()
-    expect(page.locator("[data-field=amount]")).to_have_text(re.compile(r"^[1-9]\d %$"))
-    held[0].continue_()
+    with python_held(context):
+        with context.expect_event("request", lambda request: request.url.endswith(".wasm")):
+            page = open_page()
+        expect(page.get_by_role("heading", name="counter")).to_be_visible()
+        expect(page.locator("[data-field=amount]")).to_have_text(re.compile(r"^[1-9]\d %$"))
     wait_for(page, "running")
     assert page.locator("progress").evaluate("element => element.value") == 1
 
