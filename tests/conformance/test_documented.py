@@ -5,6 +5,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from wraft.testing import conformance
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -32,6 +34,7 @@ def run(code: str, directory: Path) -> tuple[int, int]:
     return int(summary[1]), int(summary[2] or 0)
 
 
+@pytest.mark.slow
 def test_the_code_in_the_document_runs(tmp_path: Path) -> None:
     code = re.search(r"^```python\n(.*?)^```", DOCUMENT, re.MULTILINE | re.DOTALL)
     assert code is not None

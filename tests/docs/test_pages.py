@@ -63,6 +63,7 @@ def test_skip_an_entry(tmp_path: Path) -> None:
     follow((DOCS / "how_to/skip_an_entry.md").read_text(), tmp_path, {":740": f":{free_tens()}"})
 
 
+@pytest.mark.slow
 def test_the_program_of_the_front_page(tmp_path: Path) -> None:
     (program,) = blocks(DOCS / "index.md", "python")
     outcomes, output = run_pytest(tmp_path, conftest=CONFTEST, test_front_page=program)

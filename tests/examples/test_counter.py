@@ -7,10 +7,13 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from tests.unit.test_documents import ROOT, blocks
 from tests.unit.transport.tcp.ports import free_ports
 
 
+@pytest.mark.slow
 def test_all_processes_show_the_number(tmp_path: Path) -> None:
     (commands,) = blocks(ROOT / "examples/counter/README.md", "sh")
     for number, port in enumerate(free_ports(3), 1):

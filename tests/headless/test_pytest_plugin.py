@@ -65,6 +65,7 @@ def run_pytest(directory: Path, **files: str) -> tuple[dict[str, int], str]:
     return outcomes, process.stdout + process.stderr
 
 
+@pytest.mark.slow
 def test_the_example_of_the_readme_passes(tmp_path: Path) -> None:
     examples = blocks(ROOT / "packages/raft-node/README.md", "python")
     (example,) = [code for code in examples if "raft_cluster" in code]

@@ -37,6 +37,7 @@ def with_turn(url: str, secret: str) -> tuple[str, ...]:
     return ("--turn-url", url, "--turn-for-anybody", "--turn-secret", secret)
 
 
+@pytest.mark.slow
 async def test_members_connect_through_the_turn_server(tmp_path: Path) -> None:
     async with separated(tmp_path, *HOSTS) as (hosts, url):
         introducer = await hosts.run_introducer("middle", *with_turn(url, SECRET))
