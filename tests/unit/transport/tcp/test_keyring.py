@@ -49,6 +49,21 @@ async def test_members_that_have_proved_the_new_key_keep_their_connection(
     assert one.lost == two.lost == []
 
 
+async def test_a_connection_that_has_proved_both_keys_stays_when_the_new_one_is_given_up(
+    start: StartMember,
+) -> None:
+    one = await start(1)
+    two = await start(2, join=one.address)
+    await connected(one, two)
+    for member in (one, two):
+        await member.transport.use_keys(BOTH)
+    await until(one.transport.peers_with_newest_key, "the proof of the second")
+    await one.transport.use_keys((KEY, "6" * 32))
+    assert not one.transport.peers_with_newest_key()
+    assert one.lost == []
+    await check_messages(one, two)
+
+
 @pytest.mark.parametrize("key", BOTH)
 @pytest.mark.parametrize("dials", [True, False])
 async def test_a_member_with_both_keys_connects_to_one_with_either(

@@ -91,8 +91,8 @@ class Mesh:
         """All connections, and until when each must have a link."""
         self._peerings: dict[TlsConnection, Peering] = {}
         """Those whose peer has proved who it is."""
-        self._keys: dict[TlsConnection, str] = {}
-        """The newest cluster key that the other end has proved, whether a member or a client."""
+        self._keys: dict[TlsConnection, set[str]] = {}
+        """The cluster keys that the other end has proved, whether a member or a client."""
         self._released = asyncio.Event()
         self._next_round = 0.0
         self._timer: asyncio.TimerHandle | None = None
@@ -153,8 +153,8 @@ class Mesh:
         for peering in self._peerings.values():
             self._check_proof(peering)
             self._inform(peering, {})
-        for connection, key in list(self._keys.items()):
-            if key not in keyring.provers:
+        for connection, proved in list(self._keys.items()):
+            if proved.isdisjoint(keyring.provers):
                 self.on_lost(connection, "the cluster key was rotated")
                 connection.close()
 
@@ -162,7 +162,7 @@ class Mesh:
         """Return the connected peers that have proved the newest key."""
         current, newest = self.links.current, self._keyring.newest
         return frozenset(
-            peer for peer in self._connected if self._keys[current[peer].connection] == newest
+            peer for peer in self._connected if newest in self._keys[current[peer].connection]
         )
 
     def stop(self) -> None:
@@ -312,7 +312,7 @@ class Mesh:
         newest = self._keyring.newest
         expected = self._keyring.provers[newest].prove(peer, own)
         if peering.info is not None and hmac.compare_digest(peering.info.proof, expected):
-            self._keys[peering.connection] = newest
+            self._keys[peering.connection].add(newest)
 
     def _on_identity(self, connection: TlsConnection, frame: bytes) -> None:
         key = self._keyring.key_of(connection.protocol)
@@ -324,7 +324,7 @@ class Mesh:
         if identity.role != CLIENT and not connection.chain.is_for_members:
             raise FrameError("its certificate is not for both serverAuth and clientAuth")
         connection.is_proved = True
-        self._keys[connection] = key
+        self._keys[connection] = {key}
         connection.member = identity.member
         self._pending.remove(connection)
         name = identity.connection
