@@ -19,6 +19,7 @@ WORKERS ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 IN_BROWSERS := tests/browser tests/deploy
 # These are async. They cannot share a process with the others, in which Playwright keeps a loop running.
 ON_HOSTS := tests/headless/hosts
+TESTS ?= -m "not browser"
 SEEDS ?= 100000
 BENCH ?=
 STEPS ?= 400
@@ -73,11 +74,17 @@ test-site: python npm
 
 .PHONY: test-full
 test-full: python npm browser relays hosts servers ## the slow tests, which `make test` leaves out
-	@echo "== Running the slow tests that need no browser"
-	@$(BIN)/pytest -m "not browser and slow" -n $(WORKERS) --dist worksteal
-	@echo "== Running the slow tests in real browsers, three at a time"
-	@$(BIN)/pytest $(IN_BROWSERS) -m "browser and slow" -n 3 --dist worksteal
-	@$(BIN)/pytest $(ON_HOSTS) -m browser -n 3
+	@failed=0; \
+	echo "== Running the slow tests that need no browser"; \
+	$(BIN)/pytest -m "not browser and slow" -n $(WORKERS) --dist worksteal || failed=1; \
+	echo "== Running the slow tests in real browsers, three at a time"; \
+	$(BIN)/pytest $(IN_BROWSERS) -m "browser and slow" -n 3 --dist worksteal || failed=1; \
+	$(BIN)/pytest $(ON_HOSTS) -m browser -n 3 || failed=1; \
+	if [ $$failed = 1 ]; then echo "== Tests have failed: see above, or build/failures.txt"; exit 1; fi
+
+.PHONY: flakes
+flakes: python npm browser relays hosts servers ## tests while processes freeze and sockets are late: TESTS=tests/unit/node
+	@$(BIN)/python -m tools.flakes $(TESTS) -n 3 --dist worksteal
 
 .PHONY: test-browsers
 test-browsers: python npm browser relays hosts ## all tests in a browser, each in Chromium and in Firefox; takes an hour

@@ -15,12 +15,13 @@ BROWSER_TESTS = Path(__file__).parent / "browser"
 MEASURED = "measured"
 """The property in which a test records a measurement, to be shown at the end of the run."""
 
-# A busy machine must not fail a test, so examples have no deadline.
 configuration.set_hypothesis_home_dir(Path(__file__).parents[1] / "build/hypothesis")
-settings.register_profile(
-    "wraft", deadline=None, print_blob=True, suppress_health_check=[HealthCheck.too_slow]
-)
-settings.load_profile("wraft")
+# A busy machine must not fail a test, so examples have no deadline.
+_PATIENT = settings(deadline=None, print_blob=True, suppress_health_check=[HealthCheck.too_slow])
+# A change is judged by the same examples in each run. `make flakes` tries new ones.
+settings.register_profile("random", _PATIENT, derandomize=False)
+settings.register_profile("repeatable", _PATIENT, derandomize=True)
+settings.load_profile("repeatable")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
