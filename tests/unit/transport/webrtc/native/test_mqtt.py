@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 import os
 import signal
 from pathlib import Path
@@ -79,8 +80,16 @@ async def test_close_does_not_wait_for_a_silent_broker(broker: Mosquitto) -> Non
     # A socket or task that is left behind fails the test as a warning.
 
 
-# paho-mqtt leaves a socket on which no WebSocket opens to the garbage collector.
-@pytest.mark.filterwarnings("ignore::pytest.PytestUnraisableExceptionWarning")
+@pytest.mark.parametrize("scheme", ["mqtt", "mqtts"])
+async def test_a_failed_handshake_leaves_no_socket_open(scheme: str) -> None:
+    async with await asyncio.start_server(lambda _, it: it.close(), "127.0.0.1", 0) as server:
+        member = Member(f"{scheme}://127.0.0.1:{server.sockets[0].getsockname()[1]}")
+        async with asyncio.timeout(TIMEOUT):
+            await member.closed.wait()
+        await member.close()
+    gc.collect()  # An open socket fails the test as a warning.
+
+
 async def test_a_member_can_be_closed_while_it_connects(broker: Mosquitto) -> None:
     os.kill(broker.pid, signal.SIGSTOP)
     member = Member(broker.url)

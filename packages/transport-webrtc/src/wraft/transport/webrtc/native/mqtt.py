@@ -6,7 +6,9 @@ import asyncio
 import logging
 import secrets
 from collections.abc import AsyncIterator, Callable, Sequence
-from contextlib import asynccontextmanager
+from contextlib import ExitStack, asynccontextmanager
+from functools import partial
+from typing import Any
 
 import aiomqtt
 from aiomqtt.exceptions import MqttConnectError
@@ -96,6 +98,7 @@ class NativePlatform:
             websocket_path=address.path,
             tls_params=aiomqtt.TLSParameters() if address.uses_tls else None,
         )
+        _close_if_handshake_fails(client._client)
         opening = asyncio.create_task(client.__aenter__())
         try:
             # A thread opens the connection, and cannot be cancelled.
@@ -115,6 +118,25 @@ class NativePlatform:
             raise ConnectionError(str(error)) from error
         finally:
             opening.add_done_callback(lambda _: _close(client))
+
+
+def _close_if_handshake_fails(paho: Any) -> None:
+    """paho-mqtt leaves a socket on which TLS or the WebSocket fails to the garbage collector."""
+    sockets, create_socket = ExitStack(), paho._create_socket
+
+    def note(make: Callable[..., Any], *arguments: object, **options: object) -> object:
+        return sockets.enter_context(make(*arguments, **options))
+
+    def create_or_close() -> object:
+        if (context := paho._ssl_context) is not None:  # aiomqtt makes it only now.
+            context.wrap_socket = partial(note, context.wrap_socket)
+        with sockets:
+            made = create_socket()
+            sockets.pop_all()
+        return made
+
+    paho._create_socket = create_or_close
+    paho._create_socket_connection = partial(note, paho._create_socket_connection)
 
 
 def _close(client: aiomqtt.Client) -> None:
