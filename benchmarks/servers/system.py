@@ -1,12 +1,12 @@
 """What all clusters that are compared have in common."""
 
 import asyncio
-import socket
 import time
 from collections.abc import Awaitable, Callable
 from typing import Protocol
 
 from benchmarks.servers.wire import Load, LoadResult
+from tools.harness.ports import free_ports
 
 TIMEOUT = 60.0
 
@@ -83,12 +83,5 @@ async def wait_until(condition: Callable[[], Awaitable[bool]]) -> None:
 
 
 def free_addresses(count: int) -> tuple[str, ...]:
-    """Return addresses that were free a moment ago, for systems that need all at their start."""
-    sockets = [socket.socket() for _ in range(count)]
-    try:
-        for each in sockets:
-            each.bind(("127.0.0.1", 0))
-        return tuple(f"127.0.0.1:{each.getsockname()[1]}" for each in sockets)
-    finally:
-        for each in sockets:
-            each.close()
+    """Return free addresses, for systems that need all at their start."""
+    return tuple(f"127.0.0.1:{port}" for port in free_ports(count))

@@ -10,9 +10,9 @@ import pytest
 
 from tests.browser.site import build_all
 from tests.deploy.web_servers import SERVERS, Setup, run_web_server
-from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
+from tools.harness.ports import free_ports
 from wraft.web.page.settings import site_json
 
 HOSTS = [f"{name}.example.org" for name in "abc"]

@@ -15,9 +15,9 @@ import pytest
 from tests.deploy.balancers import BALANCERS, NAME, Balancer
 from tests.deploy.room_members import RoomMember
 from tests.headless.transport.members import Member, check_messages, connected
-from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
+from tools.harness.ports import free_ports
 
 pytestmark = pytest.mark.slow
 

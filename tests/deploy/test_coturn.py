@@ -13,9 +13,9 @@ from aioice.turn import create_turn_endpoint
 from tests.deploy.files import adapted
 from tests.headless.coturn import listening, needs_coturn, run_coturn
 from tests.headless.processes import wraft
-from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
+from tools.harness.ports import free_ports
 from wraft.introducer import IceServers
 
 pytestmark = [needs_coturn, pytest.mark.slow]

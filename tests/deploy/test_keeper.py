@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from tests.deploy.balancers import NAME, Nginx
-from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient
+from tools.harness.ports import free_ports
 from tools.harness.postgresql import Postgresql
 from wraft.transport.keeper.frames import Peers
 

@@ -14,7 +14,7 @@ import pytest
 
 from tests.deploy.files import adapted
 from tests.headless.processes import wait_until, wraft
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from tools.harness.processes import kill_tree
 
 PROGRAMS = Path(sys.executable).parent

@@ -12,9 +12,9 @@ from pathlib import Path
 import pytest
 
 from tests.deploy.web_servers import SERVERS, Setup, run_web_server
-from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import self_signed
 from tools.harness.keeper_client import KeeperClient
+from tools.harness.ports import free_ports
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site
 from wraft.web.builder.serve import IMMUTABLE, REVALIDATE

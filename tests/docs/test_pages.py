@@ -1,6 +1,5 @@
 """Who follows a page to the letter sees what it says."""
 
-import socket
 from pathlib import Path
 
 import pytest
@@ -9,23 +8,10 @@ from benchmarks.browser.document import between_marks, summary
 from tests.docs.follow import follow
 from tests.headless.test_pytest_plugin import CONFTEST, run_pytest
 from tests.unit.test_documents import blocks
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_tens
 
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 THREE_SERVERS = (DOCS / "tutorials/three_servers.md").read_text()
-
-
-def free_tens() -> int:
-    """A number that makes free ports if 1, 2 or 3 is written after it."""
-    for port in free_ports(100):
-        if not any(is_used(port // 10 * 10 + digit) for digit in (1, 2, 3)):
-            return port // 10
-    raise OSError("there are not enough free ports")
-
-
-def is_used(port: int) -> bool:
-    with socket.socket() as probe:
-        return probe.connect_ex(("127.0.0.1", port)) == 0
 
 
 @pytest.mark.slow

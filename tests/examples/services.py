@@ -5,32 +5,18 @@ from __future__ import annotations
 import json
 import os
 import signal
-import socket
 import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from random import SystemRandom
 from typing import Any
 from urllib.error import HTTPError, URLError
 from urllib.request import Request, urlopen
 
 from tests.headless.processes import TIMEOUT, wait_until
 from tests.unit.test_documents import ROOT, blocks
-
-
-def four_ports() -> str:
-    """Return all but the last digit of four free ports, which end with 0 to 3."""
-    while True:
-        ports = str(SystemRandom().randrange(1100, 3200))
-        try:
-            for number in range(4):
-                with socket.create_server(("", int(f"{ports}{number}"))):
-                    pass
-        except OSError:
-            continue
-        return ports
+from tools.harness.ports import free_tens
 
 
 class Service:
@@ -51,7 +37,10 @@ class Service:
         def works() -> bool:
             try:
                 self.call(path, method)
-            except (HTTPError, URLError, ConnectionError):
+            except HTTPError as error:
+                error.close()
+                return False
+            except (URLError, ConnectionError):
                 return False
             return True
 
@@ -92,7 +81,7 @@ def service(example: str, directory: Path, **variables: str) -> Iterator[Service
     """Run the commands of a README in a directory, with free ports."""
     (commands,) = blocks(ROOT / "examples" / example / "README.md", "sh")
     assert "740" in commands
-    ports = four_ports()
+    ports = str(free_tens())
     port = int(f"{ports}0")
     variables["UVICORN_PORT"] = str(port)
     variables["GUNICORN_CMD_ARGS"] = f"--bind 127.0.0.1:{port} --no-control-socket"

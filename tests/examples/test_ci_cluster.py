@@ -9,9 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.examples.services import four_ports, running
+from tests.examples.services import running
 from tests.headless.processes import wait_until
 from tests.unit.test_documents import ROOT
+from tools.harness.ports import free_tens
 
 pytestmark = pytest.mark.slow
 
@@ -19,7 +20,7 @@ EXAMPLE = ROOT / "examples/ci_cluster"
 
 
 def test_the_commands_of_the_workflow_work(tmp_path: Path) -> None:
-    workflow = (EXAMPLE / "tests.yml").read_text().replace("740", four_ports())
+    workflow = (EXAMPLE / "tests.yml").read_text().replace("740", str(free_tens()))
     (cluster,) = re.findall(r"CLUSTER: (.*)", workflow)
     (start,) = re.findall(r"run: \|\n((?: {10}.*\n)+)", workflow)
     (test,) = re.findall(r"name: Test\n +run: (.*)", workflow)

@@ -10,14 +10,13 @@ from pathlib import Path
 import pytest
 
 from tests.unit.test_documents import ROOT, blocks
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_tens
 
 
 @pytest.mark.slow
 def test_all_processes_show_the_number(tmp_path: Path) -> None:
     (commands,) = blocks(ROOT / "examples/counter/README.md", "sh")
-    for number, port in enumerate(free_ports(3), 1):
-        commands = commands.replace(f"740{number}", str(port))
+    commands = commands.replace("740", str(free_tens()))
     make_key, *programs, init = commands.splitlines()
     assert len(programs) == 3
     (tmp_path / "build").mkdir()

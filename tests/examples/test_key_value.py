@@ -14,7 +14,7 @@ from examples.key_value.key_value import Command, Delete, Put, Replace, Store
 from tests.examples.services import running
 from tests.headless.processes import TIMEOUT, wait_until
 from tests.unit.test_documents import ROOT, blocks
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft.testing.conformance import StateConformance
 
 
@@ -54,12 +54,12 @@ def test_three_servers_have_one_content(tmp_path: Path) -> None:
     (commands,) = blocks(ROOT / "examples/key_value/README.md", "sh")
     names = sorted({*re.findall(r"\b(?:74|80)0\d\b", commands)})
     ports = dict(zip(names, free_ports(6), strict=True))
-    for name, port in ports.items():
-        commands = commands.replace(name, str(port))
+    commands = re.sub("|".join(names), lambda name: str(ports[name[0]]), commands)
     with running(commands, tmp_path, PYTHONWARNINGS="error") as log:
         wait_until(lambda: "red" in log.read_text().splitlines())
         url = f"http://localhost:{ports['8003']}/colour"
         assert request(f"{url}?old=red", "blue") == "OK\n"
         assert request(url) == "blue\n"
-        with pytest.raises(HTTPError, match="409: Conflict"):
+        with pytest.raises(HTTPError, match="409: Conflict") as conflict:
             request(f"{url}?old=red", "green")
+        conflict.value.close()

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from tools.harness.processes import kill_tree
 
 needs_coturn = pytest.mark.skipif(

@@ -15,7 +15,7 @@ from contextlib import redirect_stderr, redirect_stdout, suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft.cli import main
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import RequestFailed
@@ -267,7 +267,7 @@ class Cluster:
     def member(self, name: str, *options: str, state: str = "coordination") -> MemberProcess:
         """Return a new member that is not started."""
         if not self.introducer:
-            (port,) = free_ports(1, besides=self.addresses)
+            (port,) = free_ports(1)
             self.addresses.append(f"127.0.0.1:{port}")
             options = ("--listen", self.addresses[-1], *options)
         member = MemberProcess(self.directory / name, *self.options, "--state", state, *options)

@@ -15,10 +15,10 @@ import pytest
 
 from tests.headless.coturn import needs_coturn, turn_server
 from tests.headless.processes import wraft
-from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import CertificateFiles, self_signed
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.mosquitto import Mosquitto
+from tools.harness.ports import free_ports
 
 pytestmark = pytest.mark.slow
 

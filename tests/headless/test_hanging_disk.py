@@ -11,7 +11,7 @@ import pytest
 
 from tests.headless.conftest import only_tcp
 from tests.headless.processes import TIMEOUT, Cluster, wait_until
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from tools.harness.repository import ROOT
 from wraft.node.errors import ExitCode
 
@@ -32,7 +32,7 @@ def get(port: int, path: str) -> tuple[int, str]:
 
 def test_a_leader_whose_disk_hangs_is_replaced_and_counts_nowhere(new_cluster: Cluster) -> None:
     members = [new_cluster.member(name, "--storage-timeout", "2", state=STATE) for name in "abc"]
-    ports = dict(zip(members, free_ports(3, besides=new_cluster.addresses), strict=True))
+    ports = dict(zip(members, free_ports(3), strict=True))
     for member, port in ports.items():
         member.program = ROOT
         member.start_without_waiting("--metrics-port", str(port))

@@ -13,8 +13,8 @@ import pytest
 
 from tests.headless.processes import MemberProcess, wait_until, wraft, wraft_process
 from tests.headless.writers import writing
-from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.introducer import IntroducerProcess
+from tools.harness.ports import free_ports
 from wraft.core import is_keeper
 from wraft.node.errors import ExitCode
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import re
 import signal
 import subprocess
 import sys
@@ -11,7 +10,7 @@ from pathlib import Path
 
 from tests.headless.processes import TIMEOUT
 from tests.unit.test_documents import ROOT, blocks
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_tens
 
 
 def run_commands(commands: str, directory: Path, programs: Path) -> str:
@@ -19,10 +18,8 @@ def run_commands(commands: str, directory: Path, programs: Path) -> str:
 
     :param programs: the folder that has `wraft`
     """
-    for port in free_ports(3):
-        used = re.search(r":(74\d\d)\b", commands)
-        assert used is not None
-        commands = commands.replace(used[1], str(port))
+    assert ":740" in commands
+    commands = commands.replace(":740", f":{free_tens()}")
     environment = {name: value for name, value in os.environ.items() if "RAFT_NODE" not in name}
     environment["PATH"] = f"{programs}{os.pathsep}{environment['PATH']}"
     with (directory / "out").open("w+") as out:

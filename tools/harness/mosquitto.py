@@ -6,10 +6,9 @@ import shutil
 import socket
 import subprocess
 import time
-from contextlib import suppress
 from pathlib import Path
-from random import SystemRandom
 
+from tools.harness.ports import free_ports
 from tools.harness.processes import kill_tree
 
 PROGRAM = shutil.which("mosquitto") or shutil.which("mosquitto", path="/usr/sbin")
@@ -33,7 +32,7 @@ class Mosquitto:
         self._choose_port()
 
     def _choose_port(self) -> None:
-        self.port, other = _free_ports(2)
+        self.port, other = free_ports(2)
         self._configuration = self._folder / f"mosquitto-{self.port}.conf"
         lines = [
             "user root",  # only root may read the folders of a test that root has started
@@ -95,14 +94,3 @@ class Mosquitto:
     def _listens(self) -> bool:
         with socket.socket() as probe:
             return probe.connect_ex(("127.0.0.1", self.port)) == 0
-
-
-def _free_ports(number: int) -> list[int]:
-    """Return ports that are free, and that the system gives to no outgoing connection."""
-    ports: list[int] = []
-    while len(ports) < number:
-        port = SystemRandom().randrange(15_000, 32_000)
-        with socket.socket() as probe, suppress(OSError):
-            probe.bind(("127.0.0.1", port))
-            ports.append(port)
-    return ports

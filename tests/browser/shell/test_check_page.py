@@ -16,10 +16,10 @@ from playwright.sync_api import BrowserContext, Page, Route, expect
 from tests.browser.shell.conftest import OpenPage, wait_for
 from tests.browser.site import Site
 from tests.headless.coturn import needs_coturn, turn_server
-from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.mosquitto import Mosquitto
+from tools.harness.ports import free_ports
 
 pytestmark = pytest.mark.slow
 

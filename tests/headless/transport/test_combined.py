@@ -9,7 +9,7 @@ import pytest
 from tests.headless.transport.conftest import MakeMember
 from tests.headless.transport.members import Member, connected, until
 from tests.unit.transport.common.leftovers import Leftovers
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft import introducer
 from wraft.core.interfaces import Transport
 from wraft.introducer.websocket_server import Server

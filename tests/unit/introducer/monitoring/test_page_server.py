@@ -5,7 +5,7 @@ import urllib.request
 import pytest
 
 from tests.unit.introducer.clients import request
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft import introducer
 
 
@@ -22,8 +22,9 @@ async def test_metrics_can_have_an_address_of_their_own() -> None:
         assert status == 200
         assert kind == "text/plain; version=0.0.4; charset=utf-8"
         assert "introducer_rejections_total{" in body
-        with pytest.raises(urllib.error.HTTPError, match="404"):
+        with pytest.raises(urllib.error.HTTPError, match="404") as missing:
             await asyncio.to_thread(get, port, "/v1")
+        missing.value.close()  # It has the connection.
 
 
 async def test_otherwise_they_are_beside_the_introducer() -> None:

@@ -13,7 +13,7 @@ import pytest
 from tests.unit.node.client.members import KEY, cluster
 from tests.unit.node.client.memory_links import MemoryConnector
 from tests.unit.transport.tcp.authority import Authority
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft.coordination import (
     BlockingCluster,
     Cluster,

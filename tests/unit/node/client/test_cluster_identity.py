@@ -12,7 +12,7 @@ import pytest
 
 from tests.unit.core.cluster import QUICK, eventually
 from tests.unit.node.client.members import KEY, cluster
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft.coordination import Cluster, Coordination
 from wraft.core import NoLeader
 from wraft.core.journal.forcing import force_new_cluster

@@ -14,7 +14,7 @@ import pytest
 from tests.unit.core.cluster import eventually
 from tests.unit.node.client.members import cluster
 from tests.unit.node.client.test_cluster_identity import forced_from, member_at
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft.coordination import Cluster, Coordination
 from wraft.core import InvalidConfig, OperationRefused, Stopped
 from wraft.core.memory import MemoryStorage

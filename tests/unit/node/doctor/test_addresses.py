@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft.node.doctor.addresses import (
     check_addresses,
     check_certificates,

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 
 import pytest
 
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft.core.interfaces import Transport
 from wraft.testing.conformance import TransportConformance
 from wraft.transport.tcp import TcpTransport

@@ -6,7 +6,7 @@ import pytest
 
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import check_messages, connected, run_program, until
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft.transport.tcp import dialer
 
 pytestmark = pytest.mark.slow

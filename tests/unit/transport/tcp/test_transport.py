@@ -15,7 +15,7 @@ from tests.unit.transport.tcp.members import (
     run_program,
     until,
 )
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft.transport.common import AddressFailed, OlderIncarnationSeen, SupersededBy
 from wraft.transport.tcp import CertificateFiles, TcpTransport
 

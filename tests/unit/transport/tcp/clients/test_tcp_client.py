@@ -9,7 +9,7 @@ import pytest
 
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import KEY, PATIENT, TIMEOUT, Member, connected, until
-from tests.unit.transport.tcp.ports import free_ports
+from tools.harness.ports import free_ports
 from wraft.transport.tcp import (
     ClientLink,
     ConnectSettings,

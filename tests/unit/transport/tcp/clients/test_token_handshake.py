@@ -15,8 +15,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from tests.unit.transport.tcp.clients.test_tcp_client import Echo
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import KEY, TIMEOUT, Member, until
-from tests.unit.transport.tcp.ports import free_ports
 from tests.unit.transport.tcp.test_man_in_the_middle import attacker
+from tools.harness.ports import free_ports
 from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
 from wraft.transport.tcp import ClientLink, ConnectSettings, NoMemberFound, TcpClient, TcpSettings
 from wraft.transport.tcp.certificates import DerivedCertificates, NoCertificate

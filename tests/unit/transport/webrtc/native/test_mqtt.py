@@ -11,9 +11,9 @@ from pathlib import Path
 import pytest
 
 from tests.conformance.introducer_sockets import KEY, ONE, TIMEOUT, Client
-from tests.unit.transport.tcp.ports import free_ports
 from tools.harness.certificates import self_signed
 from tools.harness.mosquitto import Mosquitto
+from tools.harness.ports import free_ports
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
 from wraft.transport.webrtc.native.mqtt import NativeCipher, NativePlatform
 
