@@ -196,6 +196,17 @@ async def test_a_founder_that_crashes_after_a_step_goes_on_at_its_next_start(
 
 
 @pytest.mark.slow
+async def test_a_link_is_made_although_the_click_comes_during_an_election(devices: Devices) -> None:
+    ann, *_ = await meet(devices, 3, target_size=3)
+    ann.runner._node.admin.step_down()
+    make_link(ann)
+    await ann.runner._new_link._tasks["make"]
+    assert not ann.page.text("new-link-problem")
+    await devices.restarts(ann)
+    assert ann.key != devices.key
+
+
+@pytest.mark.slow
 async def test_without_a_majority_nothing_changes_and_the_dialog_says_what_to_do(
     devices: Devices,
 ) -> None:

@@ -25,6 +25,7 @@ from msgspec import Struct
 
 from wraft.core import CLOSED, NoLeader, OperationRefused, RaftError, StorageFull, StorageInUse
 from wraft.web.administration.device_keys import decode_closing
+from wraft.web.administration.lost_majority import is_member, needs_new_cluster
 from wraft.web.page.messages import error_text
 from wraft.web.storage.cluster_store import LINK_NOTES, StorageMismatch, WaitingChanges
 
@@ -240,9 +241,15 @@ class NewLink:
         document.find("field", "movers").replaceChildren(*rows)
         document.show_part("movers", shown=bool(rows))
         document.show_part("no-movers", shown=not rows)
-        document.show_text("new-link-problem", "" if self._node.status().leader else _NO_MAJORITY)
+        document.show_text("new-link-problem", _NO_MAJORITY if self._lacks_majority() else "")
         document.find("part", "invite").close()
         document.find("part", "new-link").showModal()
+
+    def _lacks_majority(self) -> bool:
+        """Whether no leader is to be expected. An election ends in a moment."""
+        status = self._node.status()
+        is_outside = not is_member(status, status.node_id)
+        return status.leader is None and (is_outside or needs_new_cluster(status))
 
     def _row(self, person: Person, seconds: float) -> JsElement:
         make = self._document.make
@@ -272,7 +279,7 @@ class NewLink:
 
     async def _close_cluster(self, chosen: Sequence[str]) -> None:
         node, admin = self._node, self._node.admin
-        if node.status().leader is None:
+        if self._lacks_majority():
             raise NoLeader("there is no leader")
         if node.status().state_problem is not None:
             raise OperationRefused("this page is out of date, so reload it first")
