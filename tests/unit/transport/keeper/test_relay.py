@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Sequence
 
 import pytest
+from msgspec.structs import replace
 
 from tests.unit.core.test_keepers import until
 from tests.unit.transport.keeper.keepers import Endpoint, Room
@@ -38,6 +39,8 @@ class TestRelay(TransportConformance):
 
 
 async def test_two_members_have_one_leader_and_the_other_takes_over(room: Room) -> None:
+    # A leader gives up a transfer after one election timeout.
+    room.config = replace(room.config, election_timeout=4, election_timeout_max=5)
     await room.begin()
     async with room.visit("bob") as bob:
         async with room.visit("eve") as eve:

@@ -2,10 +2,12 @@
 
 import asyncio
 
+import pytest
 from aiortc.rtcsctptransport import USERDATA_MAX_LENGTH, DataChunk, SackChunk, serialize_packet
 
 from tests.unit.transport.webrtc.native.association_end import TAG, AssociationEnd, data, run_loop
-from wraft.transport.webrtc.native.sctp import BURST
+from wraft.transport.webrtc.native import sctp
+from wraft.transport.webrtc.native.sctp import BURST, SACK_DELAY
 
 
 def chunk_types(end: AssociationEnd) -> list[list[type]]:
@@ -58,14 +60,22 @@ async def test_an_answer_leaves_in_the_packet_of_the_acknowledgement(end: Associ
     assert (end.received, end.sent()) == ([b"request"], [b"answer"])
 
 
-async def test_an_acknowledgement_waits_for_data_but_not_for_ever(end: AssociationEnd) -> None:
+async def test_an_acknowledgement_waits_for_data(end: AssociationEnd) -> None:
     await end.receive(data(100, b"request"))
     assert end.packets == []
     await end.send(b"answer")
     assert chunk_types(end) == [[SackChunk, DataChunk]]
+
+
+async def test_an_acknowledgement_does_not_wait_for_ever(
+    end: AssociationEnd, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sctp, "SACK_DELAY", SACK_DELAY)
+    await end.receive(data(100, b"request"))
+    await end.send(b"answer")
     await end.receive(data(101, b"request"))
     async with asyncio.timeout(10):
-        while len(end.packets) < 2:  # noqa: ASYNC110 - nothing reports it
+        while 101 not in acknowledged(end):  # noqa: ASYNC110 - nothing reports it
             await asyncio.sleep(0.005)
     assert acknowledged(end) == [100, 101]
 
