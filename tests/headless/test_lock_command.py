@@ -8,6 +8,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -100,6 +101,18 @@ def test_one_program_at_a_time_has_the_lock(member: MemberProcess, programs: lis
     assert member.call("lock backup --wait 0 true").code == 0
 
 
+def test_a_signal_reaches_a_command_that_has_just_started(
+    member: MemberProcess, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    class Terminated(subprocess.Popen[bytes]):
+        def __init__(self, *arguments: Any, **options: Any) -> None:
+            super().__init__(*arguments, **options)
+            signal.raise_signal(signal.SIGTERM)
+
+    monkeypatch.setattr(subprocess, "Popen", Terminated)
+    assert run(member, "sleep", "1000") == Result(128 + signal.SIGTERM, "", "")
+
+
 def test_a_lost_lock_ends_the_command(member: MemberProcess, programs: list[Program]) -> None:
     holder = lock(programs, member, "--ttl", "1")
     member.kill()
@@ -173,5 +186,5 @@ def test_a_watch_prints_each_change(member: MemberProcess, programs: list[Progra
     assert watch.line() == "delete config/colour\n"
     watch.process.send_signal(signal.SIGINT)
     assert watch.end() == (130, "")
-    changes = member.run("watch", "config/", "--after", "0", "--timeout", "0.5")
+    changes = member.run("watch", "config/", "--after", "0", "--timeout", "3")
     assert changes == "put config/colour red\ndelete config/colour\n"

@@ -118,6 +118,23 @@ async def _run_command(name: str, command: Sequence[str], token: int) -> int:
     # In a group of its own, signals also reach what a script has started. But such a group could
     # not read from a terminal.
     has_group = not _has_terminal()
+    loop = asyncio.get_running_loop()
+    # The command runs before this call has its process. A cancellation would mean a lost lock.
+    process: asyncio.subprocess.Process | None = None
+    early: list[signal.Signals] = []
+
+    def send(number: signal.Signals) -> None:
+        if process is None:
+            early.append(number)
+            return
+        with suppress(ProcessLookupError, PermissionError):
+            if has_group:
+                os.killpg(process.pid, number)
+            elif number != signal.SIGINT:  # The terminal has sent Ctrl-C to the command as well.
+                process.send_signal(number)
+
+    # Not yet the others: the command inherits that they are ignored, as under `nohup`.
+    loop.add_signal_handler(signal.SIGTERM, send, signal.SIGTERM)
     try:
         process = await asyncio.create_subprocess_exec(
             *command,
@@ -129,16 +146,10 @@ async def _run_command(name: str, command: Sequence[str], token: int) -> int:
         _say(f"{command[0]}: {error.strerror}")
         return 127 if isinstance(error, FileNotFoundError) else 126
 
-    def send(number: signal.Signals) -> None:
-        with suppress(ProcessLookupError, PermissionError):
-            if has_group:
-                os.killpg(process.pid, number)
-            elif number != signal.SIGINT:  # The terminal has sent Ctrl-C to the command as well.
-                process.send_signal(number)
-
-    loop = asyncio.get_running_loop()
     for number in _PASSED_ON:
         loop.add_signal_handler(number, send, number)
+    for number in early:
+        send(number)
     try:
         code = await process.wait()
     except asyncio.CancelledError:
