@@ -19,9 +19,15 @@ def greetings(web: Service) -> dict[int, str]:
 
 
 def job(web: Service) -> int:
-    """Return the worker that runs the job."""
-    answer = web.call("/clean-up")
-    (owner,) = answer["workers"]
+    """Return the worker that runs the job. Between two of them nobody does."""
+    owners: list[str] = []
+
+    def has_owner() -> bool:
+        owners.extend(web.call("/clean-up")["workers"])
+        return bool(owners)
+
+    wait_until(has_owner)
+    (owner,) = owners
     return int(owner.rpartition(":")[2])
 
 

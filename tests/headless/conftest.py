@@ -61,5 +61,6 @@ def cluster(
         clusters.append(Cluster(tmp_path_factory.mktemp("cluster"), introducer_url))
         clusters[-1].start_three()
     for member in clusters[-1].running:
+        member.run("wait")  # The test before may have just restarted one.
         member.forget_events()
     return clusters[-1]

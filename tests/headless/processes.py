@@ -18,12 +18,16 @@ from typing import Any, NamedTuple
 from tools.harness.ports import free_ports
 from wraft.cli import main
 from wraft.node.client.command_connection import call_member
-from wraft.node.errors import RequestFailed
+from wraft.node.errors import ExitCode, RequestFailed
 from wraft.node.service.control_socket import LocalConnector
 from wraft.node.service.requests import GetStatus, Init, Report
 
 TIMEOUT = 90.0
 """Seconds after which a test fails. Long enough for a busy machine."""
+STEADY = ("--election-timeout", "6")
+"""With these options a leader stays although a busy machine pauses it."""
+_WAIT_FOR_A_LEADER = {"delete", "get", "propose", "put", "state", "token"}
+"""After a restart, a busy machine can take longer than their default timeout."""
 
 
 class Result(NamedTuple):
@@ -77,6 +81,15 @@ def wait_until(condition: Callable[[], bool]) -> None:
     while not condition():
         assert time.monotonic() < end, "the condition did not become true"
         time.sleep(0.05)
+
+
+def open_files() -> set[tuple[str, Path]]:
+    """Return what this process has open: files, sockets and pipes."""
+    found = set()
+    for link in list(Path("/proc/self/fd").iterdir()):
+        with suppress(FileNotFoundError):
+            found.add((link.name, link.readlink()))
+    return found
 
 
 def init(directory: Path, *, alone: bool) -> None:
@@ -148,7 +161,8 @@ class MemberProcess:
 
     def events(self, kind: str) -> list[dict[str, Any]]:
         """Return the logged events of this kind, of all runs since `forget_events`."""
-        lines = [json.loads(line) for line in self.log.splitlines()[self._forgotten_lines :]]
+        complete = self.log.split("\n")[self._forgotten_lines : -1]
+        lines = [json.loads(line) for line in complete]
         return [line for line in lines if line.get("event") == kind]
 
     def forget_events(self) -> None:
@@ -183,9 +197,20 @@ class MemberProcess:
 
     def run(self, command: str, *arguments: str | Path) -> str:
         """Run a command that must succeed, and return what it printed."""
+        words = command.split()
+        if words[0] in _WAIT_FOR_A_LEADER and "--timeout" not in (*words, *arguments):
+            arguments = (*arguments, "--timeout", str(TIMEOUT))
         result = self.call(command, *arguments)
         assert result.code == 0, (command, arguments, result, self.log)
         return result.out
+
+    def call_briefly(self, command: str, seconds: float) -> Result:
+        """Run a command that waits in vain. Repeat it if the time was too short to connect."""
+        end = time.monotonic() + TIMEOUT
+        while True:
+            result = self.call(command, "--timeout", str(seconds))
+            if result.code != ExitCode.NOT_RUNNING or time.monotonic() >= end:
+                return result
 
     @property
     def report(self) -> dict[str, Any]:

@@ -11,6 +11,7 @@ import anyio
 import pytest
 from anyio.to_thread import run_sync
 
+from tests.headless.processes import open_files
 from wraft import introducer
 from wraft.core import OutcomeUnknown, RaftError, Stopped, StoppedMeanwhile, StorageFailed
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
@@ -42,14 +43,8 @@ async def members(tmp_path: Path) -> AsyncIterator[list[One]]:
             while started[0].node.status().fault_tolerance < 1:  # noqa: ASYNC110 - it has no event
                 await anyio.sleep(0.01)
         yield started
-    assert open_files() == before
+    assert open_files() - before == set()
     assert "wraft-storage-sqlite" not in [thread.name for thread in threading.enumerate()]
-
-
-def open_files() -> list[str]:
-    """Return what this process has open: files, sockets and pipes."""
-    links = list(Path("/proc/self/fd").iterdir())
-    return sorted(str(link.readlink()) for link in links if link.exists())
 
 
 async def write_until_it_fails(member: One, seconds: float) -> type[RaftError]:
@@ -86,7 +81,7 @@ async def stop_node(member: One) -> None:
     [
         (close_storage, {StorageFailed, Stopped}),
         (stop_transport, {OutcomeUnknown}),
-        (stop_node, {StoppedMeanwhile}),
+        (stop_node, {StoppedMeanwhile, Stopped}),
     ],
 )
 async def test_all_calls_end_and_the_other_members_continue(
@@ -102,5 +97,7 @@ async def test_all_calls_end_and_the_other_members_continue(
     ]
     await other.node.propose(Put("k", "meanwhile"), timeout=60)
     await close_first(closed)
-    assert {*await asyncio.gather(*calls)} <= errors
+    raised = {*await asyncio.gather(*calls)}
+    assert raised <= errors
+    assert raised != {Stopped}, "that is only for who was between two calls"
     await other.node.propose(Put("k", "after"), timeout=60)

@@ -14,6 +14,7 @@ import msgspec
 import pytest
 from msgspec import Struct
 
+from tests.headless.processes import open_files
 from wraft.core import InvalidConfig, NoLeader, RaftError, StateMistake
 from wraft.node.testing import Cluster, WaitTimedOut
 
@@ -46,6 +47,10 @@ async def test_nothing_is_lost_when_members_are_killed_stopped_and_restarted(
         await cluster.restart(killed)
         assert cluster[killed].node_id == node_id
         await cluster.wait_until_equal()
+        await cluster.wait_for(
+            lambda: all(len(cluster[number].status().connected) == 2 for number in range(3)),
+            "the link that the next leader needs",
+        )
         leader = await cluster.wait_for_leader()
         term = leader.status().term
         await cluster.stop(cluster.leader_number)
@@ -108,10 +113,9 @@ async def test_messages_reach_all_others_or_the_chosen_one(tmp_path: Path) -> No
         assert received[2] == (other, sender, b"to one")
 
 
-def resources() -> tuple[object, ...]:
-    """Return all tasks and threads, and the number of open files."""
-    files = len(list(Path("/proc/self/fd").iterdir()))
-    return asyncio.all_tasks(), threading.enumerate(), files
+def resources() -> set[object]:
+    """Return all tasks, threads and open files. Those of earlier tests may end at any time."""
+    return {*asyncio.all_tasks(), *threading.enumerate(), *open_files()}
 
 
 async def test_an_error_or_a_cancellation_leaves_no_task_socket_or_thread(tmp_path: Path) -> None:
@@ -127,11 +131,11 @@ async def test_an_error_or_a_cancellation_leaves_no_task_socket_or_thread(tmp_pa
 
     with pytest.raises(ZeroDivisionError):
         await fail()
-    assert resources() == before
+    assert resources() - before == set()
 
     with anyio.move_on_after(0.05):  # anyio cancels again and again until the block has ended
         await Cluster(Counter, directory=tmp_path / "cancelled").__aenter__()
-    assert resources() == before
+    assert resources() - before == set()
 
     async with Cluster(Counter, directory=tmp_path / "members", size=1) as cluster:
         with pytest.raises(TimeoutError):
@@ -142,14 +146,15 @@ async def test_an_error_or_a_cancellation_leaves_no_task_socket_or_thread(tmp_pa
         with anyio.move_on_after(0):
             await cluster.kill(1)
         assert cluster.running == [0]
-    assert resources() == before
+    assert resources() - before == set()
 
 
 async def test_a_wrong_call_is_refused(tmp_path: Path) -> None:
     async def condition() -> bool:
         return False
 
-    async with Cluster(Counter, directory=tmp_path, size=1, timeout=0.2) as cluster:
+    async with Cluster(Counter, directory=tmp_path, size=1) as cluster:
+        cluster.timeout = 0.2  # only now: the start can take longer
         with pytest.raises(ValueError, match="member 0 is running"):
             await cluster.restart(0)
         with pytest.raises(ValueError, match="in one group only"):

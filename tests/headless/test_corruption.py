@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import Cluster, wait_until
+from tests.headless.processes import STEADY, Cluster, wait_until
 
 pytestmark = [pytest.mark.slow, only_tcp]
 
@@ -36,7 +36,7 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
     for seed, member in enumerate(members):
         monkeypatch.setenv("PYTHONHASHSEED", str(seed))
         member.program = tmp_path
-        member.start_without_waiting()
+        member.start_without_waiting(*STEADY)
     leader.init()
     for member in members:
         member.run("wait")

@@ -52,7 +52,7 @@ def test_empty_disks_that_hear_no_member_found_no_cluster(new_cluster: Cluster) 
         shutil.rmtree(member.directory)
         member.start()
     wait_until(lambda: a.status["connected"] == [b.node_id])
-    assert a.call("put", "colour", "blue", "--timeout", "2").code == ExitCode.NO_LEADER
+    assert a.call_briefly("put colour blue", 2).code == ExitCode.NO_LEADER
     assert "2 of 3 members are here" in a.call("init", "--timeout", "0.3").error
 
     c.start()

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from itertools import count
 from pathlib import Path
 from random import Random
 from urllib.request import urlopen
@@ -91,7 +93,7 @@ def test_processes_that_never_run_together_share_their_data(processes: Processes
     advice = ann.call("doctor").out
     assert "Start the missing keepers" in advice
     assert "wraft key adopt" in advice  # A rotation that it has missed looks the same.
-    assert "no keeper was reached" in ann.log
+    wait_until(lambda: "no keeper was reached" in ann.log)
     stored = b"".join(file.read_bytes() for file in keeper.folder.iterdir())
     assert ann.status["cluster"].encode() in stored  # So a search can find something.
     assert b"secret" not in stored
@@ -157,8 +159,15 @@ def test_a_full_copy_is_shown(processes: Processes) -> None:
     processes.start_keeper("--keep-copy-bytes", "100000")
     ann = processes.start_member("ann")
     ann.run("init")
-    assert any(ann.call("put", f"k{n}", "x" * 30_000, "--timeout", "2").code for n in range(9))
-    wait_until(lambda: "refuses" in (ann.call("status").out))
+    numbers = count()
+
+    def write_is_refused() -> bool:
+        """A write can also fail because the machine is slow."""
+        write = ann.call("put", f"k{next(numbers)}", "x" * 30_000, "--timeout", "2")
+        return write.code != ExitCode.DONE and "refuses" in ann.call("status").out
+
+    wait_until(write_is_refused)
+    assert int(json.loads(ann.run("state", "--local"))["revision"]) < 9
     assert ann.call("status").code != ExitCode.DONE
     assert "limits of that keeper" in ann.call("doctor").out
 

@@ -133,6 +133,7 @@ def test_writes_go_on_and_afterwards_the_old_key_opens_nothing(
         for key in new_cluster.key_file, first:
             assert OLD_KEY in status_with(key, new_cluster.address_of(a)).error
 
+    new_cluster.kill()  # Members replace files while they run.
     files = [file for file in tmp_path.rglob("*") if file.is_file() and file.suffix != ".key"]
     stored = b"".join(file.read_bytes() for file in files)
     for key in new_cluster.key_file, first, second:

@@ -35,7 +35,7 @@ def test_the_same_command_on_an_empty_disk_restores_the_member(new_cluster: Clus
     ids = sorted(member.node_id for member in new_cluster.members)
     wait_until(lambda: sorted(member.status["voters"]) == ids)
     assert member.run("get", "colour") == "red\n"
-    assert other.status["fault_tolerance"] == 1
+    wait_until(lambda: other.status["fault_tolerance"] == 1)
 
     # The old disk comes back after all.
     member.kill()

@@ -47,7 +47,7 @@ async def test_voters_are_replaced_among_twelve_members_and_all_can_write(tmp_pa
         while len(cluster) < MEMBERS:
             await cluster.add()
         await cluster.wait_for(lambda: is_linked_to_voters_only(cluster), "links to the voters")
-        killed = set()
+        killed, first = set(), cluster.leader_number
         for _ in range(3):
             killed.add(cluster.leader.node_id)
             await cluster.kill(cluster.leader_number)
@@ -56,8 +56,8 @@ async def test_voters_are_replaced_among_twelve_members_and_all_can_write(tmp_pa
         assert not killed & {*cluster.leader.status().voters}
         for number in cluster.running:
             await cluster[number].propose(1, timeout=60)
-        await cluster.restart(0)
-        assert await cluster[0].read(lambda state: state.value, timeout=60) == MEMBERS - 3
+        await cluster.restart(first)
+        assert await cluster[first].read(lambda state: state.value, timeout=60) == MEMBERS - 3
         await cluster.wait_for(lambda: is_linked_to_voters_only(cluster), "links of the returned")
 
 
@@ -76,8 +76,10 @@ async def test_a_newcomer_that_meets_only_a_learner_joins(tmp_path: Path) -> Non
             )
             async with member(cluster, tmp_path / "new", Network(introducer=other.url)) as new:
                 assert await new.propose(1, timeout=60) == 1
-                voters = {*cluster.leader.status().voters}
-                await cluster.wait_for(lambda: {*new.status().connected} == voters, "its own links")
+                await cluster.wait_for(
+                    lambda: {*new.status().connected} == {*cluster.leader.status().voters},
+                    "its own links",
+                )
 
 
 @asynccontextmanager

@@ -65,7 +65,7 @@ def test_without_a_cluster_only_the_local_state_can_be_read(new_cluster: Cluster
     member = new_cluster.member("a", "--log-level", "debug")
     member.start()
     for command in ("put k v", "get k", "get k --local", "state"):
-        refused = member.call(command, "--timeout", "0.2", "--json")
+        refused = member.call_briefly(f"{command} --json", 0.2)
         assert refused.code == ExitCode.NO_LEADER
         assert json.loads(refused.error)["error"] == "NoLeader"
     assert json.loads(member.run("state", "--local"))["revision"] == 0

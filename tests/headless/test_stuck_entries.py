@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import Cluster, MemberProcess, wait_until
+from tests.headless.processes import STEADY, Cluster, MemberProcess, wait_until
 
 pytestmark = [pytest.mark.slow, only_tcp]
 
@@ -46,7 +46,7 @@ def members(new_cluster: Cluster, tmp_path: Path) -> list[MemberProcess]:
     members = [new_cluster.member(name, state="words:Words") for name in "abc"]
     for member, directory in zip(members, (new, old, old), strict=True):
         member.program = directory
-        member.start_without_waiting()
+        member.start_without_waiting(*STEADY)
     members[0].init()
     for member in members:
         member.run("wait")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -53,18 +54,17 @@ def test_the_status_is_updated_in_a_terminal(cluster: Cluster) -> None:
         start_new_session=True,
     )
     os.close(terminal)
-    shown = ""
+    shown = bytearray()
 
-    def shows(text: str) -> bool:
-        nonlocal shown
-        shown += os.read(screen, 65536).decode()
-        return text in shown
+    def newest_applied() -> int:
+        shown.extend(os.read(screen, 65536))
+        return max(map(int, re.findall(rb"(\d+) applied", shown)), default=0)
 
     try:
-        wait_until(lambda: shows("committed"))
+        wait_until(lambda: newest_applied() > 0)
         member.run("put", "key", "value")
         index = member.status["applied_index"]
-        wait_until(lambda: shows(f"{index} applied"))
+        wait_until(lambda: newest_applied() >= index)  # An election adds an entry.
         viewer.send_signal(signal.SIGINT)
         assert viewer.wait(TIMEOUT) == 0
     finally:
@@ -171,7 +171,8 @@ def test_a_cluster_continues_from_one_survivor(cluster: Cluster) -> None:
     for member in lost:
         member.kill()
         shutil.rmtree(member.directory)
-    stuck = survivor.call("put", "k", "w", "--timeout", "1")
+    # Another key: a survivor that leads stores this write, and its new cluster applies it.
+    stuck = survivor.call_briefly("put late w", 1)
     assert stuck.code in {ExitCode.NO_LEADER, ExitCode.OUTCOME_UNKNOWN}
 
     assert survivor.call("force-new-cluster", "--yes").code == ExitCode.FAILED, (

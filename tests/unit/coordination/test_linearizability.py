@@ -6,6 +6,7 @@ import asyncio
 from random import Random
 
 from tests.unit.coordination.client.members import Members, three
+from tests.unit.core.cluster import eventually
 from wraft.coordination import Cluster, Conflict
 from wraft.core import NoLeader, OutcomeUnknown, Role
 from wraft.testing.linearizability import CounterModel, Recorder, Result, check
@@ -52,7 +53,8 @@ async def cut_off_leaders(members: Members) -> None:
         leaders = [n for n, node in enumerate(members.nodes) if node.status().role is Role.LEADER]
         if leaders:
             members.isolate(leaders[0])
-        await asyncio.sleep(0.5)
+            term = members.nodes[leaders[0]].status().term
+            await eventually(lambda old=term: newest_term(members) > old)  # type: ignore[misc]
         members.heal()
         await asyncio.sleep(0.1)
 

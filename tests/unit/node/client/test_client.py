@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from contextlib import suppress
 from pathlib import Path
 from random import Random
 from typing import Any
 
 import pytest
 
+from tests.unit.core.cluster import eventually
 from tests.unit.node.client.members import KEY, cluster
 from tests.unit.node.client.memory_links import MemoryConnector
 from tests.unit.transport.tcp.authority import Authority
@@ -173,13 +173,10 @@ async def test_without_a_block_a_client_connects_with_its_first_blocking_call() 
     with pytest.raises(NotConnected):
         await asyncio.to_thread(program.get, "n")
 
-    async def add() -> int:
-        while True:  # A busy machine may take longer than the timeout.
-            with suppress(NotConnected, NoLeader):
-                return await asyncio.to_thread(program.add, "n")
-
+    client._timeout = 60
     async with make_member():
-        assert sorted(await asyncio.gather(add(), add())) == [1, 2]
+        calls = (asyncio.to_thread(program.add, "n") for _ in range(2))
+        assert sorted(await asyncio.gather(*calls)) == [1, 2]
         await asyncio.to_thread(client.__exit__, None, None, None)
 
 
@@ -241,8 +238,8 @@ async def test_without_a_majority_nothing_is_written_or_read() -> None:
         outside = Cluster(client)
         await members.stop(1)
         await members.stop(2)
-        while members.members[0].node.status().leader is not None:  # noqa: ASYNC110 - as short
-            await asyncio.sleep(0.01)
+        await eventually(lambda: members.members[0].node.status().leader is None)
+        await eventually(lambda: not client._batches._has_leader)
         with pytest.raises(NoLeader, match="not applied"):
             await outside.put("k", "v")
         with pytest.raises(NoLeader, match="nothing was read"):
@@ -253,6 +250,7 @@ async def test_without_a_member_calls_say_so() -> None:
     async with cluster() as members, members.client(timeout=60) as client:
         client._timeout = 0.5
         await members.stop(0)
+        await eventually(lambda: "refused" in client._problem)  # Until then it would send.
         with pytest.raises(NoLeader, match=r"no member is connected: .*Connection refused"):
             await Cluster(client).put("k", "v")
         with pytest.raises(NoLeader, match=r"no member is connected: .*: nothing was read"):
