@@ -92,10 +92,12 @@ async def test_a_member_that_sends_pongs_but_never_reads_is_lost() -> None:
     ):
         await join_both(ann, bob)
         bob.websocket.transport.pause_reading()
-        for _ in range(20):  # more than the sockets buffer
-            await ann.send(signal(BOB, {"x": "x" * 1_000_000}))
-        lost = asyncio.create_task(ann.receive())
+        lost, sent = asyncio.create_task(ann.receive()), 0
         while not lost.done():
             bob.websocket.transport.write(PONG)
+            if sent < 200:  # more than the sockets buffer
+                sent += 1
+                await ann.send(signal(BOB, {"x": "x" * 100_000}))
+                await (await ann.websocket.ping())  # Her own pongs must not wait behind megabytes.
             await asyncio.sleep(0.01)
         assert lost.result() == left(BOB, "lost")
