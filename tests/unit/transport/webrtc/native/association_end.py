@@ -52,7 +52,8 @@ class AssociationEnd:
         self.packets: list[list[Chunk]] = []
         self.received: list[bytes] = []
         self.drained_at: list[int] = []
-        self.is_broken = False
+        self.error: Exception | None = None
+        """Raised for each packet of aiortc."""
         self.answer: bytes | None = None
         """Sent when a frame arrives."""
 
@@ -63,8 +64,8 @@ class AssociationEnd:
 
     async def _send(self, data: bytes) -> None:
         """Take a packet of aiortc."""
-        if self.is_broken:
-            raise ConnectionError("closed")
+        if self.error is not None:
+            raise self.error
         self._put(data)
 
     def _put(self, data: bytes) -> None:

@@ -1,6 +1,8 @@
 """The association: which packets aiortc handles, and the faults of aiortc that are corrected."""
 
+import pytest
 from aiortc import RTCConfiguration, RTCPeerConnection
+from aiortc.rtcdtlstransport import SSL
 from aiortc.rtcsctptransport import SCTP_TSN_MODULO, RTCSctpTransport
 
 from tests.unit.transport.webrtc.native.association_end import (
@@ -57,9 +59,10 @@ async def test_frames_that_are_sent_during_a_loss_arrive_in_order(end: Associati
     assert end.association.in_flight.size == 0
 
 
-async def test_a_closed_connection_raises_nothing(end: AssociationEnd) -> None:
+@pytest.mark.parametrize("error", [ConnectionError("closed"), SSL.Error("protocol is shutdown")])
+async def test_a_closed_connection_raises_nothing(end: AssociationEnd, error: Exception) -> None:
     await end.send(b"lost")
-    end.is_broken = True
+    end.error = error
     end.association._t3_expired()
     await end.association._transmit()
     assert end.association.in_flight.size == 4

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from typing import Self
 
 from aiortc import RTCDataChannel, RTCPeerConnection
+from aiortc.rtcdtlstransport import SSL
 from aiortc.rtcsctptransport import (
     SCTP_RTO_MAX,
     SCTP_TSN_MODULO,
@@ -111,9 +112,10 @@ class CorrectedAssociation(RTCSctpTransport):
     async def _send_chunk(self, chunk: Chunk) -> None:
         try:
             await super()._send_chunk(chunk)
-        except ConnectionError:
+        except (ConnectionError, SSL.Error):
             # Treat the packet as lost. aiortc would let the error escape from a task, and the end
-            # of the connection is reported elsewhere.
+            # of the connection is reported elsewhere. DTLS raises its own error between its
+            # shutdown and the change of its state.
             return
 
     async def _receive_sack_chunk(self, chunk: SackChunk) -> None:
