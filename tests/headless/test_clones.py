@@ -28,11 +28,14 @@ def recovered(member: MemberProcess) -> bool:
 
 
 def test_an_older_clone_recovers_before_it_votes(cluster: Cluster) -> None:
-    a, _, c = cluster.running
+    # Only the leader knows what a member has acknowledged. Earlier tests decide who leads.
+    a = cluster.leader()
+    c = next(member for member in reversed(cluster.running) if member is not a)
     node_id = c.node_id
     older = clone(c, cluster)
     a.run("put", "colour", "red")
-    wait_until(lambda: c.call("get", "colour", "--local").out == "red\n")
+    index = a.status["commit_index"]
+    wait_until(lambda: a.status["progress"][node_id]["match_index"] >= index)
     c.kill()
     older.start()
     wait_until(lambda: recovered(older))

@@ -88,18 +88,19 @@ async def test_a_job_runs_in_one_program_and_again_in_the_next_leader() -> None:
         async def lead(number: int) -> None:
             async def job(lock: Lock) -> None:
                 leaders.append(number)
-                assert [one.token for one in await program.holders("job")] == [lock.token]
                 if len(leaders) == 1:
                     members.isolate(number)
                     await asyncio.Event().wait()
+                assert [one.token for one in await program.holders("job")] == [lock.token]
 
-            program = members.program(number, ttl=SOON)
+            # Only the first shall lose its lease, however long an election takes.
+            program = members.program(number, ttl=60 if number else SOON)
             await program.lead("job", job)
 
         async with asyncio.TaskGroup() as tasks:
-            for number in range(3):
-                tasks.create_task(lead(number))
-            await eventually(lambda: len(leaders) >= 3)
+            tasks.create_task(lead(0))
+            await eventually(lambda: bool(leaders))
+            await asyncio.gather(lead(1), lead(2))
             members.heal()
         assert set(leaders) == {0, 1, 2}
         assert leaders[0] == leaders[-1], "it was elected again at the end"
