@@ -11,6 +11,7 @@ import sys
 import time
 from collections.abc import Iterator
 from contextlib import suppress
+from importlib import resources
 from pathlib import Path
 
 import pytest
@@ -18,6 +19,7 @@ from playwright.sync_api import BrowserContext, FrameLocator, Locator, Page, exp
 from playwright.sync_api import TimeoutError as TimedOut
 
 from tests.browser.browsers import TIMEOUT
+from tests.browser.site import Site
 from tests.docs.follow import SAVE, blocks_of
 from tools.harness.repository import ROOT
 from wraft.web.stored_examples import FILE, with_examples
@@ -26,6 +28,12 @@ from wraft.web.template.state import Items
 pytestmark = pytest.mark.slow
 
 PROGRAM = Path(sys.executable).with_name("wraft")
+START_OVER_DURING_RELOADS = """() => {
+    for (const { frame } of windows) outdated.add(frame.contentWindow);
+    reloadNext();
+    document.querySelector("#start-over").click();
+    return outdated.size;
+}"""
 
 
 class App:
@@ -120,6 +128,16 @@ def test_three_windows_follow_the_code_and_keep_their_data(
     expect(alert).to_be_hidden()
 
 
+def test_after_a_start_with_empty_data_no_window_waits_for_a_reload(
+    context: BrowserContext, site: Site
+) -> None:
+    file = resources.files("wraft.web.development") / "windows.html"
+    site.add("/windows.html", file.read_bytes())
+    page = context.new_page()
+    page.goto(f"{site.origins[0]}/windows.html")
+    assert page.evaluate(START_OVER_DURING_RELOADS) == 0
+
+
 def test_errors_of_python_are_shown_with_file_and_line(context: BrowserContext, app: App) -> None:
     app.edit("page.py", "room.do.add,", "lambda text: room.do.add(text) and nothing,")
     page = context.new_page()
@@ -186,9 +204,11 @@ def test_mistakes_of_the_state_are_shown_at_once(context: BrowserContext, app: A
     expect(problem(page, "src/groceries/state.py, line 30 reads the clock")).to_be_visible()
 
     app.edit("state.py", ' + str(__import__("time").time())', "")
-    app.edit("page.py", 'h1("Groceries"', 'h1(setattr(state, "last", 7) or "Groceries"')
+    # After a reload, the first view may come before the command is applied again.
+    mistake = 'state.items and setattr(state, "last", 7) or '
+    app.edit("page.py", 'h1("Groceries"', f'h1({mistake}"Groceries"')
     expect(problem(page, "Items.last is 7, but 1: it was changed outside")).to_be_visible()
 
-    app.edit("page.py", 'setattr(state, "last", 7) or ', "")
+    app.edit("page.py", mistake, "")
     app.edit("state.py", "    last: int = 0", '    last: int = 0\n    title: str = ""')
     expect(problem(page, "the field `title` of Items is not stored")).to_be_visible()
