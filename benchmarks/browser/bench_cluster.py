@@ -1,6 +1,8 @@
 """Three windows of the bench app as one cluster, driven through their `globalThis.bench`."""
 
 import asyncio
+from collections.abc import Awaitable, Callable
+from typing import TypeVar
 
 import msgspec
 from msgspec import Struct
@@ -34,6 +36,8 @@ SENT = """async () => {
 LINEARIZABLE = "linearizable"
 LEADER_SECONDS = 60.0
 TRIES = 5
+
+T = TypeVar("T")
 
 
 class ClusterFailed(Exception):
@@ -175,21 +179,32 @@ class BenchCluster:
     async def run(self, load: Load, seconds: float) -> Run:
         """Run a load. Repeat it if the leader has changed, as that would measure an election.
 
+        If no write was acknowledged, the next run is twice as long: a disk may be that slow.
+
         :raises ClusterFailed: the leader changes each time, or no write is acknowledged
         """
+        run, _ = await self._run(load, seconds, lambda: asyncio.sleep(0))
+        return run
+
+    async def _run(
+        self, load: Load, seconds: float, look: Callable[[], Awaitable[T]]
+    ) -> tuple[Run, T]:
+        """Also return what `look` gave before the run that counts."""
         why = ""
         for _ in range(TRIES):
             await self.find_leader()
+            before = await look()
             result = await self.result(load, seconds)
             if result.elections:
                 self.elections += 1
                 why = "the leader changed"
             elif result.writes.acknowledged:
-                return result.run()
+                return result.run(), before
             else:
                 why = f"no write was acknowledged; errors: {result.errors or 'none'}"
+                seconds *= 2
         raise ClusterFailed(
-            f"{load.name}: {why} in each of {TRIES} runs of {seconds:g} s; "
+            f"{load.name}: {why} in each of {TRIES} runs; "
             f"errors of the pages: {self._errors or 'none'}"
         )
 
@@ -219,13 +234,15 @@ class BenchCluster:
 
     async def message_sizes(self, load: Load, seconds: float) -> MessageSizes:
         """Run a load to measure its messages: for longer, until heartbeats weigh little."""
-        before = [await page.evaluate(SENT) for page in self.pages]
-        run = await self.run(load, seconds)
+        run, before = await self._run(load, seconds, self._sent)
         if run.operations < 20 * load.outstanding and seconds < 4:
             return await self.message_sizes(load, 2 * seconds)
-        after = [await page.evaluate(SENT) for page in self.pages]
+        after = await self._sent()
         sent = [_difference(*each) for each in zip(before, after, strict=True)]
         return sizes_of(sent.pop(self._leader), sent, run.operations)
+
+    async def _sent(self) -> list[list[list[int]]]:
+        return [await page.evaluate(SENT) for page in self.pages]
 
 
 Traffic = list[tuple[int, int]]

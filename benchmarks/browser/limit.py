@@ -3,6 +3,8 @@
 `pages/limit.mjs` has their code.
 """
 
+import asyncio
+import time
 from typing import Any
 
 from msgspec import Struct, convert
@@ -14,6 +16,7 @@ from benchmarks.browser.loads import Load
 
 MIN_MESSAGE = 8
 """Bytes of the smallest message: its kind and its number."""
+CATCH_UP_SECONDS = 30.0
 
 
 class MessageSizes(Struct, frozen=True):
@@ -74,10 +77,16 @@ class Limit:
     async def _check(self, messages: int, size: int) -> None:
         """Check that the leader and one follower have stored each message.
 
-        A follower may have more records, from late messages of the previous run.
+        A follower may have more records, from late messages of the previous run. If thrifty,
+        only one has a record for each message. It may be behind, while the other one answers.
         """
-        leader, *others = [await page.evaluate("limit.written()") for page in self._pages]
-        complete = [each["records"] >= messages and each["last"] == size for each in others]
+        end = time.monotonic() + CATCH_UP_SECONDS
+        while True:
+            leader, *others = [await page.evaluate("limit.written()") for page in self._pages]
+            complete = [each["records"] >= messages and each["last"] == size for each in others]
+            if any(complete) or time.monotonic() > end:
+                break
+            await asyncio.sleep(0.1)
         if leader != {"records": messages, "last": size} or not any(complete):
             raise RuntimeError(
                 f"{messages} messages of {size} bytes were sent, but stored were {leader} by the "

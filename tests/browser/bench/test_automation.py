@@ -25,6 +25,7 @@ def page(context: BrowserContext, site: Site) -> Iterator[Page]:
     collect_errors(page, errors)
     page.goto(site.url(app="bench"), wait_until="commit")
     page.wait_for_selector("html[data-raft=running]", state="attached")
+    run(page, iterations=1, warm_up=0, seconds=60)  # Its election can outlast a short run.
     yield page
     assert errors == []
 

@@ -24,7 +24,7 @@ BRIEF = [
     "--warm-up",
     "0.2",
     "--sustain",
-    "0.01",
+    "0.07",  # minutes; a busy machine may acknowledge nothing for a second or two
     "--no-hidden",
 ]
 
