@@ -184,12 +184,13 @@ def test_the_guide_s_page_shares_a_room_without_a_bar(
     # Without a copy, the error says what is missing.
     python(ben, "await own.close(delete=True)")
     assert ben.evaluate("key => JSON.stringify(localStorage).includes(key)", key) is False
-    nobody = f"{join}, key='{key[:-8]}00000000', timeout=8)"
+    # It says so four seconds after it has reached the introducer. The rest is for a busy machine.
+    nobody = f"{join}, key='{key[:-8]}00000000', timeout=15)"
     python(ben, "heard = []")
     telling = f"{nobody[:-1]}, on_message=heard.append)"
     assert "CannotJoin('Nobody who has this room is here" in failure(ben, telling)
     assert python(ben, "heard[-1]").startswith("Nobody who has this room is here")
-    lost = f"join(Applause, introducer='ws://127.0.0.1:1/v1', key='{key}', timeout=3)"
+    lost = f"join(Applause, introducer='ws://127.0.0.1:1/v1', key='{key}', timeout=8)"
     assert "cannot be reached" in failure(ben, lost)
 
     # After waiting in vain, the page can make that room.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from urllib.parse import urlsplit
@@ -9,6 +10,7 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import BrowserContext, Page, Request, Route
 
+from tests.browser.browsers import TIMEOUT
 from tests.browser.console import collect_errors
 from tests.browser.site import Site
 
@@ -49,6 +51,14 @@ def open_page(context: BrowserContext, site: Site) -> Iterator[OpenPage]:
 def wait_for(page: Page, screen: str) -> None:
     """Wait until the shell shows this screen."""
     page.wait_for_selector(f"html[data-raft={screen}]", state="attached")
+
+
+def until(page: Page, condition: Callable[[], object]) -> None:
+    """Wait for a condition. `wait_for_function` does not try a promise again that gives false."""
+    end = time.monotonic() + TIMEOUT / 1000
+    while not condition():
+        assert time.monotonic() < end, "the condition did not become true"
+        page.wait_for_timeout(100)
 
 
 @contextmanager

@@ -6,10 +6,10 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from tests.browser.shell.conftest import start, wait_for
+from tests.browser.shell.conftest import start, until, wait_for
 
 if TYPE_CHECKING:
-    from playwright.sync_api import BrowserContext
+    from playwright.sync_api import BrowserContext, Page
 
     from tests.browser.site import Site
 
@@ -19,6 +19,11 @@ CLOSES = {"chromium": 1, "firefox": 4}
 """How often the tab is closed: Firefox aborts the listener of a closed tab every other time."""
 OWNERS = """() => Object.entries(localStorage)
   .filter(([key]) => key.endsWith("/owner")).map(([, value]) => value)"""
+
+
+def wait_for_the_mark(page: Page) -> None:
+    """The process of the closed window may still be at work."""
+    until(page, lambda: [" stopped " in owner for owner in page.evaluate(OWNERS)] == [True])
 
 
 def test_a_closed_window_marks_a_clean_shutdown(
@@ -33,7 +38,6 @@ def test_a_closed_window_marks_a_clean_shutdown(
         page.close()
         page = context.new_page()
         page.goto(f"{site.origins[0]}/licences.txt")
-        (owner,) = page.evaluate(OWNERS)
-        assert " stopped " in owner
+        wait_for_the_mark(page)
         page.goto(address)
         wait_for(page, "running")

@@ -13,13 +13,19 @@ from playwright.sync_api import BrowserContext, BrowserType, Page, expect
 
 from tests.browser.browsers import TIMEOUT
 from tests.browser.console import collect_errors
-from tests.browser.shell.conftest import wait_for
+from tests.browser.shell.conftest import until, wait_for
 from tests.browser.site import Site, serve
 from wraft.web.builder.pages import service_worker
 
 pytestmark = pytest.mark.slow
 
 UPDATE = "dispatchEvent(new Event('online'))"
+HOLDS_ITS_VERSION = """async () => {
+    const name = `${location.origin}/${document.documentElement.dataset.version}`;
+    const { held } = await navigator.locks.query();
+    return held.filter((lock) => lock.name === name).length;
+}"""
+"""Counts the windows with this version. Each takes the lock some seconds after its start."""
 INSTALLATIONS = """async () => {
     const registration = await navigator.serviceWorker.ready;
     window.failed = 0;
@@ -128,10 +134,11 @@ def test_a_new_version_is_used_when_it_is_complete_and_the_user_wants_it(
         with site.without("/site.json"):  # The browser has kept that, too.
             other.goto(site.url("#overview"), wait_until="commit")
             wait_for(other, "overview")
+        until(other, lambda: other.evaluate(HOLDS_ITS_VERSION) == 2)
 
         text = publish(folder, "newer")  # half of it: the page is still the old one
         page.evaluate(UPDATE)
-        page.wait_for_function("failed === 1")
+        page.wait_for_function("failed > 0")  # The browser also looks by itself.
         collect_errors(page, errors)
         page.reload(wait_until="commit")
         wait_for(page, "running")
@@ -139,7 +146,12 @@ def test_a_new_version_is_used_when_it_is_complete_and_the_user_wants_it(
         expect(page.get_by_test_id("update")).to_be_hidden()
 
         (folder / "counter/index.html").write_text(text, encoding="utf-8")
-        other.evaluate(UPDATE)
+
+        def is_offered() -> bool:
+            other.evaluate(UPDATE)  # It has no effect while an earlier attempt is about to fail.
+            return page.get_by_test_id("update").is_visible()
+
+        until(page, is_offered)
         expect(page.get_by_test_id("update")).to_contain_text("A new version is ready.")
         expect(page.get_by_test_id("total")).to_have_text("1")
         page.get_by_test_id("use-update").click()
@@ -151,8 +163,12 @@ def test_a_new_version_is_used_when_it_is_complete_and_the_user_wants_it(
         kept = "caches.keys().then(names => names.length)"
         assert page.evaluate(kept) == 2, "another window uses the old version"
         other.close()
-        page.reload(wait_until="commit")
-        wait_for(page, "running")
-        page.wait_for_function(f"{kept}.then(number => number === 1)")
+
+        def is_removed() -> bool:
+            page.reload(wait_until="commit")  # The lock of a closed window may last a moment.
+            wait_for(page, "running")
+            return bool(page.evaluate(kept) == 1)
+
+        until(page, is_removed)
         page.close()
     assert errors == []

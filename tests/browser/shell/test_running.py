@@ -15,6 +15,9 @@ pytestmark = pytest.mark.slow
 
 def test_the_app_runs_and_the_status_panel_follows_it(running: Page) -> None:
     expect(running.get_by_test_id("writable")).to_have_text("True")
+    # The app is shown before the first entries are committed. They come before this command.
+    running.get_by_test_id("add-1").click()
+    expect(running.get_by_test_id("total")).to_have_text("1")
     for hidden in ("connection-problem", "problem", "message", "term"):
         expect(running.get_by_test_id(hidden)).to_be_hidden()
     toggle = running.get_by_test_id("panel-toggle")
@@ -24,7 +27,7 @@ def test_the_app_runs_and_the_status_panel_follows_it(running: Page) -> None:
     expect(running.get_by_test_id("term")).to_be_visible()
     before = int(fact(running, "commit-index"))
     running.get_by_test_id("add-1").click()
-    expect(running.get_by_test_id("total")).to_have_text("1")
+    expect(running.get_by_test_id("total")).to_have_text("2")
     expect(running.get_by_test_id("commit-index")).to_have_text(str(before + 1))
     expect(running.get_by_test_id("leader")).to_have_text(fact(running, "node-id"))
     size = re.compile(r"^[\d.]+ K?B of [\d.]+ [MGT]B$")

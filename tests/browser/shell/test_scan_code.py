@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import secrets
+import shutil
 from contextlib import contextmanager
 from http import HTTPStatus
 from typing import TYPE_CHECKING
@@ -12,6 +13,7 @@ import segno
 from playwright.sync_api import expect
 
 from tests.browser.browsers import TIMEOUT, browser_options
+from tests.browser.site import Site, serve
 from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.web.page.urls import format_code
 from wraft.web.shell.code_dialog import NO_CAMERA
@@ -23,8 +25,6 @@ if TYPE_CHECKING:
     from pathlib import Path
 
     from playwright.sync_api import Playwright
-
-    from tests.browser.site import Site
 
 WIDTH, HEIGHT = 1280, 720
 SCAN = """async path => {
@@ -73,16 +73,23 @@ def without(file: Path) -> Iterator[None]:
         away.rename(file)
 
 
+@pytest.fixture
+def own_site(served: Site, tmp_path: Path) -> Iterator[Site]:
+    """A copy of the site. Tests in other processes need all files of the original."""
+    with serve(shutil.copytree(served.folder, tmp_path / "site")) as site:
+        yield site
+
+
 def test_after_a_failed_download_scanning_works_at_the_next_try(
-    playwright: Playwright, site: Site
+    playwright: Playwright, own_site: Site
 ) -> None:
     """In Firefox, which never requests a module again that it could not load."""
     camera = {"media.navigator.streams.fake": True, "media.navigator.permission.disabled": True}
-    (script,) = site.folder.glob("static/*/scan_code.mjs")
+    (script,) = own_site.folder.glob("static/*/scan_code.mjs")
     with playwright.firefox.launch(**browser_options("firefox", **camera)) as browser:
         page = browser.new_context(service_workers="block").new_page()
         page.set_default_timeout(TIMEOUT)
-        page.goto(site.url())
+        page.goto(own_site.url())
         page.get_by_test_id("invite").click()
         page.get_by_test_id("connect-by-codes").click()
         scan, problem = page.get_by_test_id("scan-code"), page.get_by_test_id("codes-problem")

@@ -11,6 +11,17 @@ from tests.browser.shell.conftest import OpenPage, python_held, wait_for
 from tests.browser.site import Site
 
 KEY = "0123456789abcdef0123456789abcdef"
+COPY_TWICE = """button => new Promise((resolve) => {
+    const labels = [];
+    new MutationObserver(() => labels.push(button.textContent) === 2 && resolve(labels))
+        .observe(button, { childList: true });
+    button.click();
+    button.click();
+})"""
+"""Returns the next two labels. The first one is too brief to look for from outside."""
+FOOT_IS_MEASURED = """() => document.documentElement.style.getPropertyValue("--raft-foot")
+    === `${document.querySelector("#raft-shell .foot").offsetHeight}px`"""
+"""The page makes room for its messages and its bar only with its next frame."""
 
 
 @pytest.mark.slow
@@ -107,6 +118,7 @@ def test_an_incomplete_address_leads_to_the_overview_with_a_message(open_page: O
     wait_for(page, "overview")
     message = page.get_by_test_id("message")
     expect(message).to_contain_text("This link is not complete")
+    page.wait_for_function(FOOT_IS_MEASURED)
     page.get_by_test_id("join-input").focus()
     page.keyboard.press("Tab")
     expect(page.get_by_test_id("join")).to_be_focused()
@@ -127,6 +139,8 @@ def test_the_status_bar_covers_no_focused_element_of_the_app(running: Page) -> N
             }
         }"""
     )
+    expect(running.get_by_test_id("saving")).to_contain_text("Saved on this device.")
+    running.wait_for_function(FOOT_IS_MEASURED)
     running.get_by_role("button", name="button 0", exact=True).focus()
     for number in range(1, 60):
         running.keyboard.press("Tab")
@@ -142,8 +156,7 @@ def test_the_link_can_be_copied_scanned_and_opened_in_another_window(
     page = open_page()
     page.get_by_test_id("invite").click()
     copy = page.get_by_test_id("copy-link")
-    copy.evaluate("button => { button.click(); button.click(); }")
-    expect(copy).to_have_text("Copied")
+    assert copy.evaluate(COPY_TWICE) == ["Copied", "Copy"]
     expect(copy).to_have_text("Copy")
     assert page.evaluate("navigator.clipboard.readText()") == page.url
     expect(page.get_by_test_id("code")).to_have_attribute("src", re.compile("^data:image/svg"))

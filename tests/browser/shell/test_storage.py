@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.shell.conftest import OpenPage, fact, start, wait_for
+from tests.browser.shell.conftest import OpenPage, fact, start, until, wait_for
 from tests.browser.site import Site
 
 pytestmark = pytest.mark.slow
@@ -127,7 +127,7 @@ def test_a_cluster_started_during_the_clearing_is_kept(running: Page) -> None:
     running.get_by_test_id("start").click()
     wait_for(running, "running")
     running.evaluate("releaseLocks()")
-    running.wait_for_function("async () => (await indexedDB.databases()).length === 1")
+    until(running, lambda: len(running.evaluate("indexedDB.databases()")) == 1)
     for total in "123":
         running.get_by_test_id("add-1").click()
         expect(running.get_by_test_id("total")).to_have_text(total)

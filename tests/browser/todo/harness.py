@@ -107,12 +107,14 @@ class LocalRoom:
 class Harness:
     """Controls the mounted page."""
 
-    member: Any
+    member: Any = None
 
     def reset(self) -> None:
         """Mount a new page on a new, empty member."""
+        if self.member is not None:  # The timers of the old page would draw, and set the title.
+            self.member.refresh = lambda: None
         old = document.getElementById("root")
-        root = old.cloneNode()  # The timers of the old page draw into the old one.
+        root = old.cloneNode()
         old.replaceWith(root)
         page = app()
         # Later, as the shell does: an app need not expect it during `propose`.

@@ -11,7 +11,6 @@ from playwright.sync_api import Page, expect
 
 from tests.browser.accessible import SHAPES, violations
 from tests.browser.console import collect_errors
-from tools.harness.repository import ROOT
 from tools.visualization import build
 from wraft.web.builder.serve import SiteServer
 
@@ -19,8 +18,9 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.fixture(scope="module")
-def folder() -> Path:
-    path = ROOT / "build/test-visualization"
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    # Not a shared one: another process may build while this one serves.
+    path = tmp_path_factory.mktemp("visualization")
     build(path, print)
     return path
 
