@@ -35,7 +35,13 @@ class KillableBrowser:
         before = descendants()
         self._context = self._launch()
         self._context.set_default_timeout(TIMEOUT)
-        self._processes = descendants() - before
+        new, self._processes = descendants() - before, set()
+        for process in new:
+            # Another browser may have started a process meanwhile. Each leads a session of its own.
+            with suppress(ProcessLookupError):
+                if os.getsid(process) in new:
+                    self._processes.add(process)
+        assert self._processes, "the browser has no session of its own"
         return self._context
 
     def kill(self) -> None:

@@ -14,12 +14,17 @@ from tools.harness.processes import descendants
 if TYPE_CHECKING:
     from playwright.sync_api import Page
 
-WORK = """() => {
+WORK = """async () => {
+    const { port1, port2 } = new MessageChannel();
     let sum = 0;
-    for (let number = 0; number < 1e8; number++) sum = (sum + number) % 7;
+    for (let part = 0; part < 10; part++) {
+        for (let number = 0; number < 1e7; number++) sum = (sum + number) % 7;
+        await new Promise((turn) => { port1.onmessage = turn; port2.postMessage(0); });
+    }
     return sum;
 }"""
-"""Some tenths of a second of processor time, however busy the machine is."""
+"""Some tenths of a second of processor time, however busy the machine is. It is done in parts, or
+the member in the page would be silent for long enough to cause an election."""
 ROUNDS = 3
 TICKS = os.sysconf("SC_CLK_TCK")
 RENDERERS = (b"--type=renderer", b"-contentproc")

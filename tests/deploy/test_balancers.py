@@ -126,7 +126,7 @@ async def test_rooms_meet_again_while_introducers_come_and_go(balancer: Balancer
         losses = rooms.losses
         assert losses > 0
 
-        introducers[0].start(*OPTIONS)
+        await asyncio.to_thread(introducers[0].start, *OPTIONS)  # The members must go on.
         await rooms.let_newcomers_join()
         await rooms.reach(introducers[0])
         await rooms.let_newcomers_join()

@@ -53,10 +53,10 @@ class Cluster:
         for window in self.windows:
             window.wait_for("running")
             window.expect_fault_tolerance()
-        end = time.monotonic() + TIMEOUT / 1000
-        while any(window.titles for window in self.windows):
-            assert time.monotonic() < end, "the list does not become empty"
+        if any(window.titles for window in self.windows):
             self.windows[0].clear()
+            for window in self.windows:
+                window.expect_titles()
 
     def by_role(self) -> list[Window]:
         """Return the window of the leader first, then the others."""

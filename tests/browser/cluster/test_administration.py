@@ -43,7 +43,7 @@ def test_a_lost_member_is_replaced_and_the_user_forces_a_new_cluster(
     one.add("third")
     other.expect_titles("first", "second", "third")
 
-    for window in (one, other):
+    for window in (other, one):  # The last one has the newest log, also after an election.
         window.kill()
     for window in windows:
         window.open(cluster.fragment)
@@ -57,6 +57,7 @@ def test_a_lost_member_is_replaced_and_the_user_forces_a_new_cluster(
     one.expect_titles("second", "third", "fourth")
     other.by_id("rejoin").click()
     other.expect_titles("second", "third", "fourth")
+    other.expect_fault_tolerance()  # Until it has joined, it may show the list of another device.
     other.page.set_viewport_size({"width": 390, "height": 760})
     other.picture("joined")
     other.by_id("add-old-version").click()

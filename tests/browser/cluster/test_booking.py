@@ -100,7 +100,9 @@ def test_changes_wait_over_a_reload_and_a_refused_one_names_who_was_faster(
     third = Window(context, introduced.origins[2], "booking")
     fragment = one.fragment
     third.open(fragment)
-    one.expect_fault_tolerance()
+    for window in (one, other, third):
+        window.expect_fault_tolerance()
+        window.wait_until_stored()  # The other two must know later that they vote.
     for window in (other, third):
         window.close()
     add(one, "Drill")

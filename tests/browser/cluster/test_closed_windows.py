@@ -32,6 +32,9 @@ def test_two_of_four_windows_continue_although_two_voters_are_closed(
     for title in titles:
         windows.pop().close()
         learner.add(title)
+        for window in (*windows, learner):  # The write can be faster than the change of voters.
+            expect(window.by_id("fault-tolerance")).to_contain_text(f"{len(windows) + 1} of 3")
+            expect(window.by_id("members")).not_to_contain_text("changing")
     for window in (*windows, learner):
         window.expect_titles(*titles)
     assert learner.errors == []

@@ -27,8 +27,8 @@ def snapshot_index(window: Window) -> int:
     return int(window.fact("snapshot-index"))
 
 
-def write_until_compacted(window: Window) -> None:
-    """Fill and clear the list until the log is compacted."""
+def write_until_compacted(window: Window, other: Window) -> None:
+    """Fill and clear the list until both logs are compacted: the leader may change meanwhile."""
     for _ in range(20):
         window.page.evaluate(TYPE_MANY, ROUND)
         expect(window.items).to_have_count(ROUND)
@@ -36,7 +36,7 @@ def write_until_compacted(window: Window) -> None:
         window.page.locator(".toggle-all").dispatch_event("click")
         window.page.locator(".clear-completed").dispatch_event("click")
         expect(window.items).to_have_count(0)
-        if snapshot_index(window):
+        if snapshot_index(window) and snapshot_index(other):
             return
     raise AssertionError("3 MB of items were written, and nothing was compacted")
 
@@ -47,7 +47,7 @@ def test_a_window_that_missed_compacted_entries_gets_a_snapshot(
 ) -> None:
     leader, other, away = quick_cluster.by_role()
     away.close()
-    write_until_compacted(leader)
+    write_until_compacted(leader, other)
     leader.add("kept")
 
     away.open(quick_cluster.fragment)

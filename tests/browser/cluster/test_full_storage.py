@@ -40,7 +40,7 @@ def test_the_cluster_continues_without_a_member_whose_storage_is_full(
     others[0].type("the last straw")
     expect(full.by_id("problem")).to_contain_text("storage")
     cluster.wait_for_leader(others)
-    expect(others[0].pending).to_have_count(0)
+    others[0].expect_titles("before", "also before", "the last straw")
     others[1].add("without it")
     for window in others:
         window.expect_titles("before", "also before", "the last straw", "without it")

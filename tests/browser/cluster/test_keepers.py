@@ -73,6 +73,7 @@ class World:
         for title in titles:
             first.add(title)
         self.share(first)
+        first.wait_until_stored()
         first.close()
         return self.phones
 
@@ -159,6 +160,7 @@ def test_of_two_guests_who_take_a_slot_while_the_organiser_is_away_the_first_get
     second.picture("slots")
     world.keepers[0].process.kill()  # So the second guest's click waits on the phone.
     take(second, "Ladder", "Ben")
+    expect(second.page.locator(".holder")).to_have_text("waiting…")
     expect(second.by_id("saving")).to_have_text("Changes wait here. The server is not connected.")
     second.picture("waiting")
     second.close()
@@ -234,6 +236,9 @@ def test_a_frozen_keeper_saves_nothing_and_deletes_its_copy_later(make_world: Ma
         ann.by_id("confirm").click()
         expect(ann.by_id("keeping-state")).to_have_text("Deleting the copy…")
         ann.picture("deleting")
+        ann.by_id("close-invite").click()
+        expect(ann.by_id("members")).to_contain_text("changing")
+        ann.wait_until_stored()
         ann.close()
     bob.open(world.link)
     expect(bob.by_id("opening")).to_contain_text("Nobody who has this list is here.")
@@ -318,6 +323,7 @@ def test_a_device_that_meets_a_second_history_stops_and_keeps_its_list(
     keeper.start()
     world.open(ann).add("Lost by the restore")
     ann.add("And this")
+    ann.wait_until_stored()
     ann.close()
     keeper.process.kill()
     keeper.folder = backup

@@ -66,6 +66,9 @@ def test_the_keeper_stores_the_new_link_and_tells_visitors_of_the_old_one(
     world.share(ann)
     old = world.link
     world.open(away).expect_titles("before")
+    expect(away.by_id("saving")).to_contain_text("Saved on a server.")
+    away.by_id("overview").click()  # A clean stop stores that "before" is committed.
+    away.wait_for("overview")
     away.close()
     ann.by_id("invite").click()
     expect(ann.by_id("new-link")).to_be_in_viewport(ratio=1)
@@ -83,7 +86,7 @@ def test_the_keeper_stores_the_new_link_and_tells_visitors_of_the_old_one(
     expect(away.by_id("old-link")).to_contain_text("Ask for the new link.")
     away.type("left behind")
     expect(away.by_id("old-link")).to_contain_text("add your changes that wait")
-    assert away.titles == ["before", "left behind"]
+    expect(away.items).to_have_text(["before", "left behind"])
     away.picture("away")
     away.close()
     stranger.open(old)

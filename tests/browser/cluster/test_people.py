@@ -40,7 +40,7 @@ def test_people_see_each_other_and_who_edits_what(cluster: Cluster) -> None:
     second.items.dispatch_event("dblclick")
     second.page.locator(".edit").fill("oat milk")
     second.page.locator(".edit").press("Enter")
-    expect(second.pending).to_have_count(0)
+    second.expect_titles("oat milk")
     first.page.locator(".edit").fill("goat milk")
     first.page.locator(".edit").press("Enter")
     expect(second.page.locator(".editor")).to_have_count(0)

@@ -36,6 +36,8 @@ def test_the_user_chooses_one_part_of_a_split_cluster(
     one, other, third = windows
     one.add("before")
     other.expect_titles("before")
+    for window in (one, other):
+        window.wait_until_stored()
     third.close()
     other.close()
     one.close()

@@ -85,9 +85,11 @@ def test_the_list_survives_when_all_windows_are_closed(cluster: Cluster) -> None
     titles = [f"before {number}" for number in range(3)]
     for window, title in zip(cluster.windows, titles, strict=True):
         window.add(title)
+    first, *others = cluster.windows
+    first.expect_titles(*titles)
+    first.wait_until_stored()  # The others are a majority without it.
     for window in cluster.windows:
         window.close()
-    first, *others = cluster.windows
     first.open(cluster.fragment)
     first.wait_for("running")
     expect(first.items.first).to_have_text("before 0")  # alone, it shows the committed entries

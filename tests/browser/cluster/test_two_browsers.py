@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import pytest
+from playwright.sync_api import expect
 
 from tests.browser.browsers import TIMEOUT, browser_options
 from tests.browser.cluster.window import Window
@@ -62,7 +63,7 @@ def test_both_browsers_can_have_the_leader(cluster: Cluster) -> None:
     alone.open(cluster.fragment)
     alone.wait_for("running")
     alone.expect_titles(*titles)
-    assert alone.role == "follower"
+    expect(alone.by_id("role")).to_have_text("follower")
     alone.add("to the other browser, which leads")
     for window in cluster.windows:
         window.expect_titles(*titles, "to the other browser, which leads")

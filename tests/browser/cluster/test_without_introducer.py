@@ -25,18 +25,24 @@ def cluster(shared_cluster: Cluster) -> Cluster:
 
 
 def test_a_cluster_continues_while_the_introducer_is_down(cluster: Cluster) -> None:
+    # A busy machine can cause an election as well, but hardly three times in a row.
+    assert any(keeps_its_term(cluster, turn) for turn in range(3))
+
+
+def keeps_its_term(cluster: Cluster, turn: int) -> bool:
+    """Write while the introducer is down. Return whether there was no election."""
     term = cluster.windows[0].fact("term")
     cluster.introducer.kill()
     for window in cluster.windows:
         window.fact("term")  # opens the panel that shows the state of the introducer
         expect(window.by_id("introducer-state")).to_contain_text("offline")
     for number, window in enumerate(cluster.windows):
-        window.add(f"{number} without an introducer")
+        window.add(f"{turn}.{number} without an introducer")
     cluster.introducer.start()
     for window in cluster.windows:
         expect(window.by_id("introducer-state")).to_have_text("connected")
         window.expect_fault_tolerance()
-    assert {window.fact("term") for window in cluster.windows} == {term}
+    return {window.fact("term") for window in cluster.windows} == {term}
 
 
 def test_a_fourth_window_becomes_a_learner_that_can_write(

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 from playwright.sync_api import expect
 
+from tests.browser.browsers import TIMEOUT
 from tests.browser.console import collect_errors
 from tests.browser.processes import kill
 
@@ -157,6 +158,14 @@ class Window:
         panel.click()
         return self.by_id(name).inner_text()
 
+    def wait_until_stored(self) -> None:
+        """Wait until this member has stored its log. It shows entries before that."""
+        last = int(self.fact("last-log-index"))
+        end = time.monotonic() + TIMEOUT / 1000
+        while int(self.fact("durable-index")) < last:
+            assert time.monotonic() < end, f"entry {last} is not stored"
+        self.by_id("panel-toggle").click()
+
     @property
     def role(self) -> str:
         return self.by_id("role").text_content() or ""
@@ -199,13 +208,11 @@ class Window:
         expect(self.pending).to_have_count(0)
 
     def clear(self) -> None:
-        """Delete all items. None may be pending."""
-        active = self.page.locator(".todo-list li:not(.completed)")
-        if active.count():
-            self.page.locator(".toggle-all").dispatch_event("click")
-            expect(active).to_have_count(0)
-        if self.titles:
-            self.page.locator(".clear-completed").dispatch_event("click")
+        """Delete all items, also those that this window has not received yet."""
+        self.add("the last of all")
+        self.page.locator(".toggle-all").dispatch_event("click")
+        expect(self.page.locator(".todo-list li:not(.completed)")).to_have_count(0)
+        self.page.locator(".clear-completed").dispatch_event("click")
         self.expect_titles()
 
     def expect_titles(self, *titles: str) -> None:

@@ -65,10 +65,15 @@ class MixedCluster:
         self.window.wait_for("running")
         self.window.expect_fault_tolerance()
         self.first.wait_for(settled=True, fault_tolerance=1)
-        end = time.monotonic() + TIMEOUT / 1000
-        while self.first.titles:
-            assert time.monotonic() < end, "the list does not become empty"
+        if self.first.titles:
             self.window.clear()
+
+    def make_leader(self, member: str) -> None:
+        """Transfer the leadership. On a busy machine the leader may give up an attempt."""
+        end = time.monotonic() + TIMEOUT / 1000
+        while self.first.status.get("leader") != member:
+            assert time.monotonic() < end, f"{member} does not become the leader"
+            self.first.run("transfer", member)
 
 
 @pytest.fixture(scope="module")

@@ -7,18 +7,8 @@ from typing import TYPE_CHECKING
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser.mixed.headless import Headless
-
 if TYPE_CHECKING:
-    from tests.browser.cluster.window import Window
     from tests.browser.mixed.conftest import MixedCluster
-
-
-def make_leader(window: Window, member: Headless) -> None:
-    """Make the window the leader, by a command to the member."""
-    if window.role != "leader":
-        member.command("transfer", window.fact("node-id"))
-    expect(window.by_id("role")).to_have_text("leader")
 
 
 def test_the_window_and_the_commands_show_the_same_list(
@@ -37,7 +27,8 @@ def test_headless_members_continue_after_the_window_that_leads_is_closed(
     mixed_cluster: MixedCluster,
 ) -> None:
     first, second, window = mixed_cluster.members
-    make_leader(window, first)
+    mixed_cluster.make_leader(window.fact("node-id"))
+    expect(window.by_id("role")).to_have_text("leader")
     second.add(1, "to the window that leads")
     window.expect_titles("to the window that leads")
     window.close()
@@ -64,9 +55,7 @@ def test_a_killed_headless_leader_gets_the_writes_that_it_missed(
 ) -> None:
     first, second, window = mixed_cluster.members
     leader, other = (first, second) if first.status["role"] == "leader" else (second, first)
-    if leader.status["role"] != "leader":  # the window leads
-        leader.command("transfer", leader.status["node_id"])
-    leader.wait_for(role="leader")
+    mixed_cluster.make_leader(leader.status["node_id"])  # The window may lead.
     window.add("before")
     leader.kill()
     window.add("without it")

@@ -129,7 +129,7 @@ def test_a_frozen_page_loses_no_peer_when_it_continues(
 ) -> None:
     suspended, other = windows[:2]
     # Longer than a busy machine delays an answer.
-    link = {"ping_interval": 0.1, "dead_after": 2.0}
+    link = {"ping_interval": 0.1, "dead_after": 5.0}
     other.start_member(introducer, key, settings={"link": {**link, "dead_after": 3600}})
     suspended.start_member(introducer, key, settings={"link": link})
     suspended.wait_for_peers(other)

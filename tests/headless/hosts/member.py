@@ -14,7 +14,7 @@ from typing import Any
 
 import msgspec
 
-from wraft.core import Node, RaftError
+from wraft.core import Config, Node, RaftError
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.webrtc import IceServer, TransportEvent
 from wraft.transport.webrtc.native.transport import NativeTransport
@@ -77,6 +77,8 @@ async def main(options: argparse.Namespace) -> None:
             node_id=options.id,
             storage=SqliteStorage(options.journal, cluster_name="hosts", node_id=options.id),
             transport=transport,
+            # Only the network shall cause elections, and not a busy machine.
+            config=Config(election_timeout=3, election_timeout_max=4),
             bootstrap=options.bootstrap,
         ) as node,
         asyncio.TaskGroup() as requests,

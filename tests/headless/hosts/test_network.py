@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.hosts.network import TIMEOUT, Network, network
+from tests.headless.hosts.network import TIMEOUT, Network, network, wait_until
 
 pytestmark = pytest.mark.slow
 
@@ -32,7 +32,7 @@ with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as server:
 ECHO_CLIENT = """
 import socket, sys
 with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
-    client.settimeout(0.2)
+    client.settimeout(float(sys.argv[3]))
     for _ in range(int(sys.argv[2])):
         try:
             client.connect((sys.argv[1], 7))
@@ -57,10 +57,13 @@ async def hosts() -> AsyncIterator[Network]:
         yield hosts
 
 
-async def echo(hosts: Network, host: str, times: int = 1) -> list[str]:
-    """Send packets from "a" to a host, and return the result of each."""
+async def echo(hosts: Network, host: str, times: int = 1, wait: float = TIMEOUT) -> list[str]:
+    """Send packets from "a" to a host, and return the result of each.
+
+    :param wait: seconds for each answer
+    """
     results: list[str] = []
-    command = (sys.executable, "-c", ECHO_CLIENT, hosts.address(host), str(times))
+    command = (sys.executable, "-c", ECHO_CLIENT, hosts.address(host), str(times), str(wait))
     program = await hosts.run("a", *command, on_line=results.append)
     assert await program.wait() == 0
     return results
@@ -71,9 +74,9 @@ async def test_a_direction_can_be_blocked_and_healed(hosts: Network) -> None:
     assert await hosts.forwarded() == {("a", "b"): 1, ("b", "a"): 1}
     assert await hosts.lost() == {}
     await hosts.block(("b", "a"))
-    assert await echo(hosts, "b") == ["timeout"]
+    assert await echo(hosts, "b", wait=0.2) == ["timeout"]
+    assert await wait_until(hosts.lost, "a lost packet") == {("b", "a"): 1}
     assert await hosts.forwarded() == {("a", "b"): 2, ("b", "a"): 1}
-    assert await hosts.lost() == {("b", "a"): 1}
     assert await echo(hosts, "c") == ["echo"]
     await hosts.heal()
     assert await echo(hosts, "b") == ["echo"]
@@ -81,7 +84,7 @@ async def test_a_direction_can_be_blocked_and_healed(hosts: Network) -> None:
 
 async def test_isolated_hosts_reach_only_each_other(hosts: Network) -> None:
     await hosts.isolate("a", "c")
-    assert await echo(hosts, "b") == ["timeout"]
+    assert await echo(hosts, "b", wait=0.2) == ["timeout"]
     assert await echo(hosts, "c") == ["echo"]
 
 
@@ -93,10 +96,10 @@ async def test_without_a_route_sending_fails(hosts: Network) -> None:
 
 async def test_packets_can_be_delayed_and_lost(hosts: Network) -> None:
     await hosts.impair(delay=60, loss=0)
-    assert await echo(hosts, "b") == ["timeout"]
-    assert await hosts.forwarded() == {("a", "b"): 1}
+    assert await echo(hosts, "b", wait=0.2) == ["timeout"]
+    assert await wait_until(hosts.forwarded, "a packet") == {("a", "b"): 1}
     await hosts.impair(delay=0, loss=0.5)
-    assert set(await echo(hosts, "c", times=10)) == {"echo", "timeout"}
+    assert set(await echo(hosts, "c", times=10, wait=0.5)) == {"echo", "timeout"}
     assert sum((await hosts.lost()).values()) > 0
 
 

@@ -136,10 +136,15 @@ class Member:
 
 
 async def connected(*members: Member) -> None:
-    """Wait until each member is connected to exactly the others."""
+    """Wait until each member is connected to exactly the others.
+
+    All at one time: a member may not have noticed yet that its old link has ended.
+    """
     everyone = {member.node_id for member in members}
-    for member in members:
-        await member.wait_for_peers(everyone - {member.node_id})
+    await until(
+        lambda: all(member.peers == everyone - {member.node_id} for member in members),
+        f"{sorted(everyone)} are connected",
+    )
 
 
 async def check_messages(*members: Member) -> None:

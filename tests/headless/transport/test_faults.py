@@ -35,7 +35,7 @@ def was_replaced(member: Member) -> bool:
 async def test_a_killed_process_is_lost_and_can_return(
     make_member: MakeMember, server: Server, key: str
 ) -> None:
-    one, two = await connect(make_member, 2, FAST_DETECTION)
+    one, two = await connect(make_member, 2)  # Fast detection would take a pause for a death.
     killed = MemberProcess(server.url, key, "3" * 16)
     try:
         for member, other in (one, two), (two, one):
