@@ -27,14 +27,17 @@ class LateSelector(selectors.EpollSelector):
 
     def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
         """Return the sockets that are ready, and whose delay is over."""
-        ready, now = super().select(timeout), time.monotonic()
-        self._due = {key.fd: self._due.get(key.fd, now + _delay()) for key, _ in ready}
-        found = [(key, events) for key, events in ready if self._due[key.fd] <= now]
-        for key, _ in found:
-            del self._due[key.fd]
-        if ready and not found and timeout != 0:
+        while True:
+            ready, now = super().select(timeout), time.monotonic()
+            self._due = {key.fd: self._due.get(key.fd, now + _delay()) for key, _ in ready}
+            found = [(key, events) for key, events in ready if self._due[key.fd] <= now]
+            for key, _ in found:
+                del self._due[key.fd]
+            if found or not ready or timeout == 0:
+                return found
             time.sleep(0.002)
-        return found
+            if timeout is not None:  # Who gives no timeout relies on a socket that is ready.
+                return []
 
 
 def _submit_late(
