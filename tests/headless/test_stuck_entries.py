@@ -70,17 +70,31 @@ def skip_at(member: MemberProcess, entry: str) -> str:
     return str(re.findall(r"--survivor (\S+)", member.run("skip-entry", entry, "--yes"))[0])
 
 
-def finish(members: list[MemberProcess], survivor: MemberProcess, entry: str) -> list[str]:
-    """Skip the entry, start all members, write, and return the words that all of them have."""
+def skip_everywhere(members: list[MemberProcess], survivor: MemberProcess, entry: str) -> None:
+    """Follow the how-to: a member that may have more than the survivor takes its place.
+
+    That also happens if the kills have left the logs with the NOOPs of different leaders.
+    """
     token = skip_at(survivor, entry)
     assert "just start it" in survivor.call("skip-entry", entry, "--survivor", token).error
     name, term, index, checksum = token.split(":")
     longer = f"{name}:{term}:{index}0:{checksum}"
+    left = [member for member in members if member is not survivor]
+    while left:
+        member = left.pop(0)
+        for wrong in (entry, "--survivor", longer), (f"{entry}0", "--survivor", token):
+            assert "has printed this --survivor" in member.call("skip-entry", *wrong).error
+        result = member.call("skip-entry", entry, "--survivor", token)
+        if result.code != 0:
+            assert "Make this member the survivor" in result.error
+            left.append(survivor)
+            survivor, token = member, skip_at(member, entry)
+
+
+def finish(members: list[MemberProcess], survivor: MemberProcess, entry: str) -> list[str]:
+    """Skip the entry, start all members, write, and return the words that all of them have."""
+    skip_everywhere(members, survivor, entry)
     for member in members:
-        if member is not survivor:
-            for wrong in (entry, "--survivor", longer), (f"{entry}0", "--survivor", token):
-                assert "has printed this --survivor" in member.call("skip-entry", *wrong).error
-            member.run("skip-entry", entry, "--survivor", token)
         member.program = members[-1].program
         member.start_without_waiting()
     for member in members:
