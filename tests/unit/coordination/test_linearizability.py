@@ -52,11 +52,15 @@ async def cut_off_leaders(members: Members) -> None:
     while True:
         leaders = [n for n, node in enumerate(members.nodes) if node.status().role is Role.LEADER]
         if leaders:
-            members.isolate(leaders[0])
-            term = members.nodes[leaders[0]].status().term
-            await eventually(lambda old=term: newest_term(members) > old)  # type: ignore[misc]
+            await isolate_until_an_election(members, leaders[0])
         members.heal()
         await asyncio.sleep(0.1)
+
+
+async def isolate_until_an_election(members: Members, leader: int) -> None:
+    members.isolate(leader)
+    term = members.nodes[leader].status().term
+    await eventually(lambda: newest_term(members) > term)
 
 
 def newest_term(members: Members) -> int:
