@@ -58,7 +58,7 @@ class SocketTransport:
         self._writers[peer] = writer
         self._peers_changed(frozenset(self._writers))
         try:
-            while head := await reader.read(4):
+            while head := await reader.readexactly(4):
                 self._deliver(peer, await reader.readexactly(int.from_bytes(head, "big")))
         except (OSError, asyncio.IncompleteReadError):
             pass
