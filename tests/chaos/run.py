@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import signal
+import time
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AsyncExitStack, contextmanager, suppress
 from itertools import islice
@@ -16,7 +17,7 @@ import msgspec
 from tests.chaos import plan
 from tests.chaos.checks import ExpectedStop, FinalState, QueueLoss, Sample, check_run
 from tests.chaos.clients import Client
-from tests.chaos.cluster import Cluster
+from tests.chaos.cluster import POLL_SECONDS, Cluster
 from tests.chaos.history import History
 from tests.chaos.injector import Injector, Occurrence
 from tests.chaos.members.member import Member, Unavailable
@@ -38,7 +39,7 @@ UNSAVED_SECONDS = 60.0
 SAMPLE_DELAY = 5.0
 """How much later than a stop a sample may show it, in seconds."""
 
-WRITE_ATTEMPTS = 5
+WRITE_ATTEMPTS = READ_ATTEMPTS = 5
 
 
 async def run(options: Options, log: Callable[[str], None]) -> Outcome:
@@ -242,8 +243,10 @@ def _make_sample(now: float, number: int, cluster: Cluster) -> Sample:
 async def final_states(cluster: Cluster, history: History, seconds: float) -> list[FinalState]:
     """Write and read through each member; return the states.
 
-    :param seconds: how long to wait until all members have applied the same entries
+    :param seconds: how long to wait until the queues are empty, and then until all members have
+        applied the same entries
     """
+    await _wait_for_queues(cluster, seconds)
     wrote = [await _write(member, history) for member in cluster.members]
     with suppress(Unavailable):
         await cluster.wait_until(cluster.is_equal, seconds, "equal members")
@@ -253,11 +256,27 @@ async def final_states(cluster: Cluster, history: History, seconds: float) -> li
         problem = cluster.problem(number)
         if problem and (shown := await member.shown_error()):
             problem = f"{problem} ({shown})"
-        items = None
-        with suppress(Unavailable):
-            items = await member.items()
-        states.append(FinalState(member.name, items, wrote[number], problem))
+        states.append(FinalState(member.name, await _items(member), wrote[number], problem))
     return states
+
+
+async def _wait_for_queues(cluster: Cluster, seconds: float) -> None:
+    """A queue repeats a lost batch only after a while, and later writes do not wait for that."""
+    end = time.monotonic() + seconds
+    for member in cluster.members:
+        while time.monotonic() < end:
+            with suppress(Unavailable):
+                if not await member.waiting():
+                    break
+            await asyncio.sleep(POLL_SECONDS)
+
+
+async def _items(member: Member) -> dict[str, str] | None:
+    """On a busy machine a healthy member can be too late for one request."""
+    for _ in range(READ_ATTEMPTS):
+        with suppress(Unavailable):
+            return await member.items()
+    return None
 
 
 async def _write(member: Member, history: History) -> bool:

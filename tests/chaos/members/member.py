@@ -131,6 +131,13 @@ class Member(ABC):
         :raises Unavailable: it does not answer
         """
 
+    async def waiting(self) -> int:
+        """Return how many changes wait in its queue. Only windows have one.
+
+        :raises Unavailable: it does not answer
+        """
+        return 0
+
     @property
     def ended(self) -> str:
         """Why it stopped by itself; "" if it runs or was stopped by this run."""

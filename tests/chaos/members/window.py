@@ -171,6 +171,9 @@ class Window(Member):
     async def items(self) -> dict[str, str]:
         return msgspec.json.decode(await self._read("items"), type=dict[str, str])
 
+    async def waiting(self) -> int:
+        return int(await self._read("waiting"))
+
     async def _read(self, name: str) -> str:
         text = await self._evaluate(READ, name, seconds=READ_SECONDS)
         if text is None:

@@ -7,6 +7,7 @@
     chaos.enqueue(key, value, seconds)         a put that waits in the window's durable queue
     chaos.replace(old, new, seconds)           replaces a member of the cluster
     chaos.items()                              this member's items as JSON, possibly out of date
+    chaos.waiting()                            the number of changes that wait in the queue
     chaos.status()                             `wraft.core.Status` as JSON
     chaosLinks.block(blockedJSON)              `Blocked`: the peers that receive nothing
 
@@ -48,7 +49,7 @@ class ChaosPage:
         self._count = document.createElement("output")
         root.append(self._count)
         functions = Functions(member)
-        names = ("put", "cas", "get", "everything", "enqueue", "replace", "items", "status")
+        names = [name for name in vars(Functions) if not name.startswith("_")]
         export("chaos", {name: getattr(functions, name) for name in names})
 
     def refresh(self) -> None:
@@ -100,6 +101,9 @@ class Functions:
 
     def items(self) -> str:
         return msgspec.json.encode(self._member.state.items).decode()
+
+    def waiting(self) -> int:
+        return sum(change.error is None for change in self._member.changes)
 
     def status(self) -> str:
         return msgspec.json.encode(self._member.status).decode()
