@@ -9,6 +9,7 @@ import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 
+from tools.harness.ports import free_ports
 from tools.harness.processes import kill_tree
 from wraft.web.development.local_cluster import introducer_url, keeper_url
 
@@ -49,6 +50,8 @@ class IntroducerProcess:
         """
         if self._process is not None:
             return
+        # The system could give a port of its own choice to another program before a restart.
+        self.port = self.port or free_ports(1)[0]
         command = [
             sys.executable,
             "-u",
@@ -68,7 +71,6 @@ class IntroducerProcess:
         line = self._process.stdout.readline() if self._process.stdout else ""
         if not line:
             raise RuntimeError(f"the introducer ended with status {self._process.wait()}")
-        self.port = int(line.partition("/v1")[0].rpartition(":")[2])
 
     @contextmanager
     def frozen(self) -> Iterator[None]:

@@ -11,6 +11,7 @@ from websockets.asyncio.server import ServerConnection, serve
 from websockets.exceptions import ConnectionClosed
 
 from tests.unit.core.test_keepers import CONFIG, Items, until
+from tools.harness.ports import free_ports
 from wraft.core import Node
 from wraft.core.memory import MemoryStorage
 from wraft.keeper import KeeperServer, Limits
@@ -35,7 +36,8 @@ class TappedKeeper:
         """Returns what is sent in place of a frame."""
         self.links: list[_Link] = []
         self._options = {"limits": LIMITS, **options}
-        self._port = 0
+        (self._port,) = free_ports(1)
+        """No other program gets it between `stop` and `start`."""
         self._stack = AsyncExitStack()
 
     @property
@@ -45,10 +47,7 @@ class TappedKeeper:
     async def start(self) -> None:
         enter = self._stack.enter_async_context
         self.server = await enter(KeeperServer(str(self.folder), **self._options))
-        listener = await enter(
-            serve(self._serve, "127.0.0.1", self._port, max_size=None, close_timeout=0.1)
-        )
-        self._port = next(iter(listener.sockets)).getsockname()[1]
+        await enter(serve(self._serve, "127.0.0.1", self._port, max_size=None, close_timeout=0.1))
 
     async def stop(self) -> None:
         await self._stack.aclose()
