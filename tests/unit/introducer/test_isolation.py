@@ -61,5 +61,5 @@ async def test_other_rooms_notice_nothing_of_hostile_clients(
             with anyio.fail_after(TIMEOUT):
                 while server.counts() != Counts(1, 2, 2):  # noqa: ASYNC110
                     await asyncio.sleep(0.01)
-    ours = [record for record in caplog.records if record.name.startswith("introducer")]
+    ours = [record for record in caplog.records if record.name.startswith("wraft.introducer")]
     assert [record.getMessage() for record in ours if record.levelno > logging.INFO] == []

@@ -2,10 +2,12 @@
 
 import asyncio
 import contextlib
+import gc
 import logging
 from collections.abc import Iterator
 
 import anyio
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -56,6 +58,12 @@ class Collected(logging.Handler):
 
     def emit(self, record: logging.LogRecord) -> None:
         self.records.append(record)
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _no_garbage() -> None:
+    """asyncio reports the abandoned tasks of earlier tests whenever they are collected."""
+    gc.collect()
 
 
 @contextlib.contextmanager

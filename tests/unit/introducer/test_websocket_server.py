@@ -16,6 +16,10 @@ from wraft.introducer.limits import Limits
 from wraft.introducer.network.websocket import WebSocket
 from wraft.introducer.room_rules import Introducer
 
+SHORT = 5.0
+"""Seconds that a test waits out. The handshake and the pongs of others have the same limit, so it
+must be longer than a pause of this process."""
+
 
 async def test_two_members_join_signal_and_leave() -> None:
     async with introducer.serve() as server, Client(server) as ann, Client(server) as bob:
@@ -89,7 +93,7 @@ async def test_a_client_that_speaks_no_http_is_disconnected() -> None:
 
 async def test_a_client_that_does_not_join_in_time_is_refused() -> None:
     async with (
-        introducer.serve(limits=Limits(join_seconds=1.0)) as server,
+        introducer.serve(limits=Limits(join_seconds=SHORT)) as server,
         Client(server) as silent,
     ):
         assert await silent.wait_closed() == (["not_joined"], 4004, "not_joined")
@@ -124,7 +128,7 @@ async def test_an_internal_error_ends_only_one_connection(
 
 
 async def test_a_member_that_answers_no_ping_is_lost() -> None:
-    limits = Limits(ping_seconds=0.05, pong_seconds=1.0, close_seconds=0.05)
+    limits = Limits(ping_seconds=0.05, pong_seconds=SHORT, close_seconds=0.05)
     async with (
         introducer.serve(limits=limits) as server,
         Client(server) as ann,
