@@ -150,14 +150,26 @@ async def test_a_frozen_leader_is_replaced_and_follows_when_it_resumes() -> None
             await anyio.sleep(0.01)
         pytest.fail("the condition did not become true")
 
-    async with node("a") as first, node("b") as second, node("c"):
-        await until(lambda: len(second.status().voters) == 3 and second.status().leader == "a")
-        transports["a"].freeze()
+    nodes = {name: node(name) for name in transports}
+
+    def is_settled() -> bool:
+        """While the voters change, nobody is elected without the first one."""
+        statuses = [one.status() for one in nodes.values()]
+        return all(
+            one.settled and len(one.voters) == 3 and one.leader and one.leader == statuses[0].leader
+            for one in statuses
+        )
+
+    async with nodes["a"], nodes["b"], nodes["c"]:
+        await until(is_settled)
+        leader = str(nodes["a"].status().leader)  # A pause of this process can depose the first.
+        first, second = nodes[leader], nodes[min(nodes.keys() - {leader})]
+        transports[leader].freeze()
         await second.propose(Put("colour", "red"))
-        assert second.status().leader != "a"
-        assert first.status().leader == "a"
-        transports["a"].resume()
-        await until(lambda: first.state == second.state and first.status().leader != "a")
+        assert second.status().leader != leader
+        assert first.status().leader == leader
+        transports[leader].resume()
+        await until(lambda: first.state == second.state and first.status().leader != leader)
 
 
 def test_the_needed_peers_are_passed_to_a_selective_transport() -> None:
