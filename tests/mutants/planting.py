@@ -1,0 +1,86 @@
+"""Plants a bug in a scratch copy of the repository, and runs tests there.
+
+The bug is in the files, so it also reaches the processes and pages that a test starts.
+"""
+
+import os
+import shutil
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import NamedTuple
+
+from tools.harness.processes import kill_tree
+from tools.harness.repository import ROOT
+
+
+class Mutant(NamedTuple):
+    """A bug that breaks a guarantee: it replaces ``right`` with ``wrong`` in one file."""
+
+    name: str
+    test: str
+    """The test function that must fail, as named in ``docs/reference/guarantees.md``."""
+    file: str
+    """Relative to the package ``wraft``, such as ``core/keeper.py``."""
+    right: str
+    wrong: str
+
+    def path(self, root: Path = ROOT) -> Path:
+        (found,) = root.glob(f"packages/*/src/wraft/{self.file}")
+        return found
+
+    def source(self) -> str:
+        """Return the file with the bug in it."""
+        text = self.path().read_text()
+        assert text.count(self.right) == 1, f"{self.right!r} must occur once in {self.file}"
+        return text.replace(self.right, self.wrong)
+
+
+class Checkout:
+    """A copy of the repository that shares its installed packages."""
+
+    def __init__(self, root: Path) -> None:
+        self.root = root
+        installed = (".venv", "node_modules")
+        ignore = shutil.ignore_patterns(".git", "build", *installed)
+        shutil.copytree(ROOT, root, ignore=ignore, dirs_exist_ok=True)
+        (root / "build").mkdir()
+        for name in installed:
+            (root / name).symlink_to(ROOT / name)
+
+    @contextmanager
+    def planted(self, mutant: Mutant) -> Iterator[None]:
+        path = mutant.path(self.root)
+        try:
+            _rewrite(path, mutant.source())
+            yield
+        finally:
+            _rewrite(path, mutant.path().read_text())
+
+    def pytest(self, *arguments: str) -> tuple[int, str]:
+        """Run pytest in the copy. Return its exit code and output."""
+        sources = [*self.root.glob("packages/*/src"), *self.root.glob("apps/*/src")]
+        inherited = {key: value for key, value in os.environ.items() if "PYTEST" not in key}
+        process = subprocess.Popen(
+            [sys.executable, "-m", "pytest", "--quiet", "--tb=short", *arguments],
+            cwd=self.root,
+            env={**inherited, "PYTHONPATH": os.pathsep.join(map(str, sources))},
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            start_new_session=True,
+        )
+        try:
+            output, _ = process.communicate()
+        finally:
+            kill_tree(process)
+        return process.returncode, output
+
+
+def _rewrite(path: Path, text: str) -> None:
+    """Python reuses cached bytecode if a file has the same size and the same second."""
+    modified = path.stat().st_mtime + 1
+    path.write_text(text)
+    os.utime(path, (modified, modified))
