@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import secrets
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack
 from pathlib import Path
 from urllib.request import urlopen
@@ -15,6 +15,7 @@ import pytest
 from tests.deploy.balancers import BALANCERS, NAME, Balancer
 from tests.deploy.room_members import RoomMember
 from tests.headless.transport.members import Member, check_messages, connected
+from tests.waiting import eventually
 from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.ports import free_ports
@@ -86,12 +87,6 @@ def rooms_at(introducer: IntroducerProcess) -> int:
         return rooms
 
 
-async def until(condition: Callable[[], bool]) -> None:
-    async with asyncio.timeout(TIMEOUT):
-        while not condition():  # noqa: ASYNC110 - nothing reports it
-            await asyncio.sleep(0.1)
-
-
 @pytest.fixture(params=sorted(BALANCERS))
 async def balancer(
     request: pytest.FixtureRequest, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -137,7 +132,7 @@ async def test_rooms_meet_again_while_introducers_come_and_go(balancer: Balancer
         await rooms.let_newcomers_join()
 
         introducers[1].begin_to_stop()
-        await until(lambda: introducers[1].has_ended)
+        await eventually(lambda: introducers[1].has_ended)
         await rooms.let_newcomers_join()
         assert rooms.losses == losses, "members moved without a loss"
 

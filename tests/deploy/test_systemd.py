@@ -13,7 +13,8 @@ from pathlib import Path
 import pytest
 
 from tests.deploy.files import adapted
-from tests.headless.processes import wait_until, wraft
+from tests.headless.processes import wraft
+from tests.waiting import wait_until
 from tools.harness.ports import free_ports
 from tools.harness.processes import kill_tree
 

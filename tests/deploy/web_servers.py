@@ -6,7 +6,6 @@ import os
 import shutil
 import socket
 import subprocess
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -15,6 +14,7 @@ from typing import NamedTuple
 import pytest
 
 from tests.deploy.files import adapted
+from tests.waiting import wait_until
 from tools.harness.certificates import CertificateFiles
 from tools.harness.processes import kill_tree
 
@@ -107,11 +107,10 @@ def run_web_server(name: str, folder: Path, setup: Setup) -> Iterator[None]:
 
 def wait_until_listening(process: subprocess.Popen[bytes], name: str, port: int) -> None:
     """Wait until a server has started."""
-    end = time.monotonic() + TIMEOUT
-    while True:
-        with socket.socket() as probe:
-            if probe.connect_ex(("127.0.0.1", port)) == 0:
-                return
+
+    def listens() -> bool:
         assert process.poll() is None, f"{name} ended with status {process.returncode}"
-        assert time.monotonic() < end, f"{name} does not listen"
-        time.sleep(0.05)
+        with socket.socket() as probe:
+            return probe.connect_ex(("127.0.0.1", port)) == 0
+
+    wait_until(listens, f"{name} to listen")

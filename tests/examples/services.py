@@ -14,8 +14,9 @@ from typing import Any
 from urllib.error import HTTPError, URLError
 from urllib.request import Request, urlopen
 
-from tests.headless.processes import TIMEOUT, wait_until
+from tests.headless.processes import TIMEOUT
 from tests.unit.test_documents import ROOT, blocks
+from tests.waiting import wait_until
 from tools.harness.ports import free_tens
 
 

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from tests.examples.services import running
-from tests.headless.processes import wait_until
 from tests.unit.test_documents import ROOT
+from tests.waiting import wait_until
 from tools.harness.ports import free_tens
 
 pytestmark = pytest.mark.slow

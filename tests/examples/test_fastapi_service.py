@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.examples.services import Service, service
-from tests.headless.processes import wait_until
+from tests.waiting import wait_until
 
 
 def greetings(web: Service) -> dict[int, str]:

@@ -14,7 +14,7 @@ from threading import Event, Thread
 import pytest
 
 from tests.examples.services import Service, service
-from tests.headless.processes import wait_until
+from tests.waiting import wait_until
 from wraft.coordination import BlockingCluster
 from wraft.node import Client
 

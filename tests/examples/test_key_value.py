@@ -12,8 +12,9 @@ import pytest
 
 from examples.key_value.key_value import Command, Delete, Put, Replace, Store
 from tests.examples.services import running
-from tests.headless.processes import TIMEOUT, wait_until
+from tests.headless.processes import TIMEOUT
 from tests.unit.test_documents import ROOT, blocks
+from tests.waiting import wait_until
 from tools.harness.ports import free_ports
 from wraft.testing.conformance import StateConformance
 

@@ -9,12 +9,12 @@ import signal
 import subprocess
 import sys
 import time
-from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import redirect_stderr, redirect_stdout, suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from tests.waiting import wait_until
 from tools.harness.ports import free_ports
 from wraft.cli import main
 from wraft.node.client.command_connection import call_member
@@ -73,14 +73,6 @@ def wraft_process(*arguments: str | Path) -> Result:
         stdin=subprocess.DEVNULL,
     )
     return Result(process.returncode, process.stdout, process.stderr)
-
-
-def wait_until(condition: Callable[[], bool]) -> None:
-    """Wait until a condition is true."""
-    end = time.monotonic() + TIMEOUT
-    while not condition():
-        assert time.monotonic() < end, "the condition did not become true"
-        time.sleep(0.05)
 
 
 def open_files() -> set[tuple[str, Path]]:

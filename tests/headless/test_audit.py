@@ -10,7 +10,8 @@ from typing import Any
 
 import pytest
 
-from tests.headless.processes import Cluster, MemberProcess, wait_until, wraft
+from tests.headless.processes import Cluster, MemberProcess, wraft
+from tests.waiting import wait_until
 
 pytestmark = pytest.mark.slow
 

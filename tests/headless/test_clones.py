@@ -7,7 +7,8 @@ import signal
 
 import pytest
 
-from tests.headless.processes import Cluster, MemberProcess, wait_until, wraft_process
+from tests.headless.processes import Cluster, MemberProcess, wraft_process
+from tests.waiting import wait_until
 from wraft.node.errors import ExitCode
 
 pytestmark = pytest.mark.slow

@@ -7,11 +7,11 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 from typing import TypeAlias
 
-import anyio
 import pytest
 from anyio.to_thread import run_sync
 
 from tests.headless.processes import open_files
+from tests.waiting import eventually
 from wraft import introducer
 from wraft.core import OutcomeUnknown, RaftError, Stopped, StoppedMeanwhile, StorageFailed
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
@@ -39,9 +39,7 @@ async def members(tmp_path: Path) -> AsyncIterator[list[One]]:
             for name in "abc"
         ]
         started[0].node.admin.bootstrap()
-        with anyio.fail_after(60):
-            while started[0].node.status().fault_tolerance < 1:  # noqa: ASYNC110 - it has no event
-                await anyio.sleep(0.01)
+        await eventually(lambda: started[0].node.status().fault_tolerance >= 1)
         yield started
     assert open_files() - before == set()
     assert "wraft-storage-sqlite" not in [thread.name for thread in threading.enumerate()]

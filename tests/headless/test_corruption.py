@@ -8,7 +8,8 @@ from pathlib import Path
 import pytest
 
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import STEADY, Cluster, wait_until
+from tests.headless.processes import STEADY, Cluster
+from tests.waiting import wait_until
 
 pytestmark = [pytest.mark.slow, only_tcp]
 

@@ -6,7 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.processes import MemberProcess, wait_until, wraft
+from tests.headless.processes import MemberProcess, wraft
+from tests.waiting import wait_until
 
 pytestmark = pytest.mark.slow
 

@@ -10,7 +10,8 @@ from http.client import HTTPConnection
 import pytest
 
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import TIMEOUT, Cluster, wait_until
+from tests.headless.processes import TIMEOUT, Cluster
+from tests.waiting import wait_until
 from tools.harness.ports import free_ports
 from tools.harness.repository import ROOT
 from wraft.node.errors import ExitCode

@@ -9,7 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import Cluster, MemberProcess, wait_until, wraft_process
+from tests.headless.processes import Cluster, MemberProcess, wraft_process
+from tests.waiting import wait_until
 from wraft.node.errors import ExitCode
 
 pytestmark = pytest.mark.slow

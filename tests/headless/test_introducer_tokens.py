@@ -11,7 +11,8 @@ from pathlib import Path
 
 import jwt
 
-from tests.headless.processes import TIMEOUT, wraft
+from tests.headless.processes import wraft
+from tests.waiting import eventually
 from wraft import introducer
 from wraft.node.member.introducer_problems import for_operator
 from wraft.node.member.network import Network, parts_of
@@ -34,9 +35,7 @@ async def member(url: str, file: Path) -> AsyncIterator[NativeTransport]:
     assert isinstance(transport, NativeTransport)
     await transport.start("a" * 16, lambda *_: None, lambda _: None)
     try:
-        async with asyncio.timeout(TIMEOUT):
-            while transport.introducer_state is IntroducerState.CONNECTING:  # noqa: ASYNC110
-                await asyncio.sleep(0.01)
+        await eventually(lambda: transport.introducer_state is not IntroducerState.CONNECTING)
         yield transport
     finally:
         await transport.stop()

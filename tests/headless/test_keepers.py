@@ -13,8 +13,9 @@ from urllib.request import urlopen
 
 import pytest
 
-from tests.headless.processes import MemberProcess, wait_until, wraft, wraft_process
+from tests.headless.processes import MemberProcess, wraft, wraft_process
 from tests.headless.writers import writing
+from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.ports import free_ports
 from wraft.core import is_keeper

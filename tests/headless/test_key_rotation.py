@@ -17,17 +17,10 @@ from threading import Event
 import pytest
 
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import (
-    TIMEOUT,
-    Cluster,
-    MemberProcess,
-    Result,
-    wait_until,
-    wraft,
-    wraft_process,
-)
+from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, Result, wraft, wraft_process
 from tests.headless.test_keepers import KeeperProcess
 from tests.headless.writers import writing
+from tests.waiting import wait_until
 from wraft.coordination import BlockingCluster
 from wraft.node import Client
 from wraft.node.errors import ExitCode

@@ -6,7 +6,8 @@ import shutil
 
 import pytest
 
-from tests.headless.processes import Cluster, MemberProcess, wait_until
+from tests.headless.processes import Cluster, MemberProcess
+from tests.waiting import wait_until
 from wraft.core.types import name_of
 from wraft.node.errors import ExitCode
 

@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.processes import Cluster, wait_until
+from tests.headless.processes import Cluster
+from tests.waiting import wait_until
 from tools.harness.mosquitto import Mosquitto
 from wraft.node.errors import ExitCode
 

@@ -11,14 +11,8 @@ from pathlib import Path
 import pytest
 
 from tests.headless.conftest import only_webrtc
-from tests.headless.processes import (
-    TIMEOUT,
-    Cluster,
-    Result,
-    wait_until,
-    wraft,
-    wraft_process,
-)
+from tests.headless.processes import TIMEOUT, Cluster, Result, wraft, wraft_process
+from tests.waiting import wait_until
 from wraft.node.errors import ExitCode
 
 pytestmark = pytest.mark.slow

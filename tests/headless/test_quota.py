@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.processes import Cluster, wait_until, wraft_process
+from tests.headless.processes import Cluster, wraft_process
+from tests.waiting import wait_until
 from wraft.coordination import Cluster as Coordination
 from wraft.coordination import Put
 from wraft.core import QuotaExceeded

@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.unit.core.cluster import QUICK, A, B, C, Member, eventually, items
+from tests.unit.core.cluster import QUICK, A, B, C, Member, items
+from tests.waiting import eventually
 from wraft.core.journal.startup import MAX_NONCES
 from wraft.core.memory import MemoryStorage
 from wraft.core.node import Node

@@ -10,9 +10,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.processes import Cluster, MemberProcess, wait_until
+from tests.headless.processes import Cluster, MemberProcess
 from tests.headless.writers import writing
 from tests.unit.storage.sqlite.small_disk import occupy, small_disk
+from tests.waiting import wait_until
 
 pytestmark = [
     pytest.mark.slow,

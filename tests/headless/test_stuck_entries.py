@@ -12,7 +12,8 @@ from pathlib import Path
 import pytest
 
 from tests.headless.conftest import only_tcp
-from tests.headless.processes import STEADY, Cluster, MemberProcess, wait_until
+from tests.headless.processes import STEADY, Cluster, MemberProcess
+from tests.waiting import wait_until
 
 pytestmark = [pytest.mark.slow, only_tcp]
 

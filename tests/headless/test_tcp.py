@@ -7,8 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.processes import Cluster, MemberProcess, wait_until
+from tests.headless.processes import Cluster, MemberProcess
 from tests.unit.transport.tcp.authority import Authority, trust
+from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
 
 pytestmark = pytest.mark.slow

@@ -12,7 +12,8 @@ import sys
 
 import pytest
 
-from tests.headless.processes import TIMEOUT, Cluster, wait_until, wraft_process
+from tests.headless.processes import TIMEOUT, Cluster, wraft_process
+from tests.waiting import wait_until
 from wraft.node.errors import ExitCode
 
 

@@ -8,7 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.processes import Cluster, MemberProcess, wait_until
+from tests.headless.processes import Cluster, MemberProcess
+from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
 from wraft.node.errors import ExitCode
 

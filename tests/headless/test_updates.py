@@ -9,7 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.processes import Cluster, MemberProcess, wait_until
+from tests.headless.processes import Cluster, MemberProcess
+from tests.waiting import wait_until
 from wraft.node.client.command_connection import call_member
 from wraft.node.service.control_socket import LocalConnector
 from wraft.node.service.requests import Propose

@@ -10,7 +10,8 @@ from contextlib import contextmanager
 
 import msgspec
 
-from tests.headless.processes import MemberProcess, wait_until
+from tests.headless.processes import MemberProcess
+from tests.waiting import wait_until
 from wraft.coordination import Put
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import RequestFailed

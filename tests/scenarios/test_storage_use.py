@@ -6,6 +6,7 @@ from functools import partial
 import anyio
 from msgspec import Struct
 
+from tests.waiting import eventually
 from wraft.core.config import Config
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
@@ -43,9 +44,7 @@ async def write(areas: list[FakeArea], *, count: int, size: int, keys: int) -> i
             await stack.enter_async_context(window(area, network, member=member))
             for member, area in zip("abc", areas, strict=False)
         ]
-        with anyio.fail_after(120):
-            while len(nodes[0].status().voters) < len(areas):  # noqa: ASYNC110 - any change
-                await anyio.sleep(0.01)
+        await eventually(lambda: len(nodes[0].status().voters) >= len(areas))
 
         async def write_some(first: int) -> None:
             for number in range(first, count, WRITERS):

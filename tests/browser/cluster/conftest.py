@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -10,11 +9,11 @@ from typing import TYPE_CHECKING
 
 import pytest
 
-from tests.browser.browsers import TIMEOUT
 from tests.browser.cluster.window import Window
 from tests.browser.conftest import new_windows
 from tests.browser.reusable import Reusable
 from tests.conftest import MEASURED
+from tests.waiting import wait_until
 
 if TYPE_CHECKING:
     from playwright.sync_api import BrowserContext
@@ -66,13 +65,10 @@ class Cluster:
     def wait_for_leader(self, windows: Iterable[Window]) -> Window:
         """Wait until one of these windows is the leader; return it."""
         windows = list(windows)
-        end = time.monotonic() + TIMEOUT / 1000
-        while time.monotonic() < end:
-            for window in windows:
-                if window.role == "leader":
-                    return window
-                window.page.wait_for_timeout(50)
-        pytest.fail("no leader: " + ", ".join(window.role for window in windows))
+        return wait_until(
+            lambda: next((window for window in windows if window.role == "leader"), None),
+            lambda: f"a leader among {[window.role for window in windows]}",
+        )
 
 
 @pytest.fixture

@@ -7,13 +7,11 @@ import os
 import signal
 import subprocess
 import sys
-import time
 from pathlib import Path
 from typing import Any
 
-import pytest
-
 from tests.browser.browsers import TIMEOUT
+from tests.waiting import wait_until
 
 COMMAND = (sys.executable, "-m", "wraft")
 
@@ -112,11 +110,7 @@ class Headless:
 
     def wait_for(self, **facts: object) -> dict[str, Any]:
         """Wait until its status has these values; return it."""
-        end = time.monotonic() + TIMEOUT / 1000
-        status: dict[str, Any] = {}
-        while time.monotonic() < end:
-            status = self.status
-            if facts.items() <= status.items():
-                return status
-            time.sleep(0.1)
-        pytest.fail(f"the status is not {facts}: {status}\n{self._log.read_text()}")
+        return wait_until(
+            lambda: status if facts.items() <= (status := self.status).items() else None,
+            lambda: f"{facts} in {self.status}\n{self._log.read_text()}",
+        )

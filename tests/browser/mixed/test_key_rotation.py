@@ -10,7 +10,7 @@ import pytest
 
 from tests.browser.cluster.window import Window
 from tests.browser.mixed.headless import Headless, new_cluster_key
-from tests.headless.processes import wait_until
+from tests.waiting import wait_until
 
 if TYPE_CHECKING:
     from playwright.sync_api import BrowserContext

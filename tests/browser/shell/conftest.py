@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from urllib.parse import urlsplit
@@ -10,9 +9,9 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import BrowserContext, Page, Request, Route
 
-from tests.browser.browsers import TIMEOUT
 from tests.browser.console import collect_errors
 from tests.browser.site import Site
+from tests.waiting import wait_until
 
 OpenPage = Callable[..., Page]
 
@@ -55,10 +54,7 @@ def wait_for(page: Page, screen: str) -> None:
 
 def until(page: Page, condition: Callable[[], object]) -> None:
     """Wait for a condition. `wait_for_function` does not try a promise again that gives false."""
-    end = time.monotonic() + TIMEOUT / 1000
-    while not condition():
-        assert time.monotonic() < end, "the condition did not become true"
-        page.wait_for_timeout(100)
+    wait_until(condition, sleep=lambda seconds: page.wait_for_timeout(1000 * seconds))
 
 
 @contextmanager

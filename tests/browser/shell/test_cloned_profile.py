@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import shutil
-import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
@@ -15,6 +14,7 @@ from playwright.sync_api import BrowserContext, BrowserType, Page, expect
 from tests.browser.browsers import TIMEOUT
 from tests.browser.shell.conftest import wait_for
 from tests.browser.site import Site
+from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
 
 pytestmark = pytest.mark.slow
@@ -88,10 +88,8 @@ def test_one_clone_stops_and_the_user_can_force_a_new_cluster_from_the_other(
 
 def _sorted(pages: list[Page]) -> list[Page]:
     """The stopped one first."""
-    end = time.monotonic() + TIMEOUT / 1000
-    while time.monotonic() < end:
-        for page in pages:
-            if page.get_by_test_id("problem").is_visible():
-                return sorted(pages, key=lambda one: one is not page)
-            page.wait_for_timeout(50)
-    pytest.fail("no clone has stopped")
+    stopped = wait_until(
+        lambda: [page for page in pages if page.get_by_test_id("problem").is_visible()],
+        "a clone to stop",
+    )
+    return sorted(pages, key=lambda page: page is not stopped[0])

@@ -1,13 +1,13 @@
 """A member in a window and one in a process."""
 
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
 
 from tests.browser.transport.conftest import Window, check_messages
 from tests.headless.transport.member_process import MemberProcess
+from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
 
 pytestmark = pytest.mark.slow
@@ -15,13 +15,6 @@ pytestmark = pytest.mark.slow
 SIZES = [1, 100, 65_535, 65_536, 300_000, 7]
 TIMEOUT = 30
 """Seconds until a test that waits in vain fails."""
-
-
-def until(condition: Callable[[], object], description: str) -> None:
-    end = time.monotonic() + TIMEOUT
-    while not condition():
-        assert time.monotonic() < end, f"timeout: {description}"
-        time.sleep(0.01)
 
 
 @contextmanager
@@ -42,9 +35,9 @@ def test_a_window_and_a_process_exchange_messages(
     with running(introducer, key, digit) as process:
         window.start_member(introducer, key, settings={"link": {"overtake_after": 3600}})
         window.wait(f"member.peers == [{process.node_id!r}]")
-        until(lambda: process.peers == [window.node_id], "the process is connected")
+        wait_until(lambda: process.peers == [window.node_id], "the process is connected")
         window.run(f"await member.send_all({process.node_id!r}, {SIZES})")
-        until(lambda: len(process.messages) == len(SIZES), "all messages of the window")
+        wait_until(lambda: len(process.messages) == len(SIZES), "all messages of the window")
         expected = window.get(f"digests({SIZES})")
         assert process.messages == [[window.node_id, *digest] for digest in expected]
         for size in SIZES:
@@ -77,7 +70,7 @@ def test_without_the_introducer_windows_connect_again_through_a_process(
             window.start_member(introducer, key)
         for window in one, two:
             window.wait("len(member.peers) == 2")
-        until(lambda: len(process.peers) == 2, "the process is connected")
+        wait_until(lambda: len(process.peers) == 2, "the process is connected")
         introducer.kill()
         one.wait("member.state == 'lost'")
         one.run(f"member.transport.drop({two.node_id!r})")

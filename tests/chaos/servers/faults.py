@@ -9,7 +9,8 @@ from contextlib import suppress
 from pathlib import Path
 
 from tests.chaos.servers.clients import Observations
-from tests.headless.processes import Cluster, MemberProcess, wait_until, wraft_process
+from tests.headless.processes import Cluster, MemberProcess, wraft_process
+from tests.waiting import wait_until
 from tools.harness.repository import ROOT
 
 

@@ -12,8 +12,9 @@ from typing import Any
 
 import msgspec
 
-from tests.headless.hosts.network import TIMEOUT, Network, wait_until
+from tests.headless.hosts.network import TIMEOUT, Network
 from tests.headless.hosts.program import Program
+from tests.waiting import eventually
 from wraft.core import Status
 
 MEMBER = Path(__file__).with_name("member.py")
@@ -121,7 +122,7 @@ class Cluster:
                 for status in statuses
             )
 
-        await wait_until(is_complete, "a complete cluster")
+        await eventually(is_complete, "a complete cluster")
 
     async def leader(self, among: list[Member] | None = None) -> Member:
         """Wait until one of these members is the leader of all of them, and return it."""
@@ -131,7 +132,7 @@ class Cluster:
             leaders = {status.leader for status in statuses.values()}
             return next((member for member in statuses if {member.node_id} == leaders), None)
 
-        leader = await wait_until(find, "a leader that all follow")
+        leader = await eventually(find, "a leader that all follow")
         assert leader is not None
         return leader
 
@@ -147,7 +148,7 @@ class Cluster:
             }
             return reports if len(indexes) == 1 else None
 
-        reports = await wait_until(equal_reports, "equal logs that are applied")
+        reports = await eventually(equal_reports, "equal logs that are applied")
         assert reports is not None
         assert all(report.values == reports[0].values for report in reports)
         return reports[0].values

@@ -12,13 +12,11 @@ import os
 import shutil
 import subprocess
 import sys
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from functools import cache
 from pathlib import Path
 from typing import TypeVar
-
-import pytest
 
 from tests.headless.hosts.program import Program
 
@@ -173,16 +171,3 @@ async def network(*hosts: str) -> AsyncIterator[Network]:
         yield network
     finally:
         await network.stop()
-
-
-async def wait_until(condition: Callable[[], Awaitable[T | None]], what: str) -> T:
-    """Wait until a condition returns something true, and return that."""
-    try:
-        async with asyncio.timeout(TIMEOUT):
-            result = await condition()
-            while not result:
-                await asyncio.sleep(0.1)
-                result = await condition()
-    except TimeoutError:
-        pytest.fail(f"{what}: not within {TIMEOUT:g} seconds")
-    return result

@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 
 from tests.headless.hosts.cluster import Cluster, Member
-from tests.headless.hosts.network import network, wait_until
+from tests.headless.hosts.network import network
+from tests.waiting import eventually
 
 pytestmark = pytest.mark.slow
 
@@ -46,7 +47,7 @@ async def test_an_isolated_leader_commits_nothing_and_the_others_continue(
     async def is_alone() -> bool:
         return not (await old.report()).status.connected
 
-    await wait_until(is_alone, "a leader without connections")
+    await eventually(is_alone, "a leader without connections")
     await cluster.network.heal()
     await cluster.wait_until_complete()
     values = await cluster.values()
@@ -67,7 +68,7 @@ async def test_a_follower_that_cannot_hear_the_leader_does_not_replace_it(
     deaf, healthy = cluster.others(leader)
     term = (await leader.report()).status.term
     await cluster.network.block((leader.host, deaf.host))
-    await wait_until(lambda: lost_silent_peer(deaf, leader), "a lost connection")
+    await eventually(lambda: lost_silent_peer(deaf, leader), "a lost connection")
     for member in leader, healthy:
         await member.commit(f"from {member.host}")
     assert (await leader.report()).status.term == term
@@ -106,7 +107,7 @@ async def test_without_an_introducer_the_cluster_continues_and_a_restarted_membe
     async def lost_introducer() -> bool:
         return bool(leader.events("IntroducerChanged", state="lost"))
 
-    await wait_until(lost_introducer, "a member that cannot reach the introducer")
+    await eventually(lost_introducer, "a member that cannot reach the introducer")
     status = (await leader.report()).status
     assert status.connected == ()
     assert status.last_log_index > 0

@@ -15,7 +15,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.headless.hosts.network import TIMEOUT, Network, network, wait_until
+from tests.headless.hosts.network import TIMEOUT, Network, network
+from tests.waiting import eventually
 
 pytestmark = pytest.mark.slow
 
@@ -75,7 +76,7 @@ async def test_a_direction_can_be_blocked_and_healed(hosts: Network) -> None:
     assert await hosts.lost() == {}
     await hosts.block(("b", "a"))
     assert await echo(hosts, "b", wait=0.2) == ["timeout"]
-    assert await wait_until(hosts.lost, "a lost packet") == {("b", "a"): 1}
+    assert await eventually(hosts.lost, "a lost packet") == {("b", "a"): 1}
     assert await hosts.forwarded() == {("a", "b"): 2, ("b", "a"): 1}
     assert await echo(hosts, "c") == ["echo"]
     await hosts.heal()
@@ -97,7 +98,7 @@ async def test_without_a_route_sending_fails(hosts: Network) -> None:
 async def test_packets_can_be_delayed_and_lost(hosts: Network) -> None:
     await hosts.impair(delay=60, loss=0)
     assert await echo(hosts, "b", wait=0.2) == ["timeout"]
-    assert await wait_until(hosts.forwarded, "a packet") == {("a", "b"): 1}
+    assert await eventually(hosts.forwarded, "a packet") == {("a", "b"): 1}
     await hosts.impair(delay=0, loss=0.5)
     assert set(await echo(hosts, "c", times=10, wait=0.5)) == {"echo", "timeout"}
     assert sum((await hosts.lost()).values()) > 0

@@ -7,8 +7,9 @@ from pathlib import Path
 import pytest
 
 from tests.headless.hosts.network import network
-from tests.headless.processes import MemberProcess, wait_until, wraft
+from tests.headless.processes import MemberProcess, wraft
 from tests.headless.writers import writing
+from tests.waiting import wait_until
 
 pytestmark = pytest.mark.slow
 

@@ -11,8 +11,9 @@ import msgspec
 import pytest
 
 from tests.headless.hosts.cluster import Cluster
-from tests.headless.hosts.network import Network, network, wait_until
+from tests.headless.hosts.network import Network, network
 from tests.headless.hosts.turn_server import needs_coturn, run_turn_server
+from tests.waiting import eventually
 from wraft.introducer import IceServers
 
 pytestmark = needs_coturn
@@ -64,7 +65,7 @@ async def hints(cluster: Cluster, *options: str) -> list[str]:
         ]
         return [first for first, *_ in found] if all(found) else None
 
-    found = await wait_until(find, "a hint from each member")
+    found = await eventually(find, "a hint from each member")
     assert found is not None
     assert not any(member.events("PeerConnected") for member in cluster.members)
     return found

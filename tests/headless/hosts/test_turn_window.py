@@ -10,9 +10,10 @@ import pytest
 
 from tests.browser.site import build_all
 from tests.headless.hosts.cluster import Cluster
-from tests.headless.hosts.network import network, wait_until
+from tests.headless.hosts.network import network
 from tests.headless.hosts.turn_server import needs_coturn, run_turn_server
 from tests.headless.hosts.window import Window, link_files, window
+from tests.waiting import eventually
 from tools.harness.browsers import CHROMIUM, FIREFOX
 
 pytestmark = [pytest.mark.browser, pytest.mark.slow, needs_coturn]
@@ -55,7 +56,7 @@ async def test_a_window_and_a_native_member_connect_through_the_turn_server(
             peers = await window.get("member.peers")
             return peers == [native.node_id] and bool(native.events("PeerConnected"))
 
-        await wait_until(are_connected, "a connection")
+        await eventually(are_connected, "a connection")
         assert all("middle" in direction for direction in await cluster.network.forwarded())
 
 
@@ -71,6 +72,6 @@ async def test_a_window_says_that_the_turn_server_refused_it(
                 event for event in events if event.startswith("ConnectionFailed") and HINT in event
             ]
 
-        (failure, *_) = await wait_until(failures, "a refused attempt") or []
+        (failure, *_) = await eventually(failures, "a refused attempt") or []
         assert f"{HINT}: Unauthorized (401)." in failure
         assert await window.get("member.peers") == []

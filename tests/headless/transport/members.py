@@ -6,6 +6,7 @@ import itertools
 from collections import defaultdict
 from collections.abc import Callable
 
+from tests.waiting import eventually
 from wraft.transport.common import PeerLost
 from wraft.transport.webrtc import MeshSettings, TransportEvent
 from wraft.transport.webrtc.mesh.backend import Peering
@@ -27,16 +28,6 @@ def payload_of(size: int) -> bytes:
 def digest(payload: bytes) -> tuple[int, str]:
     """Return what members record of a payload: its size and hash."""
     return len(payload), hashlib.sha256(payload).hexdigest()
-
-
-async def until(condition: Callable[[], object], description: str) -> None:
-    """Wait until the condition holds."""
-    try:
-        async with asyncio.timeout(TIMEOUT):
-            while not condition():  # noqa: ASYNC110 - nothing reports it
-                await asyncio.sleep(0.005)
-    except TimeoutError:
-        raise AssertionError(f"timeout: {description}") from None
 
 
 class Member:
@@ -113,11 +104,13 @@ class Member:
 
     async def wait_for_peers(self, peers: set[str]) -> None:
         """Wait until exactly these are connected."""
-        await until(lambda: self.peers == peers, f"{self.node_id} has the peers {peers}")
+        await eventually(lambda: self.peers == peers, f"{self.node_id} has the peers {peers}")
 
     async def wait_for_introducer(self, state: str) -> None:
         """Wait for this state of the connection to the introducer."""
-        await until(lambda: self.transport.introducer_state == state, f"{self.node_id} is {state}")
+        await eventually(
+            lambda: self.transport.introducer_state == state, f"{self.node_id} is {state}"
+        )
 
     def _on_event(self, event: TransportEvent) -> None:
         self.callbacks += 1
@@ -141,7 +134,7 @@ async def connected(*members: Member) -> None:
     All at one time: a member may not have noticed yet that its old link has ended.
     """
     everyone = {member.node_id for member in members}
-    await until(
+    await eventually(
         lambda: all(member.peers == everyone - {member.node_id} for member in members),
         f"{sorted(everyone)} are connected",
     )
@@ -153,7 +146,7 @@ async def check_messages(*members: Member) -> None:
         received = receiver.received[sender.node_id]
         before = len(received)
         assert sender.transport.send(receiver.node_id, b"hello")
-        await until(
+        await eventually(
             lambda received=received, before=before: len(received) > before,  # type: ignore[misc]
             f"a message from {sender.node_id} to {receiver.node_id}",
         )

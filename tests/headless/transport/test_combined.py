@@ -7,8 +7,9 @@ from contextlib import AsyncExitStack
 import pytest
 
 from tests.headless.transport.conftest import MakeMember
-from tests.headless.transport.members import Member, connected, until
+from tests.headless.transport.members import Member, connected
 from tests.unit.transport.common.leftovers import Leftovers
+from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft import introducer
 from wraft.core.interfaces import Transport
@@ -53,7 +54,7 @@ async def test_each_peer_has_one_connection(servers: list[Both], make_member: Ma
     window = make_member(3)
     await window.start()
     await connected(one, two, window)
-    await until(
+    await eventually(
         lambda: all(
             member.connected_over(member.tcp) == {other.node_id}
             and member.connected_over(member.webrtc) == {window.node_id}
@@ -63,7 +64,7 @@ async def test_each_peer_has_one_connection(servers: list[Both], make_member: Ma
     )
     assert one.both.send(two.node_id, b"hello")
     assert one.both.send(window.node_id, b"hello")
-    await until(lambda: two.received and window.received, "both messages")
+    await eventually(lambda: two.received and window.received, "both messages")
 
 
 async def test_webrtc_takes_over_where_tcp_fails(servers: list[Both]) -> None:
@@ -71,12 +72,12 @@ async def test_webrtc_takes_over_where_tcp_fails(servers: list[Both]) -> None:
     await connected(one, two)
     for member in servers:  # They need only a member that does not exist.
         member.tcp.choose_peers(frozenset({"9" * 16}), accept_others=False)
-    await until(
+    await eventually(
         lambda: one.connected_over(one.webrtc) and two.connected_over(two.webrtc), "they connect"
     )
     await connected(one, two)
     assert one.both.send(two.node_id, b"hello")
-    await until(lambda: two.received, "the message")
+    await eventually(lambda: two.received, "the message")
 
 
 async def test_servers_introduce_windows_to_each_other_over_tcp(

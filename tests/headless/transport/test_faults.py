@@ -7,9 +7,10 @@ import pytest
 
 from tests.headless.transport.conftest import MakeMember, connect
 from tests.headless.transport.member_process import MemberProcess
-from tests.headless.transport.members import Member, check_messages, connected, until
+from tests.headless.transport.members import Member, check_messages, connected
 from tests.unit.introducer.clients import Client
 from tests.unit.transport.common.leftovers import Leftovers
+from tests.waiting import eventually
 from wraft import introducer
 from wraft.introducer.websocket_server import Server
 from wraft.transport.common import ConnectionFailed, LinkSettings
@@ -57,7 +58,7 @@ async def test_a_restarted_member_replaces_its_old_link(make_member: MakeMember)
     old, peer = await connect(make_member, 2, stays_away)
     new = make_member(1)
     await new.start()
-    await until(lambda: peer.lost, "the old link is dropped")
+    await eventually(lambda: peer.lost, "the old link is dropped")
     await connected(new, peer)
     assert peer.lost == [(new.node_id, "restarted")]
     await check_messages(new, peer)
@@ -74,7 +75,7 @@ async def test_a_broken_connection_is_made_again(make_member: MakeMember, fault:
             protocol.transport.abort()
     else:
         await ice.close()  # as aioice does when the peer has not answered for 30 seconds
-    await until(lambda: one.lost and two.lost, "both lose the link")
+    await eventually(lambda: one.lost and two.lost, "both lose the link")
     await connected(one, two)
     await check_messages(one, two)
     assert one.peering(two).offer != offer
@@ -120,14 +121,14 @@ async def test_without_the_introducer_a_link_is_made_again_through_a_third_membe
             await connected(one, two, three)
         await one.wait_for_introducer("lost")
         one.transport.drop(two.node_id)
-        await until(lambda: one.lost and two.lost, "both lose the link")
+        await eventually(lambda: one.lost and two.lost, "both lose the link")
         await connected(one, two, three)
         await check_messages(one, two, three)
 
 
 async def failure(member: Member, detail: str) -> None:
     """Wait until an attempt of a member has failed for this reason."""
-    await until(
+    await eventually(
         lambda: any(
             isinstance(event, ConnectionFailed) and detail in event.detail
             for event in member.events
@@ -160,10 +161,10 @@ async def test_a_member_returns_after_a_stranger_has_joined_with_its_id_and_left
 ) -> None:
     one = make_member(1, MeshSettings(signalling=SignallingSettings(lost_delay=0.2)))
     await one.start()
-    await until(lambda: one.transport.introducer_state is IntroducerState.JOINED, "it joins")
+    await eventually(lambda: one.transport.introducer_state is IntroducerState.JOINED, "it joins")
     async with Client(server) as stranger:
         await stranger.join(one.node_id, room_id(key))
-    await until(lambda: was_replaced(one), "it is replaced")
+    await eventually(lambda: was_replaced(one), "it is replaced")
     two = make_member(2)
     await two.start()
     await connected(one, two)

@@ -6,8 +6,9 @@ import itertools
 import pytest
 
 from tests.headless.transport.conftest import MakeMember, connect
-from tests.headless.transport.members import check_messages, connected, digest, payload_of, until
+from tests.headless.transport.members import check_messages, connected, digest, payload_of
 from tests.unit.transport.common.leftovers import Leftovers
+from tests.waiting import eventually
 from wraft.transport.common import LinkSettings
 from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.native.corrections.association import MAX_IN_FLIGHT
@@ -22,15 +23,17 @@ IN_ORDER = MeshSettings(link=LinkSettings(overtake_after=3600))
 async def test_three_members_connect_and_exchange_messages(make_member: MakeMember) -> None:
     members = await connect(make_member, 3)
     await check_messages(*members)
+    await eventually(
+        lambda: all(
+            peer.round_trip is not None
+            for member in members
+            for peer in member.transport.stats().values()
+        ),
+        "all round trips are measured",
+    )
     for member in members:
         stats = member.transport.stats()
         assert stats.keys() == member.peers
-        await until(
-            lambda member=member: all(  # type: ignore[misc]
-                peer.round_trip is not None for peer in member.transport.stats().values()
-            ),
-            "all round trips are measured",
-        )
         assert member.lost == []
         assert member.transport.introducer_state == "joined"
         assert member.transport.problem is None
@@ -40,8 +43,8 @@ async def test_messages_of_all_sizes_arrive_in_order(make_member: MakeMember) ->
     one, two = await connect(make_member, 2, IN_ORDER)
     await asyncio.gather(one.send_all(two, SIZES), two.send_all(one, SIZES))
     expected = [digest(payload_of(size)) for size in SIZES]
-    await until(lambda: two.received[one.node_id] == expected, "all messages of the first")
-    await until(lambda: one.received[two.node_id] == expected, "all messages of the second")
+    await eventually(lambda: two.received[one.node_id] == expected, "all messages of the first")
+    await eventually(lambda: one.received[two.node_id] == expected, "all messages of the second")
 
 
 async def test_the_bytes_that_wait_have_a_limit(make_member: MakeMember) -> None:
@@ -61,7 +64,7 @@ async def test_the_bytes_that_wait_have_a_limit(make_member: MakeMember) -> None
     try:
         rejected = await one.send_all(two, sizes)
         received = two.received[one.node_id]
-        await until(lambda: len(received) == len(sizes), "all messages")
+        await eventually(lambda: len(received) == len(sizes), "all messages")
     finally:
         watcher.cancel()
     assert [size for size, _ in received] == sizes
@@ -69,7 +72,9 @@ async def test_the_bytes_that_wait_have_a_limit(make_member: MakeMember) -> None
     limit = LinkSettings().send_limit
     assert limit < buffered <= limit + max(sizes)
     assert 0 < in_flight <= MAX_IN_FLIGHT + 16_384, "a burst can exceed it a little"
-    await until(lambda: one.transport.stats()[two.node_id].buffered == 0, "all acknowledgements")
+    await eventually(
+        lambda: one.transport.stats()[two.node_id].buffered == 0, "all acknowledgements"
+    )
 
 
 async def test_lost_packets_lose_no_message(make_member: MakeMember) -> None:
@@ -84,7 +89,7 @@ async def test_lost_packets_lose_no_message(make_member: MakeMember) -> None:
     every_second = itertools.cycle((True, False))
     restore = one.filter_packets(two, lambda _packet: next(every_second))
     received = two.received[one.node_id]
-    await until(lambda: len(received) == len(sizes), "all messages")
+    await eventually(lambda: len(received) == len(sizes), "all messages")
     restore()
     assert received == [digest(payload_of(size)) for size in sizes]
 
@@ -95,7 +100,7 @@ async def test_small_messages_overtake_a_large_one(make_member: MakeMember) -> N
     assert not one.transport.send(two.node_id, b"too much waits")
     await one.send_all(two, [5])
     received = two.received[one.node_id]
-    await until(lambda: len(received) == 2, "both messages")
+    await eventually(lambda: len(received) == 2, "both messages")
     assert [size for size, _ in received] == [5, 3_000_000]
 
 
@@ -105,7 +110,7 @@ async def test_an_invalid_frame_ends_the_link_which_is_made_again(
 ) -> None:
     one, two = await connect(make_member, 2)
     one.connection(two)._channel.send(message)
-    await until(lambda: two.lost == [(one.node_id, "protocol_error")], "the end of the link")
+    await eventually(lambda: two.lost == [(one.node_id, "protocol_error")], "the end of the link")
     await connected(one, two)
     await check_messages(one, two)
 

@@ -6,8 +6,9 @@ from random import Random
 import pytest
 
 from tests.headless.transport.conftest import MakeMember, connect
-from tests.headless.transport.members import Member, payload_of, until
+from tests.headless.transport.members import Member, payload_of
 from tests.unit.transport.common.leftovers import Leftovers
+from tests.waiting import eventually
 from wraft.introducer.websocket_server import Server
 from wraft.transport.webrtc import IceServer
 from wraft.transport.webrtc.native.transport import NativeTransport
@@ -51,7 +52,7 @@ async def test_members_can_be_stopped_or_cancelled_at_any_moment(server: Server,
             await member.transport.stop()  # a cancelled stop continues; this waits for it
         await asyncio.sleep(0)
         assert [member.callbacks for member in members] == callbacks
-        await until(lambda: not server.counts().connections, "the introducer has closed all")
+        await eventually(lambda: not server.counts().connections, "the introducer has closed all")
         await leftovers.check()
 
 
@@ -78,7 +79,7 @@ async def test_stop_waits_for_a_stun_server_that_does_not_answer(
         )
         await make_member(2).start()
         await transport.start("1" * 16, lambda *_: None, lambda *_: None)
-        await until(transport.stats, "an attempt to connect")
+        await eventually(transport.stats, "an attempt to connect")
         await asyncio.sleep(0.05)
         await transport.stop()
     finally:

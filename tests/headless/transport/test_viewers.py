@@ -9,7 +9,8 @@ import pytest
 from aiortc.rtcsctptransport import SCTP_TSN_MODULO, WEBRTC_BINARY, DataChunk
 
 from tests.headless.transport.members import Member as Endpoint
-from tests.headless.transport.members import connected, until
+from tests.headless.transport.members import connected
+from tests.waiting import eventually
 from wraft.core import Viewer
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.core.wire.codec import encode_header, encode_message
@@ -44,7 +45,7 @@ async def test_a_viewer_sees_the_changes_of_a_process(
     try:
         for value in "one", "two":
             await member.node.propose(Put("key", value), timeout=60)
-            await until(lambda: viewer.state == member.node.state, "the viewer has the state")
+            await eventually(lambda: viewer.state == member.node.state, "the viewer has the state")
     finally:
         task.cancel()
         await asyncio.wait([task])
@@ -62,10 +63,10 @@ async def test_a_message_of_raft_from_a_viewer_ends_its_link_and_changes_nothing
     changed = Endpoint("0" * 16, server.url, room_key(await view_key_of(key, NativePlatform())))
     await changed.start()
     try:
-        await until(lambda: changed.peers, "it is connected")
+        await eventually(lambda: changed.peers, "it is connected")
         [peer] = changed.peers
         changed.transport.send(peer, encode_message(append if aim == "to lead" else vote, header))
-        await until(lambda: changed.lost, "its link ends")
+        await eventually(lambda: changed.lost, "its link ends")
     finally:
         await changed.transport.stop()
     after = member.node.status()

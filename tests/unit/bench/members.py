@@ -11,7 +11,8 @@ from bench.load.runner import Runner
 from bench.measurement.result import Result
 from bench.plan import Plan
 from bench.state import BenchState
-from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from tests.unit.core.cluster import QUICK, A, B, C
+from tests.waiting import eventually
 from wraft.core import Node, Role
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.web.shell.window_member import WindowMember

@@ -11,8 +11,9 @@ from typing import Any, ClassVar
 
 import pytest
 
-from tests.unit.core.cluster import QUICK, A, B, eventually
+from tests.unit.core.cluster import QUICK, A, B
 from tests.unit.node.client.memory_links import MemoryConnector
+from tests.waiting import eventually
 from wraft.coordination import (
     Cluster,
     Compacted,

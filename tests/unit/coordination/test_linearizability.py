@@ -6,7 +6,7 @@ import asyncio
 from random import Random
 
 from tests.unit.coordination.client.members import Members, three
-from tests.unit.core.cluster import eventually
+from tests.waiting import eventually
 from wraft.coordination import Cluster, Conflict
 from wraft.core import NoLeader, OutcomeUnknown, Role
 from wraft.testing.linearizability import CounterModel, Recorder, Result, check

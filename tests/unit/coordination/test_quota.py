@@ -12,7 +12,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from tests.unit.coordination.state.rules import State
-from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from tests.unit.core.cluster import QUICK, A, B, C
+from tests.waiting import eventually
 from wraft.coordination import Cluster, Coordination, Delete, NamedNode, NamedStates, Put
 from wraft.coordination.state import commands, sizes
 from wraft.core import Node, QuotaExceeded

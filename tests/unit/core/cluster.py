@@ -1,11 +1,10 @@
 """Nodes on the event loop, connected by a ``MemoryNetwork``."""
 
-from collections.abc import AsyncIterator, Callable, Sequence
+from collections.abc import AsyncIterator, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager
 from typing import TypeAlias
 
-import anyio
-
+from tests.waiting import eventually
 from wraft.core.config import Config
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
@@ -18,13 +17,6 @@ A, B, C = (letter * 16 for letter in "abc")
 QUICK = Config(heartbeat_interval=0.05, election_timeout=0.3, election_timeout_max=0.6)
 PATIENCE = 60.0
 """A test fails if a condition takes longer than these seconds."""
-
-
-async def eventually(condition: Callable[[], bool]) -> None:
-    """Wait for a condition."""
-    with anyio.fail_after(PATIENCE):
-        while not condition():  # noqa: ASYNC110 - not every condition has an event
-            await anyio.sleep(0.001)
 
 
 def member(

@@ -11,7 +11,8 @@ import pytest
 from anyio.to_thread import run_sync
 from msgspec import Struct
 
-from tests.unit.core.cluster import A, eventually
+from tests.unit.core.cluster import A
+from tests.waiting import eventually
 from wraft.core import blocking
 from wraft.core.blocking import BlockingNode, NodeThread
 from wraft.core.errors import (

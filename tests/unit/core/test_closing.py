@@ -6,7 +6,8 @@ from typing import Any
 import msgspec
 import pytest
 
-from tests.unit.core.test_keepers import CONFIG, until
+from tests.unit.core.test_keepers import CONFIG
+from tests.waiting import eventually
 from wraft.core import CLOSED, Context, Node, NoLeader, OperationRefused, StorageFailed
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 
@@ -64,14 +65,14 @@ async def test_the_successor_has_the_timers_and_applies_each_queued_command_once
         old = World(stack)
         a, b = await old.start("a", bootstrap=True), await old.start("b", queue=queue)
         await a.propose("later")
-        await until(lambda: b.state.notes)
+        await eventually(lambda: b.state.notes)
         b.enqueue("applied")
         applied = dict(queue)
-        await until(lambda: not queue)
+        await eventually(lambda: not queue)
         await a.admin.set_metadata({CLOSED: b""})
         b.enqueue("waits")
         queue.update(applied)  # as after a crash
-        await until(lambda: b.status().closed)
+        await eventually(lambda: b.status().closed)
         for node in a, b:
             await prepare(node, storages[node.node_id])
     async with AsyncExitStack() as stack:
@@ -79,10 +80,10 @@ async def test_the_successor_has_the_timers_and_applies_each_queued_command_once
         b = await new.start("b", storage=storages["b"], queue=queue)
         assert b.state.notes == ["a:later", "b:applied"], "it needs nobody for that"
         a = await new.start("a", storage=storages["a"])
-        await until(lambda: "b:waits" in a.state.notes)
+        await eventually(lambda: "b:waits" in a.state.notes)
         new.now = 2000
         await b.propose("last")
-        await until(lambda: "b:last" in b.state.notes)
+        await eventually(lambda: "b:last" in b.state.notes)
         assert b.state.notes == ["a:later", "b:applied", "b:waits", ":rings", "b:last"]
 
 

@@ -1,7 +1,7 @@
 """Members of a kept cluster need not run at the same time."""
 
 import asyncio
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from copy import deepcopy
 from typing import Any
@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
+from tests.waiting import eventually
 from wraft.core import Config, InvalidConfig, Node, NoLeader, OperationRefused, Role
 from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.keeper import Keeper, KeeperRequest, MemoryKeeperStorage
@@ -118,12 +119,6 @@ class People:
             return await node.propose(item)
 
 
-async def until(condition: Callable[[], object]) -> None:
-    async with asyncio.timeout(60):
-        while not condition():  # noqa: ASYNC110 - nothing reports it
-            await asyncio.sleep(0.005)
-
-
 @pytest.mark.parametrize("keepers", [1, 3])
 async def test_people_who_are_never_there_together_share_a_list(keepers: int) -> None:
     people = People()
@@ -162,7 +157,7 @@ async def test_a_keeper_compacts_its_log_and_a_newcomer_gets_its_snapshot() -> N
     async with people.visit("ann") as ann:
         for number in range(40):
             await ann.propose(f"item number {number}")
-        await until(lambda: stored.state.base_index == ann.status().snapshot_index)
+        await eventually(lambda: stored.state.base_index == ann.status().snapshot_index)
     assert len(stored.entries) < 10
     assert len(stored.chunks) == 1
     assert len(await people.add("bob", "last")) == 42
@@ -216,7 +211,7 @@ async def test_a_member_learns_from_a_keeper_that_a_forcing_has_removed_it() -> 
     async with people.visit("ann") as ann:
         await people.keep(ann)
     async with people.visit("bob") as bob:
-        await until(lambda: bob.status().removed)
+        await eventually(lambda: bob.status().removed)
         assert vars(bob.state)["items"] == ["first", "second"]
     assert await people.add("eve", "last") == ["first", "last"]
 
@@ -262,6 +257,6 @@ async def test_a_member_stops_at_a_second_history_and_keeps_its_own(
         for _ in range(writes[1]):
             await bob.propose("from bob")
         async with people.visit("ann") as ann:
-            await until(lambda: ann.status().problem)
+            await eventually(lambda: ann.status().problem)
             assert "another history" in str(ann.status().problem)
             assert vars(ann.state)["items"] == ["first", *["from ann"] * writes[0]]

@@ -7,7 +7,7 @@ from typing import Any
 import anyio
 import pytest
 
-from tests.unit.core.cluster import eventually
+from tests.waiting import eventually
 from wraft.core.errors import InvalidConfig
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 

@@ -9,19 +9,9 @@ import anyio
 import anyio.lowlevel
 import pytest
 
-from tests.unit.core.cluster import (
-    QUICK,
-    A,
-    B,
-    C,
-    Member,
-    eventually,
-    items,
-    leader_of,
-    member,
-    three,
-)
+from tests.unit.core.cluster import QUICK, A, B, C, Member, items, leader_of, member, three
 from tests.unit.core.storages import LossyStorage, SlowStorage
+from tests.waiting import eventually
 from wraft.core.config import Config
 from wraft.core.errors import (
     InvalidConfig,

@@ -5,7 +5,8 @@ from typing import Any, ClassVar
 import pytest
 from msgspec import Struct
 
-from tests.unit.core.cluster import QUICK, A, B, eventually
+from tests.unit.core.cluster import QUICK, A, B
+from tests.waiting import eventually
 from wraft.core import Node, Stopped, WrongApp
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 

@@ -4,7 +4,8 @@ from contextlib import AsyncExitStack
 
 import pytest
 
-from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from tests.unit.core.cluster import QUICK, A, B, C
+from tests.waiting import eventually
 from wraft.core.errors import OperationRefused
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node

@@ -10,7 +10,8 @@ from typing import Any
 import pytest
 from anyio.to_thread import run_sync
 
-from tests.unit.core.cluster import B, Member, eventually, leader_of, member, three
+from tests.unit.core.cluster import B, Member, leader_of, member, three
+from tests.waiting import eventually
 from wraft.core.errors import (
     NoLeader,
     OutcomeUnknown,

@@ -6,8 +6,9 @@ from unittest.mock import Mock
 
 import pytest
 
-from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from tests.unit.core.cluster import QUICK, A, B, C
 from tests.unit.core.state_machine.table import Player, Table
+from tests.waiting import eventually
 from wraft.core import MalformedMessage, Node, Refused
 from wraft.core.clients import Proposals
 from wraft.core.memory import MemoryNetwork, MemoryStorage

@@ -2,7 +2,8 @@
 
 import pytest
 
-from tests.unit.core.cluster import A, B, eventually, items, member
+from tests.unit.core.cluster import A, B, items, member
+from tests.waiting import eventually
 from wraft.core import StorageFailed, prepare_bootstrap
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue, Put

@@ -5,8 +5,9 @@ from random import Random
 
 import pytest
 
-from tests.unit.core.cluster import QUICK, A, Member, eventually, items
+from tests.unit.core.cluster import QUICK, A, Member, items
 from tests.unit.core.storages import LossyStorage
+from tests.waiting import eventually
 from wraft.core.errors import Superseded
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import restore

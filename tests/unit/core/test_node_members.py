@@ -15,13 +15,13 @@ from tests.unit.core.cluster import (
     B,
     C,
     Member,
-    eventually,
     follower_of,
     items,
     leader_of,
     member,
     three,
 )
+from tests.waiting import eventually
 from wraft.core.errors import (
     InvalidConfig,
     NoLeader,

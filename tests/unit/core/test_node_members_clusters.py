@@ -4,7 +4,8 @@ from copy import copy
 
 import pytest
 
-from tests.unit.core.cluster import A, B, C, Member, eventually, items, member, three
+from tests.unit.core.cluster import A, B, C, Member, items, member, three
+from tests.waiting import eventually
 from wraft.core.errors import InvalidConfig, OperationRefused, Removed
 from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.memory import MemoryNetwork, MemoryStorage

@@ -5,16 +5,8 @@ from functools import partial
 
 import pytest
 
-from tests.unit.core.cluster import (
-    A,
-    B,
-    Member,
-    eventually,
-    follower_of,
-    leader_of,
-    member,
-    three,
-)
+from tests.unit.core.cluster import A, B, Member, follower_of, leader_of, member, three
+from tests.waiting import eventually
 from wraft.core.config import Config
 from wraft.core.errors import InvalidConfig, Stopped, TooLarge
 from wraft.core.memory import MemoryNetwork

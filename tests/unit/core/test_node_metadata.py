@@ -9,7 +9,8 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.changes import settled
-from tests.unit.core.cluster import QUICK, A, B, C, Member, eventually, member, three
+from tests.unit.core.cluster import QUICK, A, B, C, Member, member, three
+from tests.waiting import eventually
 from wraft.core.consensus.configuration import MAX_METADATA_BYTES
 from wraft.core.consensus.effects import OperationRequested, Received
 from wraft.core.driver.audit import Audit

@@ -14,13 +14,13 @@ from tests.unit.core.cluster import (
     A,
     B,
     Member,
-    eventually,
     follower_of,
     items,
     leader_of,
     member,
     three,
 )
+from tests.waiting import eventually
 from wraft.core.config import Config
 from wraft.core.errors import (
     CommandFailed,

@@ -6,7 +6,8 @@ import anyio
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.cluster import QUICK, A, eventually, items, leader_of, member, three
+from tests.unit.core.cluster import QUICK, A, items, leader_of, member, three
+from tests.waiting import eventually
 from wraft.core.errors import Stopped
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import restore

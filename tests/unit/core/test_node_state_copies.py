@@ -4,7 +4,8 @@ import anyio
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.cluster import QUICK, A, B, C, eventually, items, member, three
+from tests.unit.core.cluster import QUICK, A, B, C, items, member, three
+from tests.waiting import eventually
 from wraft.core.errors import OperationRefused
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue, Put

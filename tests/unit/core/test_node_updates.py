@@ -9,7 +9,8 @@ import pytest
 from msgspec import Struct
 from msgspec.structs import asdict
 
-from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from tests.unit.core.cluster import QUICK, A, B, C
+from tests.waiting import eventually
 from wraft.core import Context
 from wraft.core.config import Config
 from wraft.core.errors import (

@@ -4,7 +4,8 @@ from typing import ClassVar
 
 from msgspec import Struct
 
-from tests.unit.core.test_keepers import People, until
+from tests.unit.core.test_keepers import People
+from tests.waiting import eventually
 from wraft.core import Context, Node, UnsupportedVersion, Viewer, WrongApp, command
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.log import Snapshot
@@ -38,7 +39,7 @@ async def test_it_has_the_times_random_numbers_and_timers_of_the_members() -> No
     async with Node(dice, node_id="ann", config=people.config, bootstrap=True, **options) as ann:  # type: ignore[arg-type]  # a dict of two types
         await people.keep(ann)
         await ann.propose(Dice.throw(again=True))
-        await until(lambda: len(dice.throws) == 2)
+        await eventually(lambda: len(dice.throws) == 2)
     log = list(people.keepers[0].storage.entries_from(1))
     viewer, changes = Viewer(Dice()), []
     viewer.observe(lambda: changes.append(viewer.index))

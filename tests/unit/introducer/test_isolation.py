@@ -12,6 +12,7 @@ from websockets.exceptions import WebSocketException
 from tests.unit.introducer.clients import TIMEOUT, Client, join_both
 from tests.unit.introducer.hostile_clients import ATTACKS, Attack
 from tests.unit.introducer.simulated_server import ANN, BOB, signal
+from tests.waiting import eventually
 from wraft import introducer
 from wraft.introducer.metrics import Counts
 
@@ -58,8 +59,6 @@ async def test_other_rooms_notice_nothing_of_hostile_clients(
             end.set()
         async with Client(server) as ann, Client(server) as bob:
             await join_both(ann, bob)
-            with anyio.fail_after(TIMEOUT):
-                while server.counts() != Counts(1, 2, 2):  # noqa: ASYNC110
-                    await asyncio.sleep(0.01)
+            await eventually(lambda: server.counts() == Counts(1, 2, 2))
     ours = [record for record in caplog.records if record.name.startswith("wraft.introducer")]
     assert [record.getMessage() for record in ours if record.levelno > logging.INFO] == []

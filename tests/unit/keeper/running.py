@@ -1,7 +1,6 @@
 """An introducer with a keeper, in the process of a test."""
 
 import asyncio
-from collections.abc import Callable
 from pathlib import Path
 
 from tools.harness.keeper_client import TIMEOUT, KeeperClient
@@ -13,12 +12,6 @@ from wraft.transport.keeper.frames import Refused
 def keeper(location: Path | str, *options: str) -> Server:
     """Return the server that `wraft introducer --keep` runs with these options."""
     return Server(("127.0.0.1", 0), parse(["--keep", str(location), *options]).settings)
-
-
-async def until(condition: Callable[[], object]) -> None:
-    async with asyncio.timeout(TIMEOUT):
-        while not condition():  # noqa: ASYNC110  nothing reports it
-            await asyncio.sleep(0.005)
 
 
 async def close_code(client: KeeperClient) -> int | None:

@@ -11,7 +11,8 @@ import psycopg
 import pytest
 from websockets.exceptions import WebSocketException
 
-from tests.unit.keeper.running import close_code, keeper, until
+from tests.unit.keeper.running import close_code, keeper
+from tests.waiting import eventually
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient
 from tools.harness.postgresql import Postgresql
@@ -51,7 +52,9 @@ class Writers:
 
     async def _progress(self) -> None:
         before = [*self._acknowledged]
-        await until(lambda: all(a > b + 9 for a, b in zip(self._acknowledged, before, strict=True)))
+        await eventually(
+            lambda: all(a > b + 9 for a, b in zip(self._acknowledged, before, strict=True))
+        )
 
     async def _write(self, room: int) -> None:
         while True:
@@ -161,7 +164,9 @@ async def test_processes_that_share_a_database_vote_once_in_a_term(location: str
             await ann.enter()
             await ann.append(b"milk")
         for term in range(2, 22):
-            await until(lambda: one.metrics.keeper["rooms"] + other.metrics.keeper["rooms"] == 0)
+            await eventually(
+                lambda: one.metrics.keeper["rooms"] + other.metrics.keeper["rooms"] == 0
+            )
             ready = asyncio.Barrier(2)
             votes = await asyncio.gather(*(vote(s.port, term, ready) for s in (one, other)))
             assert sorted(votes) == [False, True]

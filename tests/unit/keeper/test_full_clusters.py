@@ -7,7 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.unit.keeper.running import keeper, until
+from tests.unit.keeper.running import keeper
+from tests.waiting import eventually
 from wraft.core import Config, Node
 from wraft.core.memory import MemoryStorage
 from wraft.transport.keeper.native import NativeKeeperTransport
@@ -78,12 +79,12 @@ async def test_a_command_that_is_too_large_waits_without_a_flood(tmp_path: Path)
         member(server.port, "a", MemoryStorage(), is_first=True) as (ann, transport),
     ):
         waiting = asyncio.ensure_future(ann.propose("x" * 30_000))
-        await until(lambda: transport.keepers[0].problem)
+        await eventually(lambda: transport.keepers[0].problem)
         assert "limit of 20,000 bytes" in str(transport.keepers[0].problem)
 
         loop = asyncio.get_running_loop()
         began, before = loop.time(), server.metrics.keeper["requests"]
-        await until(lambda: server.metrics.keeper["requests"] > before + 50)
+        await eventually(lambda: server.metrics.keeper["requests"] > before + 50)
         heartbeats = (loop.time() - began) / CONFIG.heartbeat_interval
         assert server.metrics.keeper["requests"] - before < 4 * heartbeats + 10
         assert not waiting.done()
@@ -104,7 +105,7 @@ async def test_a_cluster_above_its_limit_can_be_opened_and_made_smaller(tmp_path
         async with member(server.port, "b", storage) as (bob, transport):
             await bob.read(lambda _: None)
             waiting = asyncio.ensure_future(bob.propose("short"))
-            await until(lambda: transport.keepers[0].problem)
+            await eventually(lambda: transport.keepers[0].problem)
         await asyncio.gather(waiting, return_exceptions=True)
         async with member(server.port, "b", storage) as (bob, _):  # as after a reload
             await bob.read(lambda _: None)

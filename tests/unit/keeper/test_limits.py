@@ -10,7 +10,8 @@ import pytest
 from msgspec.structs import replace
 from websockets.exceptions import InvalidStatus
 
-from tests.unit.keeper.running import keeper, last_refusal, until
+from tests.unit.keeper.running import keeper, last_refusal
+from tests.waiting import eventually
 from tools.harness.keeper_client import KeeperClient
 from wraft.core.types import next_generation
 from wraft.core.wire.codec import encode_header, encode_message
@@ -176,7 +177,7 @@ async def test_copies_that_nobody_uses_are_deleted(
         await visit(0)
     set_day(140)
     async with keeper(tmp_path, "--keep-days", "30") as server:
-        await until(lambda: server.metrics.keeper["expired"] == 39)
+        await eventually(lambda: server.metrics.keeper["expired"] == 39)
         for room in 0, 1:
             async with KeeperClient(server.port, room) as ann:
                 assert ((await ann.ask(ann.hello())).keeper_id is None) == bool(room)

@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 from websockets.exceptions import InvalidStatus
 
-from tests.unit.keeper.running import close_code, keeper, last_refusal, until
+from tests.unit.keeper.running import close_code, keeper, last_refusal
+from tests.waiting import eventually
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient
 from wraft import introducer
@@ -69,7 +70,7 @@ async def test_replies_come_in_order_and_only_to_the_connection_that_asked(tmp_p
         assert server.metrics.keeper["transactions"] < 100
 
         await ann.post(RequestVote(2, 1, 1, pre=False))
-        await until(lambda: server.metrics.keeper["requests"] == 202)
+        await eventually(lambda: server.metrics.keeper["requests"] == 202)
         await clone.enter()
         assert (await last_refusal(ann)).reason == "replaced"
         await clone.post(RequestVote(2, 1, 1, pre=False))
@@ -126,7 +127,7 @@ async def test_heartbeats_and_polls_write_nothing(tmp_path: Path) -> None:
             assert (await ann.reply(VoteReply)).granted
         async with KeeperClient(server.port, member="bob") as bob:
             await bob.enter()
-        await until(lambda: server.metrics.keeper["rooms"] == 0)
+        await eventually(lambda: server.metrics.keeper["rooms"] == 0)
         assert files() == before
         text = prometheus_text(server.counts(), server.metrics)
         assert "\nintroducer_keeper_copies 1\n" in text

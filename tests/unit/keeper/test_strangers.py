@@ -13,7 +13,8 @@ import pytest
 from msgspec.structs import replace
 from websockets.exceptions import ConnectionClosed
 
-from tests.unit.keeper.running import close_code, keeper, last_refusal, until
+from tests.unit.keeper.running import close_code, keeper, last_refusal
+from tests.waiting import eventually
 from tools.harness.keeper_client import HEADER, KeeperClient
 from wraft.core.types import MAX_COUNT
 from wraft.core.wire.entries import NOOP, Entry
@@ -137,8 +138,8 @@ async def test_a_member_that_asks_and_never_reads_is_sent_away(
         eve.socket.transport.pause_reading()
         for _ in range(200):
             await eve.post(FetchLog(0, 1))
-        await until(lambda: server.metrics.refusals.get("slow_reader"))
-        await until(lambda: server.metrics.keeper["rooms"] == 1)
+        await eventually(lambda: server.metrics.refusals.get("slow_reader"))
+        await eventually(lambda: server.metrics.keeper["rooms"] == 1)
 
 
 def extreme_request(rng: Random) -> Message:

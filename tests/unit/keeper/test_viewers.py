@@ -10,7 +10,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from tests.unit.keeper.running import keeper, last_refusal, until
+from tests.unit.keeper.running import keeper, last_refusal
+from tests.waiting import eventually
 from tools.harness.keeper_client import HEADER, KeeperClient, room_key
 from wraft.core.wire.codec import encode_message
 from wraft.core.wire.entries import COMMAND, Entry
@@ -91,7 +92,7 @@ async def test_viewers_and_members_have_limits_of_their_own(tmp_path: Path) -> N
     ):
         await one.watch()
         await two.watch()
-        await until(lambda: server.metrics.keeper["viewers"] == 2)
+        await eventually(lambda: server.metrics.keeper["viewers"] == 2)
         for room in 0, 1:
             async with KeeperClient(server.port, room) as third:
                 await third.watch()
@@ -141,7 +142,7 @@ async def test_a_viewer_does_not_keep_a_copy_from_expiring(
             await viewer.fetch()
     set_day(140)
     async with keeper(tmp_path, "--keep-days", "30") as server:
-        await until(lambda: server.metrics.keeper["expired"] == 1)
+        await eventually(lambda: server.metrics.keeper["expired"] == 1)
 
 
 @pytest.mark.slow

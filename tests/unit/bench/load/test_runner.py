@@ -9,7 +9,8 @@ from bench.load.runner import AlreadyRunning, Runner, RunStatus
 from bench.measurement.linearizability import LINEARIZABLE
 from bench.measurement.timeline import ELECTION, ERROR, HIDDEN, LEADER, VISIBLE
 from tests.unit.bench.members import Member, alone, three
-from tests.unit.core.cluster import A, B, C, eventually
+from tests.unit.core.cluster import A, B, C
+from tests.waiting import eventually
 from wraft.core.errors import Stopped
 from wraft.core.memory import MemoryNetwork
 

@@ -6,7 +6,8 @@ from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any, TypeAlias
 
-from tests.unit.core.cluster import QUICK, A, B, C, eventually
+from tests.unit.core.cluster import QUICK, A, B, C
+from tests.waiting import eventually
 from wraft.coordination import Cluster, Coordination
 from wraft.coordination.state.commands import Command
 from wraft.core import Node

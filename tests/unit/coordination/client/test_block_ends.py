@@ -10,7 +10,7 @@ import pytest
 from tests.unit.coordination.client.members import member, three
 from tests.unit.coordination.client.test_blocking import Interrupted
 from tests.unit.coordination.client.test_leases import revoke
-from tests.unit.core.cluster import eventually
+from tests.waiting import eventually
 from wraft.coordination import BlockingCluster, Cluster, LeaseLost, LockLost
 from wraft.coordination.client.connection import NodeConnection
 from wraft.coordination.state.commands import Command, Finish, Release, Renew, Revoke

@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 import pytest
 
 from tests.unit.coordination.client.members import member
-from tests.unit.core.cluster import eventually
+from tests.waiting import eventually
 from wraft.coordination import BlockingCluster, Check, Cluster, Delete, Entry, Put
 from wraft.coordination.client.connection import NodeConnection
 from wraft.core import Node

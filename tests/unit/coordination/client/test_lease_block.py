@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from tests.unit.coordination.client.members import Members, alone, three
-from tests.unit.core.cluster import eventually
+from tests.waiting import eventually
 from wraft.coordination import Cluster, LeaseLost
 
 

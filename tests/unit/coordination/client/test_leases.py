@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from tests.unit.coordination.client.members import member
-from tests.unit.core.cluster import eventually
+from tests.waiting import eventually
 from wraft.coordination import Cluster, LockLost
 from wraft.coordination.client.connection import NodeConnection
 from wraft.coordination.state.commands import Command, Release, Renew, Revoke

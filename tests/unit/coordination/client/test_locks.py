@@ -8,7 +8,7 @@ import time
 import pytest
 
 from tests.unit.coordination.client.members import Members, alone, member, three
-from tests.unit.core.cluster import eventually
+from tests.waiting import eventually
 from wraft.coordination import Cluster, Conflict, Lock, LockLost
 
 SOON = 0.5

@@ -8,7 +8,7 @@ from typing import TypeVar
 import pytest
 
 from tests.unit.coordination.client.members import alone, member, three
-from tests.unit.core.cluster import eventually
+from tests.waiting import eventually
 from wraft.coordination import BlockingCluster, Cluster, Delete, Mirror, MirrorStopped, Put
 from wraft.coordination.client import watches
 from wraft.coordination.client.connection import NodeConnection

@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 import pytest
 
 from tests.unit.coordination.client.members import alone, member
-from tests.unit.core.cluster import eventually
+from tests.waiting import eventually
 from wraft.coordination import BlockingCluster, Cluster, Compacted, Entry, Put
 from wraft.coordination.client import waiting
 from wraft.coordination.client.connection import NodeConnection

@@ -7,10 +7,11 @@ import pytest
 from msgspec import Struct
 from msgspec.structs import replace
 
-from tests.unit.core.cluster import A, B, C, eventually, items, member, three
+from tests.unit.core.cluster import A, B, C, items, member, three
 from tests.unit.core.rig import command
 from tests.unit.core.storages import LossyStorage
 from tests.unit.core.support import configured, entry
+from tests.waiting import eventually
 from wraft.core import Context, Node
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.errors import JournalDamaged, OperationRefused, StorageFailed, WrongJournal

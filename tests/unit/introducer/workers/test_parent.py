@@ -5,7 +5,7 @@ import json
 import os
 import signal
 import sys
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack
 from pathlib import Path
 
@@ -15,6 +15,7 @@ from websockets.asyncio.client import connect
 from tests.unit.introducer.clients import TIMEOUT, Client, request
 from tests.unit.introducer.simulated_server import ANN, BOB, join
 from tests.unit.introducer.test_cli import running, stop
+from tests.waiting import eventually
 from tools.harness.processes import descendants
 from wraft.introducer.network.handshake import Handshake
 from wraft.introducer.options import parse
@@ -53,19 +54,13 @@ async def enter(stack: AsyncExitStack, parent: Parent, member: str, room: str) -
     return await client.join(member, room)
 
 
-async def until(condition: Callable[[], bool]) -> None:
-    async with asyncio.timeout(TIMEOUT):
-        while not condition():  # noqa: ASYNC110 - nothing reports it
-            await asyncio.sleep(0.01)
-
-
 async def test_members_of_a_room_meet_and_rooms_are_spread(
     parent: Parent, stack: AsyncExitStack
 ) -> None:
     for room in ROOMS:
         await enter(stack, parent, ANN, room)
         assert await enter(stack, parent, BOB, room) == [ANN]
-    await until(lambda: parent.counts().members == 2 * len(ROOMS))
+    await eventually(lambda: parent.counts().members == 2 * len(ROOMS))
     assert all(worker.counts.rooms > 0 for worker in parent._workers)
     health = json.loads((await request(parent, "/healthz"))[2])
     assert health == {"status": "ok", "rooms": 8, "members": 16, "connections": 16}
@@ -95,7 +90,7 @@ async def test_a_worker_that_dies_is_replaced_and_others_notice_nothing(
         await enter(stack, parent, ANN, room)
     workers = descendants() - others
     os.kill(min(workers), signal.SIGKILL)
-    await until(lambda: bool(descendants() - others - workers))
+    await eventually(lambda: bool(descendants() - others - workers))
     found = [await enter(stack, parent, BOB, room) for room in ROOMS]
     assert {tuple(one) for one in found} == {(ANN,), ()}
 
@@ -131,4 +126,4 @@ async def test_workers_end_if_the_parent_is_killed() -> None:
         assert len(workers) == 2
         process.kill()
         await process.wait()
-    await until(lambda: not any(Path(f"/proc/{worker}").exists() for worker in workers))
+    await eventually(lambda: not any(Path(f"/proc/{worker}").exists() for worker in workers))

@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack, asynccontextmanager
 from typing import Any
 
-from tests.unit.core.cluster import eventually
+from tests.waiting import eventually
 from wraft.coordination import Coordination
 from wraft.core import State
 from wraft.node import ALL_RIGHTS, Client, Member
@@ -60,9 +60,9 @@ async def cluster(
     try:
         for _ in range(size):
             await members.add(state())
-        statuses = (member.node.status for member in members.members)
-        for status in statuses:
-            await eventually(lambda s=status: len(s().voters) == size)  # type: ignore[misc]
+        await eventually(
+            lambda: all(len(member.node.status().voters) == size for member in members.members)
+        )
         members.token = await members.members[0].tokens.create(ALL_RIGHTS)
         yield members
     finally:

@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 
-from tests.unit.core.cluster import eventually
 from tests.unit.node.client.members import KEY, cluster
 from tests.unit.node.client.memory_links import MemoryConnector
 from tests.unit.transport.tcp.authority import Authority
+from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.coordination import (
     BlockingCluster,

@@ -10,8 +10,9 @@ from typing import Any
 
 import pytest
 
-from tests.unit.core.cluster import QUICK, eventually
+from tests.unit.core.cluster import QUICK
 from tests.unit.node.client.members import KEY, cluster
+from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.coordination import Cluster, Coordination
 from wraft.core import NoLeader

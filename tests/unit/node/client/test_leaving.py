@@ -9,8 +9,8 @@ from contextlib import AsyncExitStack
 
 import pytest
 
-from tests.unit.core.cluster import eventually
 from tests.unit.node.client.members import KEY
+from tests.waiting import eventually
 from wraft.coordination import Cluster, Coordination
 from wraft.core import Config
 from wraft.core.memory import MemoryStorage

@@ -8,9 +8,9 @@ from random import Random
 import pytest
 
 from tests.unit.coordination.client.members import member
-from tests.unit.core.cluster import eventually
 from tests.unit.node.client.members import KEY, cluster
 from tests.unit.node.client.memory_links import MemoryConnector
+from tests.waiting import eventually
 from wraft.coordination import Cluster, Put
 from wraft.node import Client
 from wraft.node.client.client import PendingQueries, connector

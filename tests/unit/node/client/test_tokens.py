@@ -11,9 +11,9 @@ from typing import Any
 
 import pytest
 
-from tests.unit.core.cluster import eventually
 from tests.unit.node.client.members import cluster
 from tests.unit.node.client.test_cluster_identity import forced_from, member_at
+from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.coordination import Cluster, Coordination
 from wraft.core import InvalidConfig, OperationRefused, Stopped

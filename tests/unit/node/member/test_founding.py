@@ -5,8 +5,9 @@ from contextlib import AsyncExitStack
 
 import pytest
 
-from tests.unit.core.cluster import PATIENCE, A, B, C, eventually
+from tests.unit.core.cluster import PATIENCE, A, B, C
 from tests.unit.node.member.test_member import make_member
+from tests.waiting import eventually
 from wraft.core import NoLeader, Role
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put

@@ -12,7 +12,8 @@ import msgspec
 import pytest
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
-from tests.unit.transport.tcp.members import KEY, TIMEOUT, until
+from tests.unit.transport.tcp.members import KEY, TIMEOUT
+from tests.waiting import eventually
 from wraft.coordination import Coordination
 from wraft.core import Config, OperationRefused, RaftError
 from wraft.core.memory import MemoryStorage
@@ -58,9 +59,9 @@ class Members:
         if not self._join:
             member.node.admin.bootstrap()
             self._join.append(f"127.0.0.1:{transport.port}")
-        await until(lambda: member.node.status().leader, "a leader")
+        await eventually(lambda: member.node.status().leader, "a leader")
         voter = next(iter(self.running)).node
-        await until(
+        await eventually(
             lambda: member.node_id in (*voter.status().voters, *voter.status().learners), "it"
         )
         return member
@@ -86,16 +87,18 @@ async def test_who_joins_with_the_old_key_meanwhile_does_not_get_the_new_one(
 ) -> None:
     voter, slow = await members.add(), await members.add(can_rotate=False)
     rotating = asyncio.create_task(rotate(voter))
-    await until(lambda: rotation_of(voter), "the announcement")
+    await eventually(lambda: rotation_of(voter), "the announcement")
     thief = await members.add()
-    await until(lambda: f"key/member/{thief.node_id}" in voter.node.admin.metadata, "its offer")
+    await eventually(
+        lambda: f"key/member/{thief.node_id}" in voter.node.admin.metadata, "its offer"
+    )
     await members.running[slow].stop()
     result = await rotating
     assert (result.members, result.left_out) == (
         [voter.node_id],
         sorted([slow.node_id, thief.node_id]),
     )
-    await until(lambda: not thief.node.status().connected, "the end of its connection")
+    await eventually(lambda: not thief.node.status().connected, "the end of its connection")
     assert thief.keyholder.keys.used == (KEY,)
 
 
@@ -106,7 +109,7 @@ async def test_who_takes_the_new_key_and_leaves_without_a_word_is_named(
     voter, thief = await members.add(), await members.add()
     monkeypatch.setattr(thief.transport, "peers_with_newest_key", frozenset)
     rotating = asyncio.create_task(rotate(voter))
-    await until(lambda: NEW in thief.keyholder.keys.used, "the new key")
+    await eventually(lambda: NEW in thief.keyholder.keys.used, "the new key")
     if is_removed:
         await voter.node.admin.change_members(remove=[thief.node_id], timeout=TIMEOUT)
     await members.running[thief].stop()
@@ -139,7 +142,7 @@ async def test_another_key_takes_the_place_of_one_whose_file_was_lost(
     with monkeypatch.context() as patch:
         patch.setattr(TcpTransport, "peers_with_newest_key", lambda _: frozenset())
         rotating = asyncio.create_task(rotate(voter))
-        await until(lambda: NEW in learner.keyholder.keys.used, "the new key")
+        await eventually(lambda: NEW in learner.keyholder.keys.used, "the new key")
         rotating.cancel()
         await asyncio.wait([rotating])
     notice = voter.keyholder.notice(voter.node)
@@ -170,7 +173,7 @@ async def test_viewers_are_served_with_the_new_key_only(
 async def test_a_learner_that_does_not_reach_all_members_names_the_voters(members: Members) -> None:
     voter, learner, away = [await members.add() for _ in range(3)]
     await members.running[away].stop()
-    await until(lambda: away.node_id not in learner.node.status().connected, "the loss")
+    await eventually(lambda: away.node_id not in learner.node.status().connected, "the loss")
     with pytest.raises(OperationRefused, match=f"run this at a voter, {voter.node_id}"):
         await rotate(learner)
 
@@ -181,7 +184,7 @@ async def test_what_a_thief_has_left_in_the_metadata_does_not_keep_the_old_key(
     voter, learner = await members.add(), await members.add()
     forged = Rotation(cluster_name(NEWER), old=(), retired=(cluster_name(KEY),))
     await voter.node.admin.set_metadata({ROTATION: msgspec.msgpack.encode(forged)})
-    await until(lambda: learner.keyholder.keys.retired, "its effect")
+    await eventually(lambda: learner.keyholder.keys.retired, "its effect")
     assert (await rotate(voter)).left_out == []
     assert voter.keyholder.keys.used == learner.keyholder.keys.used == (NEW,)
 
@@ -201,7 +204,9 @@ async def test_no_rotation_leaves_a_copy_at_a_keeper_that_was_away(tmp_path: Pat
         await away.stop()
         with pytest.raises(RaftError, match="A copy is left"):
             await transport.stop_keeping(member.node.admin, timeout=0.2)
-        await until(lambda: not any(one.keeper_id for one in transport.keepers), "the deletion")
+        await eventually(
+            lambda: not any(one.keeper_id for one in transport.keepers), "the deletion"
+        )
         with pytest.raises(OperationRefused, match=f"keeper {away.url} may still have a copy"):
             await rotate(member)
 
@@ -232,7 +237,7 @@ async def test_the_stored_keys_stay_until_the_log_confirms_an_adopted_one(
         holder, admin = second.keyholder, second.node.admin
         await admin.set_metadata({ROTATION: msgspec.msgpack.encode(rotation)}, timeout=TIMEOUT)
         if is_right:
-            await until(lambda: new in holder.keys.retired, "the retirement")
+            await eventually(lambda: new in holder.keys.retired, "the retirement")
         else:
             assert holder.transport is not None
             await holder._step(second.node, holder.transport)

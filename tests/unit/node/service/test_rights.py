@@ -15,8 +15,8 @@ import msgspec
 import pytest
 
 from tests.unit.coordination.client.members import member, three
-from tests.unit.core.cluster import eventually
 from tests.unit.node.client.memory_links import MemoryConnector
+from tests.waiting import eventually
 from wraft.coordination import Cluster, Coordination, NamedStates
 from wraft.coordination.remote import Access
 from wraft.coordination.state import commands as c

@@ -3,7 +3,7 @@
 import asyncio
 import shutil
 import sqlite3
-from collections.abc import AsyncIterator, Callable, Iterable
+from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager
 from pathlib import Path
 
@@ -68,12 +68,6 @@ async def killed(path: Path, records: Iterable[bytes]) -> None:
             assert await append(storage, record) is None
         for ending in ("", "-wal"):
             shutil.copyfile(f"{running}{ending}", f"{path}{ending}")
-
-
-async def until(condition: Callable[[], bool]) -> None:
-    """Wait for something that happens in another thread."""
-    while not condition():  # noqa: ASYNC110 - a thread of the code under test sets no event here
-        await asyncio.sleep(0)
 
 
 def connection_of(storage: SqliteStorage) -> sqlite3.Connection:

@@ -21,9 +21,9 @@ from tests.unit.storage.sqlite.support import (
     opened,
     replace_bytes,
     size,
-    until,
     written,
 )
+from tests.waiting import eventually
 from wraft.core import InvalidConfig, JournalDamaged, StorageInUse
 from wraft.core.interfaces import BoundedStorage
 from wraft.storage.sqlite import SqliteStorage
@@ -122,7 +122,7 @@ async def test_records_that_a_waiting_checkpoint_replaces_are_not_written(path: 
         connection_of(storage).set_trace_callback(statements.append)
         connection_of(storage).set_progress_handler(lambda: not resume.wait(), 1)
         storage.append(b"slow", lambda _: order.append("slow"))
-        await until(lambda: bool(statements))
+        await eventually(lambda: bool(statements))
         storage.append(b"replaced", lambda _: order.append("replaced"))
         storage.checkpoint(b"all", lambda _: order.append("checkpoint"))
         storage.append(b"after", lambda _: order.append("after"))

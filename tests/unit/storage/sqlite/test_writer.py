@@ -3,8 +3,7 @@
 import asyncio
 import sqlite3
 import threading
-import time
-from collections.abc import Callable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 
 import pytest
@@ -16,8 +15,8 @@ from tests.unit.storage.sqlite.support import (
     loaded,
     opened,
     size,
-    until,
 )
+from tests.waiting import eventually, wait_until
 from wraft.core import StorageError, StorageFull
 from wraft.storage.sqlite import SqliteStorage, database
 from wraft.storage.sqlite.writer import Writer
@@ -72,7 +71,7 @@ async def test_records_that_arrive_during_a_commit_share_the_next_one(path: Path
         resume = threading.Event()
         connection_of(storage).set_progress_handler(lambda: not resume.wait(10), 1)
         storage.append(b"1", lambda _: order.append(b"1"))
-        await until(lambda: bool(found))
+        await eventually(lambda: bool(found))
         storage.append(b"2", lambda _: order.append(b"2"))
         await asyncio.sleep(0)
         storage.append(b"3", lambda _: order.append(b"3"))
@@ -119,19 +118,11 @@ async def test_a_commit_that_succeeds_before_one_that_fails_is_acknowledged(path
         for number in (1, 2):
             storage.append(b"%d" % number, answers.append)
             one._hand_over()
-            spin(lambda number=number: calls[0] == number)  # type: ignore[misc]
-        spin(lambda: one._problem is not None)
+            wait_until(lambda number=number: calls[0] == number)  # type: ignore[misc]
+        wait_until(lambda: one._problem is not None)
     assert answers[0] is None
     assert isinstance(answers[1], StorageError)
     assert (await loaded(path)).records == [b"record", b"1"]
-
-
-def spin(condition: Callable[[], bool]) -> None:
-    """Block until something happens in the other thread."""
-    end = time.monotonic() + 10
-    while not condition() and time.monotonic() < end:
-        time.sleep(0.0001)
-    assert condition()
 
 
 async def test_the_thread_merges_a_long_log_after_it_has_acknowledged(
@@ -151,7 +142,7 @@ async def test_the_thread_merges_a_long_log_after_it_has_acknowledged(
             who = LOOP if threading.current_thread() is loop else THREAD
             merges.append((who, len(found)))
             if who == THREAD:
-                spin(lambda: len(answers) == len(found))
+                wait_until(lambda: len(answers) == len(found))
             merge_log()
 
         monkeypatch.setattr(opened_database, "merge_log", watched)

@@ -4,6 +4,8 @@ import asyncio
 import gc
 from pathlib import Path
 
+from tests.waiting import eventually
+
 OPEN_FILES = Path("/proc/self/fd")
 
 
@@ -23,9 +25,7 @@ class Leftovers:
         await asyncio.sleep(0)
         assert self.errors == []
         assert self._running() - self._tasks == set()
-        async with asyncio.timeout(30):
-            while self._open() > self._files:  # noqa: ASYNC110 - nothing reports it
-                await asyncio.sleep(0.005)
+        await eventually(lambda: self._open() <= self._files)
 
     def _running(self) -> set[asyncio.Task[object]]:
         """Return all tasks but those of anyio, which run tests and fixtures."""

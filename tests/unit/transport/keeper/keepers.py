@@ -10,7 +10,8 @@ from typing import Any, Self
 from websockets.asyncio.server import ServerConnection, serve
 from websockets.exceptions import ConnectionClosed
 
-from tests.unit.core.test_keepers import CONFIG, Items, until
+from tests.unit.core.test_keepers import CONFIG, Items
+from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.core import Node
 from wraft.core.memory import MemoryStorage
@@ -192,4 +193,4 @@ class Endpoint:
         await self.transport.stop()
 
     async def meet(self, other: "Endpoint") -> None:
-        await until(lambda: other.id in self.peers and self.id in other.peers)
+        await eventually(lambda: other.id in self.peers and self.id in other.peers)

@@ -4,8 +4,9 @@ import asyncio
 
 import pytest
 
-from tests.unit.core.test_keepers import Items, until
+from tests.unit.core.test_keepers import Items
 from tests.unit.transport.keeper.keepers import Room
+from tests.waiting import eventually
 from wraft.core import OperationRefused, SourceStatus, Viewer
 from wraft.transport.keeper import follow, frames, view_key_of
 from wraft.transport.keeper.native import NativePlatform
@@ -22,14 +23,14 @@ async def test_a_mark_replaces_the_copy_and_nobody_starts_another_one(room: Room
     await keeper.start()
 
     async with room.visit("eve", bootstrap=True) as eve:
-        await until(lambda: "replaced by a new one" in eve.problem)
+        await eventually(lambda: "replaced by a new one" in eve.problem)
         with pytest.raises(OperationRefused, match="replaced by a new one"):
             await eve.keep(replace=True)
         seen = len(keeper.traffic)
         (connection,) = eve.transport._running().keepers  # as a changed program would
         connection.send(frames.Delete(before.keeper_id))
         connection.send(frames.Create())
-        await until(lambda: frames.encode_frame(frames.Create()) in keeper.traffic[seen:])
+        await eventually(lambda: frames.encode_frame(frames.Create()) in keeper.traffic[seen:])
     (after,) = await room.transport().inspect()
     assert (after.is_closed, after.keeper_id) == (True, None)
 
@@ -39,9 +40,9 @@ async def test_a_viewer_learns_that_its_link_was_replaced(room: Room) -> None:
     platform, reports = NativePlatform(), [SourceStatus()]
     key, urls = await view_key_of(room.key, platform), [room.keepers[0].url]
     task = asyncio.create_task(follow(Viewer(Items()), key, urls, platform, report=reports.append))
-    await until(lambda: reports[-1].has_data)
+    await eventually(lambda: reports[-1].has_data)
     await room.transport().close_room(60)
-    await until(lambda: reports[-1].is_replaced)
+    await eventually(lambda: reports[-1].is_replaced)
     task.cancel()
     await asyncio.wait([task])
 

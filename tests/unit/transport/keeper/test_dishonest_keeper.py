@@ -6,8 +6,8 @@ from functools import partial
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.test_keepers import until
 from tests.unit.transport.keeper.keepers import Endpoint, Room, id_of
+from tests.waiting import eventually
 from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
 from wraft.core.wire.entries import COMMAND, NOOP, SKIPPED, Entry
 from wraft.core.wire.messages import (
@@ -132,7 +132,7 @@ async def test_a_member_reports_a_lie_and_takes_nothing_from_it(
 
     room.keepers[0].tamper = tamper
     async with room.visit("bob") as bob:
-        await until(lambda: "forged" in bob.problem)
+        await eventually(lambda: "forged" in bob.problem)
         assert (bob.node.status().last_log_index, bob.node.status().problem) == (0, None)
         room.keepers[0].tamper = lambda frame: [frame]
         assert await bob.node.propose("tea") == ["milk", "eggs", "tea"]
@@ -143,16 +143,16 @@ async def test_two_keepers_cannot_share_one_id(room: Room) -> None:
     await room.begin()
     await liar.stop()
     async with Endpoint("bob", room.transport()) as bob:
-        await until(lambda: bob.peers)
+        await eventually(lambda: bob.peers)
         [taken] = bob.peers
         liar.tamper = lambda frame: [
             replace(frame, keeper_id=taken) if isinstance(frame, frames.Copy) else frame
         ]
         await liar.start()
-        await until(lambda: bob.transport.keepers[1].connected)
+        await eventually(lambda: bob.transport.keepers[1].connected)
         payload = encode_message(FetchLog(123_456))
         assert bob.transport.send(taken, payload)
-        await until(lambda: bob.received)
+        await eventually(lambda: bob.received)
         assert any(payload[3:] in frame for frame in honest.traffic)
 
 
@@ -177,7 +177,7 @@ async def test_a_relayed_message_arrives_once_and_only_where_it_was_sent(
     async with Endpoint("ann", room.transport()) as ann, Endpoint("bob", room.transport()) as bob:
         await ann.meet(bob)
         assert ann.transport.send(bob.id, bytes(1000))
-        await until(lambda: bob.received)
+        await eventually(lambda: bob.received)
         [real] = filter(is_large, seen)
         # The first bytes name the channel of the receiver; then comes the number of the frame.
         to_ann = next(frame for frame in reversed(seen) if frame.peer == bob.id)
@@ -190,7 +190,7 @@ async def test_a_relayed_message_arrives_once_and_only_where_it_was_sent(
         }[attack]
         for link in keeper.links:
             link.outgoing.put_nowait(frames.encode_frame(forged))
-        await until(lambda: "forged" in str(victim.transport.keepers[0].problem))
+        await eventually(lambda: "forged" in str(victim.transport.keepers[0].problem))
         assert (ann.received, bob.received) == ([], [(ann.id, bytes(1000))])
 
 
@@ -208,8 +208,8 @@ async def test_a_whole_recorded_conversation_cannot_be_played_again(room: Room) 
     async with Endpoint("ann", room.transport()) as ann, Endpoint("bob", room.transport()) as bob:
         await ann.meet(bob)
         ann.transport.send(bob.id, b"once")
-        await until(lambda: bob.received)
-    await until(lambda: not keeper.links)
+        await eventually(lambda: bob.received)
+    await eventually(lambda: not keeper.links)
 
     def play(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
         return [frames.Peers({ann.id: 1}), recorded[0]] if frame == frames.Peers({}) else [frame]
@@ -217,7 +217,7 @@ async def test_a_whole_recorded_conversation_cannot_be_played_again(room: Room) 
     keeper.tamper = play
     keeper.traffic.clear()
     async with Endpoint("bob", room.transport()) as bob:
-        await until(lambda: any(ann.id.encode() in frame for frame in keeper.traffic))
+        await eventually(lambda: any(ann.id.encode() in frame for frame in keeper.traffic))
         accept = next(frame for frame in keeper.traffic if ann.id.encode() in frame)
         channel = accept[-16:]
         for frame in recorded:
@@ -225,6 +225,6 @@ async def test_a_whole_recorded_conversation_cannot_be_played_again(room: Room) 
             if len(frame.data) > 17:
                 data = frame.data[:1] + channel + frame.data[17:]
                 keeper.links[0].outgoing.put_nowait(frames.encode_frame(replace(frame, data=data)))
-        await until(lambda: "forged" in str(bob.transport.keepers[0].problem))
+        await eventually(lambda: "forged" in str(bob.transport.keepers[0].problem))
         assert ann.id not in bob.peers
         assert bob.received == []

@@ -10,7 +10,8 @@ from typing import Any
 import msgspec
 import pytest
 
-from tests.unit.core.test_keepers import Items, until
+from tests.unit.core.test_keepers import Items
+from tests.waiting import eventually
 from wraft.core import CLOSED, Config, Node, SourceStatus, Viewer
 from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -105,7 +106,7 @@ class Guest:
         self.viewer.observe(lambda: self.shown.append(list(self.viewer.state.items)))
 
     async def sees(self, *items: str) -> None:
-        await until(lambda: self.viewer.state.items == list(items) and self.status.is_live)
+        await eventually(lambda: self.viewer.state.items == list(items) and self.status.is_live)
 
 
 class World:
@@ -140,7 +141,7 @@ class World:
         for item in items:
             await node.propose(item)
         served.invite()
-        await until(lambda: bool(self.room) and feed.INVITED in node.admin.metadata)
+        await eventually(lambda: bool(self.room) and feed.INVITED in node.admin.metadata)
         return node, served
 
     async def view(self) -> Guest:
@@ -214,9 +215,9 @@ async def test_members_enter_the_room_only_once_there_is_a_link_to_view(world: W
         await bob.propose("tea")
         assert world.room == {}
         served.invite()
-        await until(lambda: len(world.room) == 2)
+        await eventually(lambda: len(world.room) == 2)
     async with world.run("ann") as (ann, _):
-        await until(lambda: len(world.room) == 1)
+        await eventually(lambda: len(world.room) == 1)
         assert feed.INVITED in ann.admin.metadata
 
 
@@ -237,7 +238,7 @@ async def test_a_viewer_says_that_nobody_is_there_only_if_no_member_is(world: Wo
     await inbox.get()
     assert "not answered yet" in guest.status.problem
     slow.leave()
-    await until(lambda: guest.status == SourceStatus())
+    await eventually(lambda: guest.status == SourceStatus())
 
 
 async def test_a_viewer_gets_nothing_that_is_not_committed(world: World) -> None:
@@ -249,9 +250,9 @@ async def test_a_viewer_gets_nothing_that_is_not_committed(world: World) -> None
         await ann.admin.change_members(add=["bob"])
         world.network.disconnect("ann", "bob")
         ann.submit("jam", lambda _: None)
-        await until(lambda: ann.status().last_log_index > ann.status().commit_index)
+        await eventually(lambda: ann.status().last_log_index > ann.status().commit_index)
         messages = len(world.traffic)
-        await until(lambda: len(world.traffic) > messages + 6)
+        await eventually(lambda: len(world.traffic) > messages + 6)
         await guest.sees("tea")
         await (await world.view()).sees("tea")
 
@@ -263,7 +264,7 @@ async def test_a_viewer_gets_neither_metadata_nor_the_members(world: World) -> N
     await ann.admin.set_metadata({"token/ab12": b"very secret"})
     async with world.run("somebody") as (_, served):
         await served.__aexit__()
-        await until(lambda: "somebody" in ann.status().connected)
+        await eventually(lambda: "somebody" in ann.status().connected)
         await ann.admin.change_members(learn=["somebody"])
         await ann.propose("jam")
         for guest in early, await world.view():
@@ -293,7 +294,7 @@ async def test_a_member_ends_the_link_at_anything_but_one_question(
     seat, member, _ = await world.intrude()
     for message in messages:
         seat.send(member, message)
-    await until(lambda: not seat.links)
+    await eventually(lambda: not seat.links)
     assert await ann.propose("jam") == ["tea", "jam"]
     await (await world.view()).sees("tea", "jam")
 
@@ -336,7 +337,7 @@ async def test_a_viewer_leaves_another_viewer_that_poses_as_a_member(
     async with world.run("ann", bootstrap=True) as (ann, served):
         await ann.propose("tea")
         served.invite()
-        await until(lambda: bool(world.room) and feed.INVITED in ann.admin.metadata)
+        await eventually(lambda: bool(world.room) and feed.INVITED in ann.admin.metadata)
         seat, member, inbox = await world.intrude()
         seat.send(member, question())
         _, recorded = await inbox.get()
@@ -385,7 +386,7 @@ async def test_a_viewer_follows_a_forced_cluster_that_has_lost_entries(world: Wo
     async with world.run("ann", bootstrap=True) as (ann, served):
         await ann.propose("tea")
         served.invite()
-        await until(lambda: feed.INVITED in ann.admin.metadata)
+        await eventually(lambda: feed.INVITED in ann.admin.metadata)
         backup = list(world.storages["ann"].records)
         for _ in range(5):
             await ann.propose("lost")
@@ -410,7 +411,7 @@ async def test_viewers_learn_of_a_new_link_although_the_member_stops_at_once(wor
         served.invite()
         guest = await world.view()
         await guest.sees("tea")
-        await until(lambda: feed.INVITED in ann.admin.metadata)
+        await eventually(lambda: feed.INVITED in ann.admin.metadata)
         await ann.admin.set_metadata({CLOSED: b"sealed"})
-    await until(lambda: guest.status.is_replaced)
+    await eventually(lambda: guest.status.is_replaced)
     assert (guest.viewer.state.items, guest.status.is_live) == (["tea"], False)

@@ -8,8 +8,9 @@ from contextlib import asynccontextmanager
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.test_keepers import Items, until
+from tests.unit.core.test_keepers import Items
 from tests.unit.transport.keeper.keepers import Room, Tamper
+from tests.waiting import eventually
 from wraft.core import SourceStatus, Viewer
 from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
@@ -24,7 +25,7 @@ class Watcher:
         self.status = SourceStatus()
 
     async def sees(self, *items: str) -> None:
-        await until(lambda: self.viewer.state.items == [*items] and self.status.is_live)
+        await eventually(lambda: self.viewer.state.items == [*items] and self.status.is_live)
 
 
 @asynccontextmanager
@@ -83,7 +84,7 @@ async def test_without_a_notice_it_shows_what_a_quorum_took_in_its_term(
         await ann.node.propose("milk")
         notified = ann.node.status().commit_index
         await ann.node.propose("last words")
-        await until(
+        await eventually(
             lambda: all(one.match_index > notified for one in ann.node.status().progress.values())
         )
     for keeper in room.keepers[there:]:
@@ -91,7 +92,7 @@ async def test_without_a_notice_it_shows_what_a_quorum_took_in_its_term(
     for number, keeper in enumerate(room.keepers):
         keeper.tamper = saying(commit_index=notified, later_term=number < voted)
     async with watch(room) as watcher:
-        await until(
+        await eventually(
             lambda: watcher.status.has_data and watcher.status.is_live == (2 * there > keepers)
         )
         assert watcher.viewer.state.items == ["milk", *["last words"] * is_shown]
@@ -107,7 +108,7 @@ async def test_it_is_live_with_two_of_three_keepers_and_connects_again(room: Roo
         await room.add("ann", "eggs")
         await watcher.sees("milk", "eggs")
         await two.stop()
-        await until(lambda: "does not answer" in watcher.status.problem)
+        await eventually(lambda: "does not answer" in watcher.status.problem)
         assert (watcher.status.has_data, watcher.status.is_live) == (True, False)
         await one.start()
         await room.add("ann", "tea")
@@ -122,7 +123,7 @@ async def test_it_goes_on_when_keeping_is_turned_on_and_off(room: Room) -> None:
         await ann.keep()
         await watcher.sees("milk")
         await ann.transport.stop_keeping(ann.node.admin, timeout=60)
-        await until(lambda: watcher.status == SourceStatus(has_data=True))
+        await eventually(lambda: watcher.status == SourceStatus(has_data=True))
         await ann.node.propose("eggs")
         await ann.keep()
         await watcher.sees("milk", "eggs")
@@ -163,7 +164,7 @@ async def test_it_takes_nothing_forged_and_says_so(room: Room) -> None:
         replace(frame, payload=flip(frame.payload)) if isinstance(frame, frames.Raft) else frame
     ]
     async with watch(room) as watcher:
-        await until(lambda: "forged" in watcher.status.problem)
+        await eventually(lambda: "forged" in watcher.status.problem)
         assert (watcher.viewer.index, watcher.status.has_data) == (0, False)
 
 

@@ -7,8 +7,8 @@ from copy import deepcopy
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.test_keepers import until
 from tests.unit.transport.keeper.keepers import LIMITS, SETTINGS, Endpoint, Room, id_of
+from tests.waiting import eventually
 from wraft.core import OperationRefused, RaftError, Stopped
 from wraft.core.wire.codec import encode_message
 from wraft.core.wire.messages import FetchLog
@@ -44,7 +44,7 @@ async def test_no_item_is_in_the_files_or_the_traffic_of_a_keeper(room: Room) ->
 async def test_a_keeper_is_a_peer_only_while_it_has_a_copy(room: Room) -> None:
     keeper = await room.add_keeper()
     async with room.visit("ann", bootstrap=True) as ann:
-        await until(lambda: ann.transport.keepers[0].connected)
+        await eventually(lambda: ann.transport.keepers[0].connected)
         assert ann.node.status().connected == ()
         await ann.keep()
         [info] = ann.transport.keepers
@@ -55,7 +55,7 @@ async def test_a_keeper_is_a_peer_only_while_it_has_a_copy(room: Room) -> None:
         assert ann.node.status().keepers == (info.keeper_id,)
         await ann.transport.stop_keeping(ann.node.admin)
         assert ann.transport.keepers[0].keeper_id is None
-        await until(lambda: not ann.node.status().connected)
+        await eventually(lambda: not ann.node.status().connected)
         assert await ann.node.propose("alone") == ["alone"]
         await ann.keep()
     assert await room.add("bob", "again") == ["alone", "again"]
@@ -66,7 +66,7 @@ async def test_writes_go_on_when_the_keeper_is_back(room: Room) -> None:
     async with room.visit("bob") as bob:
         await bob.node.propose("eggs")
         await room.keepers[0].stop()
-        await until(lambda: not bob.transport.keepers[0].connected)
+        await eventually(lambda: not bob.transport.keepers[0].connected)
         waiting = asyncio.create_task(bob.node.propose("tea"))
         await room.keepers[0].start()
         assert await waiting == ["milk", "eggs", "tea"]
@@ -77,25 +77,25 @@ async def test_a_silent_connection_is_replaced_and_its_replies_are_lost(room: Ro
     [keeper] = room.keepers
     transport = room.transport(settings=replace(SETTINGS, dead_after=0.3))
     async with Endpoint("bob", transport) as bob:
-        await until(lambda: bob.peers)
+        await eventually(lambda: bob.peers)
         [keeper_id] = bob.peers
         keeper.tamper = lambda _: []
         assert transport.send(keeper_id, encode_message(FetchLog(0)))
-        await until(lambda: not bob.peers)
+        await eventually(lambda: not bob.peers)
         assert not transport.send(keeper_id, encode_message(FetchLog(0)))
         keeper.tamper = lambda frame: [frame]
-        await until(lambda: bob.peers)
+        await eventually(lambda: bob.peers)
         assert bob.received == []
 
 
 async def test_the_queue_to_a_keeper_has_a_limit(room: Room) -> None:
     await room.begin()
     async with Endpoint("bob", room.transport(settings=replace(SETTINGS, send_limit=99))) as bob:
-        await until(lambda: bob.peers)
+        await eventually(lambda: bob.peers)
         [keeper_id] = bob.peers
         taken = sum(bob.transport.send(keeper_id, encode_message(FetchLog(0))) for _ in range(99))
         assert 0 < taken < 20
-        await until(lambda: len(bob.received) == taken)
+        await eventually(lambda: len(bob.received) == taken)
 
 
 async def test_keep_replaces_one_of_three_that_has_lost_its_copy(room: Room) -> None:
@@ -147,7 +147,7 @@ async def test_a_copy_that_is_left_over_is_deleted_later(room: Room) -> None:
     await first.start()
     assert (await room.transport().inspect())[0].keeper_id is not None
     async with room.visit("ann") as ann:
-        await until(
+        await eventually(
             lambda: all(one.connected and not one.keeper_id for one in ann.transport.keepers)
         )
         await ann.keep()
@@ -169,12 +169,12 @@ async def test_a_copy_is_deleted_whose_change_was_lost_in_a_crash(room: Room) ->
         on_disk = deepcopy(room.storages["ann"])  # A leader sends before it has stored.
         keeper.tamper = hold_replies
         keeping = asyncio.create_task(ann.keep())
-        await until(lambda: replies)
+        await eventually(lambda: replies)
         keeping.cancel()
     room.storages["ann"], keeper.tamper = on_disk, lambda frame: [frame]
     async with room.visit("ann") as ann:
         assert ann.node.status().learners == ()
-        await until(lambda: ann.transport.keepers[0].keeper_id)
+        await eventually(lambda: ann.transport.keepers[0].keeper_id)
         await ann.transport.stop_keeping(ann.node.admin)
         assert ann.transport.keepers[0].keeper_id is None
 
@@ -185,7 +185,7 @@ async def test_a_full_copy_is_a_problem_until_a_write_fits_again(room: Room) -> 
     async with room.visit("ann") as ann:
         await ann.node.propose("milk")
         keeper.links[-1].send(frames.encode_frame(frames.Refused("quota", "It is \x1bfull.")))
-        await until(lambda: ann.problem)
+        await eventually(lambda: ann.problem)
         assert ann.problem.endswith("refuses: It is full.")
         await ann.node.propose("eggs")
         assert not ann.problem
@@ -199,7 +199,7 @@ async def test_each_connection_gets_a_new_token(room: Room) -> None:
         return tokens.pop()
 
     async with room.visit("ann", bootstrap=True, token=get_token) as ann:
-        await until(lambda: ann.transport.keepers[0].connected)
+        await eventually(lambda: ann.transport.keepers[0].connected)
         assert not ann.problem
     assert "It has expired." in str(room.events[0])
 

@@ -6,8 +6,8 @@ from collections.abc import Sequence
 import pytest
 from msgspec.structs import replace
 
-from tests.unit.core.test_keepers import until
 from tests.unit.transport.keeper.keepers import Endpoint, Room
+from tests.waiting import eventually
 from wraft.core import Transport, is_keeper
 from wraft.testing.conformance import TransportConformance
 from wraft.transport.common import CombinedTransport, LossReason, PeerLost
@@ -58,10 +58,10 @@ async def test_a_link_that_loses_a_frame_is_made_again(room: Room) -> None:
         await ann.meet(bob)
         ann.transport.send(bob.id, bytes(1000))
         ann.transport.send(bob.id, b"after the gap")
-        await until(lambda: sum(isinstance(event, PeerLost) for event in room.events) == 2)
+        await eventually(lambda: sum(isinstance(event, PeerLost) for event in room.events) == 2)
         await ann.meet(bob)
         ann.transport.send(bob.id, b"again")
-        await until(lambda: bob.received)
+        await eventually(lambda: bob.received)
         assert bob.received == [(ann.id, b"again")]
         assert bob.transport.keepers[0].problem is None
 
@@ -73,7 +73,7 @@ async def test_a_link_moves_to_another_keeper(room: Room) -> None:
     async with Endpoint("ann", room.transport()) as ann, Endpoint("bob", room.transport()) as bob:
         await ann.meet(bob)
         await first.stop()
-        await until(lambda: not ann.peers and not bob.peers)
+        await eventually(lambda: not ann.peers and not bob.peers)
         await second.start()
         await ann.meet(bob)
 
@@ -85,11 +85,11 @@ async def test_the_relay_serves_only_while_there_is_no_direct_connection(room: R
         other = TcpTransport(room.key, listen="127.0.0.1:0", join=f"127.0.0.1:{direct.port}")
         relay = room.transport()
         async with Endpoint("ann", CombinedTransport(other, relay)) as ann:
-            await until(lambda: any(map(is_keeper, ann.peers)) and bob.id in other.stats())
-            await until(lambda: bob.id in ann.peers and bob.id not in relay.stats())
+            await eventually(lambda: any(map(is_keeper, ann.peers)) and bob.id in other.stats())
+            await eventually(lambda: bob.id in ann.peers and bob.id not in relay.stats())
             await direct.stop()
-            await until(lambda: bob.id in relay.stats() and bob.id in ann.peers)
-            await until(lambda: ann.transport.send(bob.id, b"relayed") and bob.received)
+            await eventually(lambda: bob.id in relay.stats() and bob.id in ann.peers)
+            await eventually(lambda: ann.transport.send(bob.id, b"relayed") and bob.received)
 
 
 async def test_an_excluded_member_loses_its_link_and_gets_it_back(room: Room) -> None:
@@ -97,7 +97,7 @@ async def test_an_excluded_member_loses_its_link_and_gets_it_back(room: Room) ->
     async with Endpoint("ann", room.transport()) as ann, Endpoint("bob", room.transport()) as bob:
         await ann.meet(bob)
         ann.transport.exclude_peers(frozenset({bob.id}))
-        await until(lambda: ann.id not in bob.peers)
+        await eventually(lambda: ann.id not in bob.peers)
         assert PeerLost(bob.id, LossReason.UNNEEDED, "there is a direct connection") in room.events
         ann.transport.exclude_peers(frozenset())
         await ann.meet(bob)
@@ -116,6 +116,6 @@ async def test_the_older_incarnation_of_a_member_is_stopped(room: Room) -> None:
     async with Endpoint("ann", room.transport()) as ann, bob(2) as newer:
         await ann.meet(newer)
         async with bob(1):
-            await until(lambda: superseded)
+            await eventually(lambda: superseded)
         assert "connected again" in str(newer.transport.keepers[0].problem)
     assert superseded == [1]

@@ -7,9 +7,9 @@ import asyncio
 import secrets
 import sys
 from collections import defaultdict
-from collections.abc import Callable
 from typing import Any
 
+from tests.waiting import eventually
 from tools.harness.repository import ROOT
 from wraft.transport.common import LinkSettings, PeerLost
 from wraft.transport.tcp import TcpEvent, TcpSettings, TcpTransport
@@ -19,16 +19,6 @@ TIMEOUT = 30
 """Seconds until a test that waits in vain fails."""
 PATIENT = TcpSettings(link=LinkSettings(dead_after=3600))
 """Silence ends no link."""
-
-
-async def until(condition: Callable[[], object], description: str) -> None:
-    """Wait until the condition holds."""
-    try:
-        async with asyncio.timeout(TIMEOUT):
-            while not condition():  # noqa: ASYNC110 - nothing reports it
-                await asyncio.sleep(0.002)
-    except TimeoutError:
-        raise AssertionError(f"timeout: {description}") from None
 
 
 class Member:
@@ -80,7 +70,7 @@ async def connected(*members: Member) -> None:
     everyone = {member.node_id for member in members}
     for member in members:
         others = everyone - {member.node_id}
-        await until(lambda m=member, o=others: m.peers == o, f"{member.node_id} has {others}")  # type: ignore[misc]
+        await eventually(lambda m=member, o=others: m.peers == o, f"{member.node_id} has {others}")  # type: ignore[misc]
 
 
 async def check_messages(*members: Member) -> None:
@@ -91,7 +81,7 @@ async def check_messages(*members: Member) -> None:
                 received = receiver.received[sender.node_id]
                 before = len(received)
                 assert sender.transport.send(receiver.node_id, b"hello")
-                await until(lambda r=received, b=before: len(r) > b, "a message")  # type: ignore[misc]
+                await eventually(lambda r=received, b=before: len(r) > b, "a message")  # type: ignore[misc]
 
 
 async def run_program(module: str, argument: str) -> asyncio.subprocess.Process:

@@ -5,7 +5,8 @@ import asyncio
 import pytest
 
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import connected, until
+from tests.unit.transport.tcp.members import connected
+from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
 from wraft.transport.common.framing import MAX_FRAME
 from wraft.transport.tcp import ConnectSettings, TcpSettings
@@ -25,7 +26,7 @@ async def test_who_sends_much_before_the_proof_is_disconnected(start: StartMembe
     """Here the limit is so low that not even a member can keep it."""
     member = await start(1, settings=TcpSettings(connect=ConnectSettings(max_unproved=1000)))
     other = await start(2, join=member.address)
-    await until(lambda: other.events, "it is refused")
+    await eventually(lambda: other.events, "it is refused")
     assert isinstance(other.events[0], AddressFailed)
     assert member.changes == []
 
@@ -37,6 +38,6 @@ async def test_a_peer_with_a_malformed_frame_is_lost_and_connects_again(start: S
     mesh = two.transport._mesh
     assert mesh is not None
     mesh.links.current[one.node_id].connection._write(LENGTH.pack(MAX_FRAME + 1))
-    await until(lambda: one.lost, "the connection ends")
+    await eventually(lambda: one.lost, "the connection ends")
     assert f"a frame of {MAX_FRAME + 1} bytes" in str(one.events)
     await connected(one, two)

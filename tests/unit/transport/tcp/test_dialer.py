@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from tests.unit.transport.tcp.members import until
+from tests.waiting import eventually
 from wraft.transport.tcp import ConnectSettings
 from wraft.transport.tcp import dialer as module
 from wraft.transport.tcp.addresses import Address
@@ -46,11 +46,11 @@ async def test_many_hints_wait_for_their_turn_and_delay_no_other_address() -> No
         next_at = dialed.dialer.dial(now, wanted)
         assert dialed.dialer.dial(now, wanted) == next_at
         tried = 8 * round_ + 1
-        await until(partial(dialed.has_tried, tried), "8 more")
+        await eventually(partial(dialed.has_tried, tried), "8 more")
         assert known in dialed.addresses
         now = next_at
     assert dialed.dialer.dial(now, wanted) > now + 1
-    await until(lambda: set(dialed.addresses) == set(wanted), "all were tried")
+    await eventually(lambda: set(dialed.addresses) == set(wanted), "all were tried")
 
 
 async def test_old_hints_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -58,7 +58,7 @@ async def test_old_hints_are_forgotten(monkeypatch: pytest.MonkeyPatch) -> None:
     dialed = Dialed()
     first, *others = closed(20)
     assert dialed.dialer.dial(0.0, {first: Turn.HINT}) == inf
-    await until(lambda: dialed.dialer.has_tried(first), "it was tried")
+    await eventually(lambda: dialed.dialer.has_tried(first), "it was tried")
     dialed.dialer.dial(0.0, dict.fromkeys(others, Turn.HINT))
     assert not dialed.dialer.has_tried(first)
     await dialed.dialer.stop()

@@ -7,7 +7,8 @@ import pytest
 
 from tests.unit.transport.tcp.authority import Authority
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import KEY, Member, check_messages, connected, until
+from tests.unit.transport.tcp.members import KEY, Member, check_messages, connected
+from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
 from wraft.transport.common.cluster_key import cluster_name
 from wraft.transport.tcp import CertificateFiles, ClientLink, NoMemberFound, TcpClient
@@ -41,8 +42,8 @@ async def test_members_that_have_proved_the_new_key_keep_their_connection(
     await check_messages(one, two)
     assert not one.transport.peers_with_newest_key()
     await two.transport.use_keys(BOTH)
-    await until(one.transport.peers_with_newest_key, "the proof of the second")
-    await until(two.transport.peers_with_newest_key, "the proof of the first")
+    await eventually(one.transport.peers_with_newest_key, "the proof of the second")
+    await eventually(two.transport.peers_with_newest_key, "the proof of the first")
     for member in (one, two):
         await member.transport.use_keys((NEW,), RETIRED)
         await check_messages(one, two)
@@ -57,7 +58,7 @@ async def test_a_connection_that_has_proved_both_keys_stays_when_the_new_one_is_
     await connected(one, two)
     for member in (one, two):
         await member.transport.use_keys(BOTH)
-    await until(one.transport.peers_with_newest_key, "the proof of the second")
+    await eventually(one.transport.peers_with_newest_key, "the proof of the second")
     await one.transport.use_keys((KEY, "6" * 32))
     assert not one.transport.peers_with_newest_key()
     assert one.lost == []
@@ -99,7 +100,7 @@ async def test_a_member_with_the_old_key_loses_its_connection_and_is_told_why(
 
     await one.transport.use_keys((NEW,), RETIRED)
     assert not one.peers
-    await until(lambda: thief.transport.is_key_retired, "the refusal")
+    await eventually(lambda: thief.transport.is_key_retired, "the refusal")
     assert "the key given here is an old one" in failures(thief)
     assert not thief.peers
 
@@ -108,7 +109,7 @@ async def test_a_stranger_is_not_told_of_the_rotation(start: StartMember) -> Non
     one = await start(1)
     await one.transport.use_keys((NEW,), RETIRED)
     stranger = await start(2, key="5" * 32, join=one.address)
-    await until(lambda: "another cluster key" in failures(stranger), "the refusal")
+    await eventually(lambda: "another cluster key" in failures(stranger), "the refusal")
     assert not stranger.transport.is_key_retired
 
 
@@ -121,7 +122,7 @@ async def test_the_old_key_opens_nothing_for_one_who_names_the_new_key(
     thief.transport._keyring._offered = one.transport._keyring._offered
     await thief.start()
     try:
-        await until(lambda: failures(thief), "the refusal")
+        await eventually(lambda: failures(thief), "the refusal")
         assert not one.changes
     finally:
         await thief.transport.stop()
@@ -151,7 +152,7 @@ async def test_only_the_client_with_the_old_key_loses_its_link(
     link = await new.connect(print, new_ended.append)
 
     await member.transport.use_keys((NEW,), RETIRED)
-    await until(lambda: old_ended, "the end of the old link")
+    await eventually(lambda: old_ended, "the end of the old link")
     with pytest.raises(NoMemberFound, match="the key given here is an old one") as refusal:
         await old.connect(print, print)
     assert refusal.value.is_final

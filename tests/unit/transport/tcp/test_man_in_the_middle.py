@@ -13,7 +13,8 @@ import pytest
 
 from tests.unit.transport.tcp.authority import Authority
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import KEY, until
+from tests.unit.transport.tcp.members import KEY
+from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
 from wraft.transport.tcp import CertificateFiles, NoMemberFound, TcpClient
 from wraft.transport.tcp.certificates import Certificates
@@ -72,7 +73,7 @@ async def test_nobody_can_pass_on_the_proofs_of_two_members(
 
     async with attacker(certificates, relay) as address:
         two = await start(2, certificates=certificates, join=address, listen=None)
-        await until(lambda: two.events, "it is told")
+        await eventually(lambda: two.events, "it is told")
         assert isinstance(two.events[0], AddressFailed)
         assert one.changes == []
         await two.transport.stop()

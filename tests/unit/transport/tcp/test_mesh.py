@@ -5,7 +5,8 @@ import socket
 import pytest
 
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import check_messages, connected, run_program, until
+from tests.unit.transport.tcp.members import check_messages, connected, run_program
+from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.tcp import dialer
 
@@ -87,7 +88,7 @@ async def test_a_name_may_be_unknown_at_first(
 
     monkeypatch.setattr(socket, "getaddrinfo", getaddrinfo)
     two = await start(2, join=f"db1.example:{one.transport.port}")
-    await until(lambda: two.events, "the name is unknown")
+    await eventually(lambda: two.events, "the name is unknown")
     assert "Name or service not known" in two.events[0].reason
     known.append(True)
     await connected(one, two)
@@ -99,7 +100,7 @@ async def test_1000_hostile_connections_keep_no_member_out(start: StartMember) -
     assert mesh is not None
     attackers = await run_program("tests.unit.transport.tcp.attackers", str(one.transport.port))
     try:
-        await until(lambda: len(mesh._pending) == 256, "all places are taken")
+        await eventually(lambda: len(mesh._pending) == 256, "all places are taken")
         two = await start(2, join=one.address)
         await connected(one, two)
         await check_messages(one, two)

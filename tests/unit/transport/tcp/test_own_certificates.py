@@ -9,7 +9,8 @@ import pytest
 
 from tests.unit.transport.tcp.authority import CLIENT, SERVER, Authority, Usage, trust
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import KEY, check_messages, connected, until
+from tests.unit.transport.tcp.members import KEY, check_messages, connected
+from tests.waiting import eventually
 from wraft.coordination import Coordination
 from wraft.core import InvalidConfig
 from wraft.node import Member
@@ -32,7 +33,7 @@ async def test_a_certificate_for_one_direction_makes_no_member(
     other = CertificateFiles(*Authority(root, usage=of_issuer).issue(tmp_path / "it", usage=own))
     listener = await start(1, certificates=other if it_listens else valid)
     dialer = await start(2, certificates=valid if it_listens else other, join=listener.address)
-    await until(lambda: dialer.events, "the attempt ends")
+    await eventually(lambda: dialer.events, "the attempt ends")
     assert listener.changes == dialer.changes == []
     assert "Connected" not in str(dialer.events)
 
@@ -58,7 +59,7 @@ async def test_only_the_connections_of_a_dropped_authority_end(
     three = await start(3, certificates=goes, join=one.address)
     await connected(one, two, three)
     trust(tmp_path / "own", new)
-    await until(lambda: one.lost, "a connection ends")
+    await eventually(lambda: one.lost, "a connection ends")
     await check_messages(one, two)
     assert [peer for peer, _ in one.lost] == [three.node_id]
     assert "no longer trusted" in str(one.events)
@@ -77,7 +78,7 @@ async def test_the_connection_of_a_client_ends_with_its_authority(
     client = TcpClient(KEY, member.address, certificates=files, settings=OFTEN)
     await client.connect(print, ended.append)
     trust(tmp_path / who_drops, Authority())
-    await until(lambda: ended, "the connection ends")
+    await eventually(lambda: ended, "the connection ends")
 
 
 @pytest.mark.parametrize("own, of_issuer", [(3000, 9000), (9000, 3000)])
@@ -91,7 +92,9 @@ async def test_a_connection_ends_when_a_certificate_of_its_chain_expires(
     await connected(one, await start(2, certificates=brief, join=one.address))
     later = dt.datetime(3000, 1, 2, tzinfo=dt.UTC)
     monkeypatch.setattr(certificates, "time", SimpleNamespace(time=later.timestamp))
-    await until(lambda: "its certificate has expired" in str(one.events), "the connection ends")
+    await eventually(
+        lambda: "its certificate has expired" in str(one.events), "the connection ends"
+    )
 
 
 @pytest.mark.parametrize("way", [{"introducer": "ws://h/v1"}, {"keeper": "ws://h/keeper/v1"}])

@@ -7,14 +7,8 @@ import pytest
 
 from tests.unit.transport.tcp.authority import Authority
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import (
-    KEY,
-    Member,
-    check_messages,
-    connected,
-    run_program,
-    until,
-)
+from tests.unit.transport.tcp.members import KEY, Member, check_messages, connected, run_program
+from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.common import AddressFailed, OlderIncarnationSeen, SupersededBy
 from wraft.transport.tcp import CertificateFiles, TcpTransport
@@ -53,7 +47,7 @@ async def test_a_killed_process_is_lost_at_once(start: StartMember) -> None:
     addresses = f"{one.address},{two.address}"
     process = await run_program("tests.unit.transport.tcp.members", addresses)
     try:
-        await until(lambda: "3" * 16 in one.peers & two.peers, "the process is connected")
+        await eventually(lambda: "3" * 16 in one.peers & two.peers, "the process is connected")
     finally:
         process.kill()
         await process.wait()
@@ -70,7 +64,7 @@ async def test_a_restarted_member_replaces_its_old_connection(
     old = await start(number, join=peer.address, incarnation=1)
     await connected(peer, old)
     new = await start(number, join=peer.address, incarnation=2)
-    await until(lambda: old.superseded, "the old one stops")
+    await eventually(lambda: old.superseded, "the old one stops")
     await connected(peer, new)
     await check_messages(peer, new)
     assert peer.lost == [(new.node_id, "restarted")]
@@ -85,7 +79,7 @@ async def test_a_lost_connection_is_made_again(start: StartMember, number: int) 
     mesh = member.transport._mesh
     assert mesh is not None
     mesh.links.current[other.node_id].connection._transport.abort()
-    await until(lambda: len(one.changes) == len(two.changes) == 3, "it is lost and made again")
+    await eventually(lambda: len(one.changes) == len(two.changes) == 3, "it is lost and made again")
     await connected(one, two)
     await check_messages(one, two)
 
@@ -93,7 +87,7 @@ async def test_a_lost_connection_is_made_again(start: StartMember, number: int) 
 async def test_a_member_with_another_key_learns_nothing(start: StartMember) -> None:
     one = await start(1)
     stranger = await start(2, key=OTHER_KEY, join=one.address)
-    await until(lambda: stranger.events, "it is refused")
+    await eventually(lambda: stranger.events, "it is refused")
     (event,) = stranger.events
     assert isinstance(event, AddressFailed)
     assert "another cluster key" in event.reason
@@ -109,7 +103,7 @@ async def test_an_expired_certificate_is_named_at_both_ends(
     one = await start(1, certificates=valid)
     two = await start(2, certificates=expired, join=one.address)
     three = await start(3, certificates=valid, join=two.address)
-    await until(lambda: two.events and three.events, "both are told")
+    await eventually(lambda: two.events and three.events, "both are told")
     assert "the certificate used here has expired" in two.events[0].reason
     assert "its certificate has expired" in three.events[0].reason
 
@@ -122,7 +116,7 @@ async def test_a_clone_stops_and_the_newer_one_learns_of_it(
     first = await start(1, incarnation=4 if older_listens else 5)
     second = await start(1, incarnation=5 if older_listens else 4, join=first.address)
     older, newer = (first, second) if older_listens else (second, first)
-    await until(lambda: older.superseded and newer.cloned, "both learn it")
+    await eventually(lambda: older.superseded and newer.cloned, "both learn it")
     assert SupersededBy(5) in older.events
     assert OlderIncarnationSeen(4) in newer.events
     assert newer.superseded == older.cloned == 0
@@ -135,10 +129,10 @@ async def test_only_needed_peers_are_connected(start: StartMember) -> None:
     await connected(one, two, three)
     for member in two, three:
         member.transport.choose_peers(frozenset({one.node_id}), accept_others=True)
-    await until(lambda: two.peers == three.peers == {one.node_id}, "the others disconnect")
+    await eventually(lambda: two.peers == three.peers == {one.node_id}, "the others disconnect")
     assert one.peers == {two.node_id, three.node_id}
     three.transport.choose_peers(frozenset({two.node_id}), accept_others=True)
-    await until(lambda: two.node_id in three.peers, "one of them needs the other again")
+    await eventually(lambda: two.node_id in three.peers, "one of them needs the other again")
 
 
 async def test_an_address_in_use_is_named(start: StartMember) -> None:

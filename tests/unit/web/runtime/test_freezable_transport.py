@@ -5,6 +5,7 @@ from collections.abc import AsyncIterator, Callable
 import anyio
 import pytest
 
+from tests.waiting import eventually
 from wraft.core.config import Config
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
@@ -143,13 +144,6 @@ async def test_a_frozen_leader_is_replaced_and_follows_when_it_resumes() -> None
             clock=transports[name].clock,
         )
 
-    async def until(condition: Callable[[], bool]) -> None:
-        for _ in range(2000):
-            if condition():
-                return
-            await anyio.sleep(0.01)
-        pytest.fail("the condition did not become true")
-
     nodes = {name: node(name) for name in transports}
 
     def is_settled() -> bool:
@@ -161,7 +155,7 @@ async def test_a_frozen_leader_is_replaced_and_follows_when_it_resumes() -> None
         )
 
     async with nodes["a"], nodes["b"], nodes["c"]:
-        await until(is_settled)
+        await eventually(is_settled)
         leader = str(nodes["a"].status().leader)  # A pause of this process can depose the first.
         first, second = nodes[leader], nodes[min(nodes.keys() - {leader})]
         transports[leader].freeze()
@@ -169,7 +163,7 @@ async def test_a_frozen_leader_is_replaced_and_follows_when_it_resumes() -> None
         assert second.status().leader != leader
         assert first.status().leader == leader
         transports[leader].resume()
-        await until(lambda: first.state == second.state and first.status().leader != leader)
+        await eventually(lambda: first.state == second.state and first.status().leader != leader)
 
 
 def test_the_needed_peers_are_passed_to_a_selective_transport() -> None:

@@ -8,12 +8,12 @@ from collections.abc import Callable, Mapping
 from types import SimpleNamespace
 from typing import Any
 
-import anyio
 import msgspec
 from cryptography.hazmat.primitives import serialization as forms
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from tests.unit.web.fake_page import FakePage
+from tests.waiting import eventually
 from wraft.core import Context, Refused
 from wraft.core.memory import MemoryNetwork, MemoryTransport
 from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
@@ -177,10 +177,14 @@ class Browser:
 
     async def until(self, condition: Callable[[], bool]) -> None:
         """Wait for the condition, drawing as a page does."""
-        with anyio.fail_after(30):
-            while not condition():
-                await anyio.sleep(0.005)
-                self.runner.poll()
+
+        def holds() -> bool:
+            if condition():
+                return True
+            self.runner.poll()
+            return condition()
+
+        await eventually(holds)
 
     def click(self, action: str) -> None:
         """Click the first button with this action."""

@@ -4,11 +4,13 @@ import asyncio
 import socket
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from functools import partial
 
 import pytest
 
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import KEY, PATIENT, TIMEOUT, Member, connected, until
+from tests.unit.transport.tcp.members import KEY, PATIENT, TIMEOUT, Member, connected
+from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.tcp import (
     ClientLink,
@@ -74,10 +76,10 @@ async def test_a_client_sends_messages_of_any_size_and_is_no_peer(start: StartMe
         assert link.peer == member.node_id
         for message in messages:
             assert link.send(message)
-            await until(lambda m=message: m in client.received, "the echo")  # type: ignore[misc]
+            await eventually(partial(client.received.__contains__, message), "the echo")
     assert client.received == messages
     assert (member.peers, member.received) == (frozenset(), {})
-    await until(lambda: served[0].is_closed, "the member has noticed the end")
+    await eventually(lambda: served[0].is_closed, "the member has noticed the end")
     assert client.ends == []
 
 
@@ -92,7 +94,7 @@ async def test_after_a_loss_the_client_finds_a_member_that_it_was_not_told(
     client = Client(one.address)
     async with client.connect():
         await one.transport.stop()
-        await until(lambda: client.ends, "the end")
+        await eventually(lambda: client.ends, "the end")
         assert client.ends == ["the member stops"]
     async with client.connect() as link:
         assert link.peer == two.node_id
@@ -117,7 +119,7 @@ async def test_a_member_refuses_clients_if_it_serves_none_or_too_many(start: Sta
     one = await start(1, settings=TcpSettings(connect=ConnectSettings(max_clients=1)))
     reasons: list[str] = []
     client = await TcpClient(KEY, one.address).connect(lambda _: None, reasons.append)
-    await until(lambda: reasons, "the refusal")
+    await eventually(lambda: reasons, "the refusal")
     client.close("")
     assert reasons == ["this member serves no clients"]
     served = serve(one)
@@ -125,7 +127,7 @@ async def test_a_member_refuses_clients_if_it_serves_none_or_too_many(start: Sta
         served[0].link.close("enough")
         mesh = one.transport._mesh
         assert mesh is not None
-        await until(lambda: not mesh.clients._links, "there is room again")
+        await eventually(lambda: not mesh.clients._links, "there is room again")
     async with Client(one.address).connect():
         with pytest.raises(NoMemberFound, match="this member has 1 clients already"):
             async with Client(one.address).connect():
@@ -148,7 +150,7 @@ async def test_a_client_that_never_reads_keeps_no_socket_of_the_member(
         served[0].link.close("it reads too slowly")
         mesh = member.transport._mesh
         assert mesh is not None
-        await until(lambda: not mesh._open, "the socket is closed")
+        await eventually(lambda: not mesh._open, "the socket is closed")
 
 
 async def test_an_address_that_does_not_answer_keeps_no_client_waiting(start: StartMember) -> None:

@@ -14,8 +14,9 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
 from tests.unit.transport.tcp.clients.test_tcp_client import Echo
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import KEY, TIMEOUT, Member, until
+from tests.unit.transport.tcp.members import KEY, TIMEOUT, Member
 from tests.unit.transport.tcp.test_man_in_the_middle import attacker
+from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
 from wraft.transport.tcp import ClientLink, ConnectSettings, NoMemberFound, TcpClient, TcpSettings
@@ -133,7 +134,7 @@ async def test_a_token_opens_a_link(start: StartMember) -> None:
     received: list[bytes] = []
     link = await TcpClient(TOKEN, member.address).connect(received.append, print)
     link.send(b"echo")
-    await until(lambda: received, "the echo")
+    await eventually(lambda: received, "the echo")
     assert link.peer == member.node_id
     assert (served[0].link.token, served[0].link.host) == (TOKEN.id, "127.0.0.1")
     link.close("done")
@@ -229,9 +230,9 @@ async def test_who_waits_for_a_verdict_is_limited_like_any_stranger(start: Start
     member.transport.serve_clients(Echo, admit)
     async with stranger(member) as first:
         first.send(encode_hello(TOKEN, NAME, *first.ends))
-        await until(lambda: checks, "the check")
+        await eventually(lambda: checks, "the check")
         async with stranger(member) as second:
-            await until(checks[0].cancelled, "the first has lost its place")
+            await eventually(checks[0].cancelled, "the first has lost its place")
             for _ in range(2):
                 second.send(encode_hello(TOKEN, NAME, *second.ends))
             assert await second.rest() == b""

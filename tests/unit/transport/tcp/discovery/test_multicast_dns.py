@@ -8,7 +8,8 @@ from typing import Any, Self
 import pytest
 from zeroconf import BadTypeInNameException
 
-from tests.unit.transport.tcp.members import KEY, until
+from tests.unit.transport.tcp.members import KEY
+from tests.waiting import eventually
 from wraft.transport.tcp import multicast_dns
 from wraft.transport.tcp.addresses import Address
 from wraft.transport.tcp.multicast_dns import SERVICE, MulticastDns
@@ -89,7 +90,7 @@ async def test_members_of_one_cluster_find_each_other_until_they_leave() -> None
     one, two = Found(network, 7401), Found(network, 7402)
     stranger, listener = Found(network, 7403, "f" * 32), Found(network, 0)
     both = {Address("127.0.0.1", 7401), Address("127.0.0.1", 7402)}
-    await until(
+    await eventually(
         lambda: listener.addresses == both, "the one that accepts no connections finds both"
     )
     assert one.addresses == both - {Address("127.0.0.1", 7401)}
@@ -97,7 +98,7 @@ async def test_members_of_one_cluster_find_each_other_until_they_leave() -> None
     assert stranger.addresses == set()
     assert all("127.0.0.1" not in name for name in network.services)
     await one.discovery.stop()
-    await until(lambda: two.addresses == set(), "the first one has left")
+    await eventually(lambda: two.addresses == set(), "the first one has left")
     for each in (two, stranger, listener):
         await each.discovery.stop()
 
@@ -107,11 +108,11 @@ async def test_a_machine_without_a_network_tries_again(monkeypatch: pytest.Monke
     network = LocalNetwork()
     network.is_down = True
     one, two = Found(network, 7401), Found(network, 7402)
-    await until(lambda: bool(two.problems), "the problem is reported")
+    await eventually(lambda: bool(two.problems), "the problem is reported")
     await asyncio.sleep(0.01)
     assert one.problems == ["Network is unreachable"], "it is reported once"
     network.is_down = False
-    await until(lambda: one.addresses == {Address("127.0.0.1", 7402)}, "the network is back")
+    await eventually(lambda: one.addresses == {Address("127.0.0.1", 7402)}, "the network is back")
     for each in (one, two):
         await each.discovery.stop()
 
@@ -120,7 +121,7 @@ async def test_a_search_before_the_start_announces_nothing(monkeypatch: pytest.M
     monkeypatch.setattr(multicast_dns, "_ANSWER_TIME", 0.01)
     network = LocalNetwork()
     one = Found(network, 7401)
-    await until(lambda: bool(network.services), "it is announced")
+    await eventually(lambda: bool(network.services), "it is announced")
     listen = Address("127.0.0.1", 7402)
     search = MulticastDns(KEY, listen, on_failed=print, open_zeroconf=network.open)
     assert await search.find() == {Address("127.0.0.1", 7401)}
@@ -132,7 +133,9 @@ async def test_a_malformed_announcement_is_ignored(caplog: pytest.LogCaptureFixt
     network = LocalNetwork()
     network.services["\0"] = None
     one, two = Found(network, 7401), Found(network, 7402)
-    await until(lambda: one.addresses == {Address("127.0.0.1", 7402)}, "the other one is found")
+    await eventually(
+        lambda: one.addresses == {Address("127.0.0.1", 7402)}, "the other one is found"
+    )
     for each in (one, two):
         await each.discovery.stop()
     gc.collect()  # then asyncio reports exceptions that nobody has caught

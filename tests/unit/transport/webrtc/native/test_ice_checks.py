@@ -8,6 +8,7 @@ import aioice
 import aioice.stun
 import pytest
 
+from tests.waiting import eventually
 from wraft.transport.webrtc.native.corrections import ice
 from wraft.transport.webrtc.native.corrections.ice import IceChecks
 
@@ -44,9 +45,7 @@ class Pair:
 
     async def wait_for_repetitions(self) -> None:
         """Wait until every lost request was sent at least twice."""
-        async with asyncio.timeout(30):
-            while not self.lost or min(self.lost.values()) < 2:  # noqa: ASYNC110  there is no event
-                await asyncio.sleep(0.01)
+        await eventually(lambda: min(self.lost.values(), default=0) >= 2)
 
 
 @pytest.fixture

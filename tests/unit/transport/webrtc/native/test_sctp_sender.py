@@ -1,11 +1,10 @@
 """Which frames and acknowledgements share a packet, and when it leaves."""
 
-import asyncio
-
 import pytest
 from aiortc.rtcsctptransport import USERDATA_MAX_LENGTH, DataChunk, SackChunk, serialize_packet
 
 from tests.unit.transport.webrtc.native.association_end import TAG, AssociationEnd, data, run_loop
+from tests.waiting import eventually
 from wraft.transport.webrtc.native import sctp
 from wraft.transport.webrtc.native.sctp import BURST, SACK_DELAY
 
@@ -74,9 +73,7 @@ async def test_an_acknowledgement_does_not_wait_for_ever(
     await end.receive(data(100, b"request"))
     await end.send(b"answer")
     await end.receive(data(101, b"request"))
-    async with asyncio.timeout(10):
-        while 101 not in acknowledged(end):  # noqa: ASYNC110 - nothing reports it
-            await asyncio.sleep(0.005)
+    await eventually(lambda: 101 in acknowledged(end))
     assert acknowledged(end) == [100, 101]
 
 

@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Callable
 import pytest
 from websockets.asyncio.server import Server, ServerConnection, serve
 
+from tests.waiting import eventually
 from wraft.transport.common.loopback import loopback_address
 from wraft.transport.webrtc.native import websocket
 from wraft.transport.webrtc.native.websocket import NativeSocket
@@ -31,9 +32,7 @@ class Client:
         await asyncio.gather(*self._closing)
 
     async def wait_for(self, *reports: str) -> None:
-        async with asyncio.timeout(30):
-            while self.reports != [*reports]:  # noqa: ASYNC110  there is no event
-                await asyncio.sleep(0.002)
+        await eventually(lambda: self.reports == [*reports])
 
 
 class EchoServer:
