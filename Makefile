@@ -19,7 +19,11 @@ WORKERS ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 IN_BROWSERS := tests/browser tests/deploy
 # These are async. They cannot share a process with the others, in which Playwright keeps a loop running.
 ON_HOSTS := tests/headless/hosts
-TESTS ?= -m "not browser"
+QUICK := not slow and not nightly
+PYTEST := $(BIN)/pytest --dist worksteal --durations 10
+REPORT_TIME = trap 'echo "== make $@ took $$((SECONDS / 60)) min $$((SECONDS % 60)) s, without installation"' EXIT
+TESTS ?= -m "not browser and not nightly"
+RUN_SEED := $(or $(SEED),$(shell echo $$((RANDOM * 32768 + RANDOM))))
 SEEDS ?= 100000
 BENCH ?=
 STEPS ?= 400
@@ -60,41 +64,56 @@ links: python ## check the links of the documentation to other sites
 
 .PHONY: test
 test: python npm browser relays ## verify, then the tests that prove most for their time; real browsers included
-	@trap 'echo "== make test took $$((SECONDS / 60)) min $$((SECONDS % 60)) s, without installation"' EXIT; \
+	@$(REPORT_TIME); \
 	$(MAKE) --jobs 2 verify test-site; \
 	echo "== Running the tests that need no browser"; \
-	$(BIN)/pytest -m "not browser and not slow" -n $(WORKERS) --dist worksteal; \
+	$(PYTEST) -m "$(QUICK) and not browser" -n $(WORKERS); \
 	echo "== Running the tests in real browsers, three at a time"; \
-	$(BIN)/pytest $(IN_BROWSERS) -m "browser and not slow" -n 3 --dist worksteal
+	$(PYTEST) $(IN_BROWSERS) -m "$(QUICK) and browser" -n 3
 
 # The tests would build it themselves. But mypy leaves a processor free.
 .PHONY: test-site
 test-site: python npm
 	@$(BIN)/python -c "from tests.browser.site import build_all; build_all()" >/dev/null
 
-.PHONY: test-full
-test-full: python npm browser relays hosts servers ## the slow tests, which `make test` leaves out
-	@failed=0; \
-	echo "== Running the slow tests that need no browser"; \
-	$(BIN)/pytest -m "not browser and slow" -n $(WORKERS) --dist worksteal || failed=1; \
-	echo "== Running the slow tests in real browsers, three at a time"; \
-	$(BIN)/pytest $(IN_BROWSERS) -m "browser and slow" -n 3 --dist worksteal || failed=1; \
-	$(BIN)/pytest $(ON_HOSTS) -m browser -n 3 || failed=1; \
-	if [ $$failed = 1 ]; then echo "== Tests have failed: see above, or build/failures.txt"; exit 1; fi
+.PHONY: test-integration
+test-integration: python npm browser relays hosts servers ## known bugs, process clusters, tutorials, and journeys through several windows
+	@$(REPORT_TIME); failed=0; \
+	echo "== Running the integration tests that need no browser"; \
+	$(PYTEST) -m "slow and not nightly and not browser" -n $(WORKERS) || failed=1; \
+	echo "== Running the integration tests in real browsers, three at a time"; \
+	$(PYTEST) $(IN_BROWSERS) -m "slow and not nightly and browser" -n 3 || failed=1; \
+	exit $$failed
+
+.PHONY: nightly
+nightly: python npm browser relays hosts servers ## all remaining tests, and new random histories; SEED= repeats a run
+	@$(REPORT_TIME); failed=0; \
+	echo "== To repeat this run: make nightly SEED=$(RUN_SEED)"; \
+	$(MAKE) sim SEED=$(RUN_SEED) SEEDS=2000 || failed=1; \
+	for profile in keepers keeper-changes context; do \
+	    $(MAKE) sim SEED=$(RUN_SEED) SEEDS=200 PROFILE=$$profile || failed=1; \
+	done; \
+	echo "== Running the nightly tests that need no browser, and property tests with new examples"; \
+	$(PYTEST) -m "(nightly or hypothesis) and not browser" -n $(WORKERS) \
+	    --hypothesis-profile random --hypothesis-seed $(RUN_SEED) || failed=1; \
+	echo "== Running the nightly tests in real browsers, three at a time"; \
+	$(PYTEST) $(IN_BROWSERS) -m "nightly and browser" -n 3 || failed=1; \
+	$(PYTEST) $(ON_HOSTS) -m browser -n 3 || failed=1; \
+	exit $$failed
 
 .PHONY: flakes
-flakes: python npm browser relays hosts servers ## tests while processes freeze and sockets are late: TESTS=tests/unit/node
-	@$(BIN)/python -m tools.flakes $(TESTS) -n 3 --dist worksteal
+flakes: python npm browser relays hosts servers ## tests while processes freeze and sockets are late: TESTS=tests/unit/node, SEED=
+	@$(BIN)/python -m tools.flakes $(RUN_SEED) $(TESTS) -n 3 --dist worksteal
 
 .PHONY: test-browsers
 test-browsers: python npm browser relays hosts ## all tests in a browser, each in Chromium and in Firefox; takes an hour
-	@$(BIN)/pytest $(IN_BROWSERS) -m browser -n 3 --dist worksteal --browser chromium --browser firefox
-	@$(BIN)/pytest $(ON_HOSTS) -m browser -n 3 --browser chromium --browser firefox
+	@$(PYTEST) $(IN_BROWSERS) -m browser -n 3 --browser chromium --browser firefox
+	@$(PYTEST) $(ON_HOSTS) -m browser -n 3 --browser chromium --browser firefox
 
 .PHONY: quick
 quick: python npm verify ## the same without browsers
 	@echo "== Running the tests that need no browser"
-	@$(BIN)/pytest -m "not browser and not slow" -n $(WORKERS) --dist worksteal
+	@$(PYTEST) -m "$(QUICK) and not browser" -n $(WORKERS)
 
 .PHONY: verify
 verify: python ## check style, types and import rules; changes nothing
@@ -114,8 +133,9 @@ fix: python ## fix what ruff can fix, and format
 	@$(BIN)/ruff format
 
 .PHONY: sim
-sim: python ## a long simulation: SEEDS=100000 histories, STEPS=400 each, PROFILE=all
-	@$(BIN)/python -u -m wraft.testing campaign --seeds $(SEEDS) --steps $(STEPS) \
+sim: python ## a long simulation: SEEDS=100000 histories, STEPS=400 each, PROFILE=, the first SEED=
+	@echo "== Simulating $(SEEDS) histories from seed $(RUN_SEED)"
+	@$(BIN)/python -u -m wraft.testing campaign --first $(RUN_SEED) --seeds $(SEEDS) --steps $(STEPS) \
 	    $(if $(PROFILE),--profile $(PROFILE))
 
 .PHONY: coverage
@@ -184,8 +204,8 @@ chaos-windows: python npm browser ## faults on browser windows: MINUTES=5, SEED=
 	    $(if $(KILLS),--kills $(KILLS)) $(if $(KILLS_OF_ALL),--kills-of-all $(KILLS_OF_ALL)) $(CHAOS)
 
 .PHONY: mutants
-mutants: python ## insert each known bug into wraft.core, and show what detects it
-	@$(BIN)/python -u -m tests.simulation.mutants
+mutants: python npm browser relays servers ## plant each known bug, and check that a test catches it
+	@$(REPORT_TIME); $(PYTEST) tests/simulation/test_known_bugs.py tests/mutants -n 3 --verbose
 
 .PHONY: lock
 lock: python ## renew the locks: of requirements/dev.in, of npm, and of each page
@@ -208,7 +228,7 @@ lock: python ## renew the locks: of requirements/dev.in, of npm, and of each pag
 dist: python npm ## build all packages into build/dist, and try them on each Python that is found
 	@$(BIN)/python -m tools.dist
 	@echo "== Installing and using each package in environments of its own"
-	@ALL_PYTHONS=1 $(BIN)/pytest tests/dist -n $(WORKERS) --dist worksteal
+	@ALL_PYTHONS=1 $(PYTEST) tests/dist -n $(WORKERS)
 
 .PHONY: release
 release: python ## set the version, close the changelog's section, and tag: VERSION=1.2.3
@@ -240,7 +260,7 @@ servers:
 
 .venv/lock-installed: requirements/dev.txt .venv/made
 	@echo "== Installing the locked Python packages"
-	@$(BIN)/pip install --quiet --require-hashes --no-deps -r requirements/dev.txt
+	@$(BIN)/pip install --quiet --no-compile --require-hashes --no-deps -r requirements/dev.txt
 	@touch $@
 
 .venv/packages-installed: .venv/lock-installed $(PROJECTS:%=%/pyproject.toml)

@@ -2,7 +2,9 @@
 
 import os
 import signal
+from collections import Counter
 from collections.abc import Iterator
+from itertools import chain
 from pathlib import Path
 
 import pytest
@@ -14,11 +16,20 @@ from tools.harness.postgresql import PROGRAMS, Postgresql
 BROWSER_TESTS = Path(__file__).parent / "browser"
 MEASURED = "measured"
 """The property in which a test records a measurement, to be shown at the end of the run."""
+EXPECTED_SKIPS = (
+    "older ones evaluate annotations at once",
+    "Only Chromium lets a test compose text",
+    "Playwright cannot emulate fingers in Firefox",
+    "no IPv6 on this machine",
+    "a page has no threads",
+    "it has no processes",
+)
+"""In CI, a skip for any other reason fails the run: something that tests need is missing."""
 
 configuration.set_hypothesis_home_dir(Path(__file__).parents[1] / "build/hypothesis")
 # A busy machine must not fail a test, so examples have no deadline.
 _PATIENT = settings(deadline=None, print_blob=True, suppress_health_check=[HealthCheck.too_slow])
-# A change is judged by the same examples in each run. `make flakes` tries new ones.
+# A change is judged by the same examples in each run. `make nightly` tries new ones.
 settings.register_profile("random", _PATIENT, derandomize=False)
 settings.register_profile("repeatable", _PATIENT, derandomize=True)
 settings.load_profile("repeatable")
@@ -81,8 +92,27 @@ def pytest_runtest_logreport(report: pytest.TestReport) -> None:
             file.write(f"=== {report.nodeid}\n{report.longreprtext}\n")
 
 
+def pytest_sessionfinish(session: pytest.Session) -> None:
+    """Fail a run in CI if it has skipped tests unexpectedly."""
+    reporter = session.config.pluginmanager.get_plugin("terminalreporter")
+    if reporter is not None and os.environ.get("CI"):
+        for report in reporter.getreports("skipped"):
+            if not any(reason in report.longreprtext for reason in EXPECTED_SKIPS):
+                reporter.write_line(f"\nUNEXPECTED SKIP {report.nodeid}", red=True)
+                session.exitstatus = pytest.ExitCode.TESTS_FAILED
+
+
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """Show the measurements of tests."""
+    """Show the measurements of tests and, with --durations, the time of each folder."""
+    if terminalreporter.config.getoption("durations") is not None:
+        milliseconds: Counter[str] = Counter()
+        for report in chain.from_iterable(terminalreporter.stats.values()):
+            if isinstance(report, pytest.TestReport):
+                folder = "/".join(Path(report.fspath).parent.parts[:3])
+                milliseconds[folder] += round(report.duration * 1000)
+        terminalreporter.section("slowest folders, with fixtures, summed over all workers")
+        for folder, total in milliseconds.most_common(10):
+            terminalreporter.write_line(f"{total / 1000:.0f}s {folder}")
     reports = [*terminalreporter.getreports("passed"), *terminalreporter.getreports("failed")]
     figures = [
         f"{report.nodeid}: {value}"
@@ -97,7 +127,7 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> Iterator[None]:
-    """Mark browser tests, and run them last. Those in Firefox repeat Chromium's, so they are slow.
+    """Mark browser tests, and run them last. Their repetitions in Firefox are nightly.
 
     Once used, Playwright's synchronous interface keeps an event loop running in the main thread. So
     no async test could start after them.
@@ -105,7 +135,7 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> Iterator[None]:
     for item in items:
         if BROWSER_TESTS in item.path.parents:
             item.add_marker(pytest.mark.browser)
-        if "[firefox" in item.name:
-            item.add_marker(pytest.mark.slow)
+        if "[firefox" in item.name and not item.get_closest_marker("firefox_in_ci"):
+            item.add_marker(pytest.mark.nightly)
     yield  # pytest deselects tests, and groups those of one browser
     items.sort(key=lambda item: "playwright" in getattr(item, "fixturenames", ()))

@@ -8,8 +8,12 @@ permissions:
   contents: read
 
 jobs:
+  tests:
+    uses: ./.github/workflows/tests.yml
+
   build:
     runs-on: ubuntu-latest
+    timeout-minutes: 45
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
       - uses: ./.github/actions/pythons
@@ -24,8 +28,9 @@ jobs:
             build/notes.md
 
   index:
-    needs: build
+    needs: [tests, build]
     runs-on: ubuntu-latest
+    timeout-minutes: 10
     environment: pypi
     permissions:
       id-token: write # The index trusts this workflow, so there is no password.
@@ -41,6 +46,7 @@ jobs:
   notes:
     needs: index
     runs-on: ubuntu-latest
+    timeout-minutes: 10
     permissions:
       contents: write
     steps:

@@ -1,9 +1,10 @@
-# Runs the commands of CONTRIBUTING.md for each change.
+# Runs the commands of .ci/run for each change, and before a release.
 name: Tests
 on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -13,19 +14,17 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test, test-full]
+        target: [test, test-integration]
+    timeout-minutes: 30
     runs-on: ubuntu-latest
-    container: debian:12
+    container:
+      image: debian:12
+      options: --privileged --init # Tests create network namespaces and mount small disks.
     env:
       HOME: /root # Firefox refuses the one that belongs to another user.
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make npm python3-venv
+      - run: apt-get update && apt-get install -y --no-install-recommends ca-certificates git make npm python3-venv systemd
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-      - run: make ${{ matrix.target }}
-
-  dist:
-    runs-on: ubuntu-latest
-    steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-      - uses: ./.github/actions/pythons
-      - run: make dist
+      - uses: ./.github/actions/make
+        with:
+          target: ${{ matrix.target }}

@@ -1,6 +1,6 @@
 """One browser and one site for all browser tests.
 
-Each test runs in Chromium. If it is marked `both`, it runs in Firefox as well, as a slow test.
+Each test runs in Chromium. If it is marked `both`, it runs in Firefox as well, nightly.
 `--browser firefox` runs all tests in Firefox; the option can be given twice.
 
 The browser has a profile on disk, as users have, so that only the first page downloads and compiles

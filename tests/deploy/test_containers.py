@@ -4,9 +4,8 @@ from __future__ import annotations
 
 import re
 import shlex
-from typing import Any
 
-import pytest
+import yaml
 
 from tests.deploy.files import DEPLOY
 from tools.harness.repository import ROOT
@@ -25,7 +24,6 @@ def test_the_image_is_made_of_folders_that_exist() -> None:
 
 
 def test_the_services_run_commands_that_exist() -> None:
-    yaml: Any = pytest.importorskip("yaml")
     services = yaml.safe_load((FOLDER / "compose.yaml").read_text())["services"]
     program, name, *arguments = shlex.split(services["introducer"]["command"])
     assert (program, name, parse(arguments).port) == ("wraft", "introducer", 8765)

@@ -11,8 +11,6 @@ from tests.waiting import wait_until
 
 pytestmark = pytest.mark.slow
 
-pytest.importorskip("zeroconf")
-
 
 def test_members_that_know_no_address_start_a_cluster(tmp_path: Path) -> None:
     key = tmp_path / "cluster.key"

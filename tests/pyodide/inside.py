@@ -8,7 +8,7 @@ from unittest.mock import patch
 
 import pytest
 
-PACKAGES = ("pytest", "hypothesis")
+PACKAGES = ("pytest", "pytest-timeout", "hypothesis")
 """What must be installed there."""
 
 LEFT_OUT = (
@@ -29,6 +29,7 @@ LEFT_OUT = (
 
 ARGUMENTS = (
     *("-q", "-p", "no:faulthandler", "-o", "cache_dir=build/pyodide-cache"),
+    "--timeout=0",  # It has neither signals nor threads. The calling test has a timeout.
     *("-k", " and ".join(f"not {name}" for name in LEFT_OUT)),
 )
 

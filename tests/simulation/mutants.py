@@ -1,20 +1,12 @@
-"""Inserts each known bug into ``wraft.core``, and shows what detects it.
+"""All known bugs of ``wraft.core``, and the ways to detect one."""
 
-``make mutants`` prints one line per bug: the broken invariant, and the scripts and unit test that
-fail. It fails if a bug is not detected.
-"""
-
-import argparse
 import inspect
 import re
-import sys
 from collections.abc import Callable, Iterator
-from concurrent.futures import ProcessPoolExecutor
 from functools import cache, partial
 from importlib import import_module
-from os import cpu_count
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
 import anyio
 import pytest
@@ -38,7 +30,6 @@ from tests.simulation.thrifty_bugs import THRIFTY_BUGS
 from tests.simulation.timer_bugs import TIMER_BUGS
 from tests.simulation.version_bugs import VERSION_BUGS
 from wraft.testing import PROFILES, SimulationFailed, simulate
-from wraft.testing.campaign import quiet
 from wraft.testing.scripts import check
 
 ALL_BUGS = (
@@ -68,22 +59,6 @@ UNIT_TESTS = ROOT / "tests/unit/core"
 
 SEEDS = 300
 """How many histories the simulator runs for a bug."""
-
-
-class Detection(NamedTuple):
-    """What has detected a bug."""
-
-    bug: str
-    histories: int
-    """How many the simulator has run."""
-    tests: tuple[str, ...]
-    """The broken invariant, the scripts and the unit test."""
-
-    def __str__(self) -> str:
-        more = f" and {len(self.tests) - 1} more" if len(self.tests) > 1 else ""
-        return (
-            f"{self.bug:80} {self.histories:>5}  {''.join(self.tests[:1]) or 'NOT DETECTED'}{more}"
-        )
 
 
 def first_failure(bug: Bug, seeds: int = SEEDS) -> tuple[SimulationFailed | None, int]:
@@ -133,33 +108,3 @@ def _fails(bug: Bug, test: Callable[[], None]) -> bool:
         except (Exception, pytest.fail.Exception):  # noqa: BLE001 - a bug can raise anything
             return True
     return False
-
-
-def detect(number: int, seeds: int = SEEDS) -> Detection:
-    """Find out what detects the bug with this number in ``ALL_BUGS``."""
-    bug = ALL_BUGS[number]
-    with quiet():
-        failure, histories = first_failure(bug, seeds)
-        simulated = [] if failure is None else [f"{failure.invariant} ({failure.profile.name})"]
-        return Detection(bug.name, histories, (*simulated, *failing_tests(bug)))
-
-
-def main() -> int:
-    """Print the table. Returns 1 if a bug is not detected."""
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--seeds", type=int, default=SEEDS, help="for each bug (%(default)s)")
-    parser.add_argument("--jobs", type=int, default=cpu_count() or 1)
-    options = parser.parse_args()
-    count = len(ALL_BUGS)
-    detected = 0
-    print(f"{'bug':80} {'seeds':>5}  detected by")
-    with ProcessPoolExecutor(options.jobs) as pool:
-        for detection in pool.map(detect, range(count), [options.seeds] * count):
-            detected += bool(detection.tests)
-            print(detection, flush=True)
-    print(f"{detected} of {count} bugs are detected")
-    return 0 if detected == count else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

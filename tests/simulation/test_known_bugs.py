@@ -1,7 +1,4 @@
-"""The simulator, a script or a unit test detects each known bug.
-
-``make mutants`` shows which ones do.
-"""
+"""The simulator, a script or a unit test detects each known bug."""
 
 import builtins
 import inspect
@@ -18,7 +15,6 @@ from tests.simulation.mutants import (
     ALL_BUGS,
     SCRIPTS,
     SEEDS,
-    detect,
     failing_tests,
     first_failure,
     unit_test,
@@ -93,11 +89,3 @@ def test_undefined_names_are_noticed() -> None:
 
     known = vars(builtins) | {"inspect": inspect}
     assert undefined_names(function.__code__, known) == {"no_such_name", "inspect.no_such_name"}
-
-
-def test_the_table_shows_what_detects_a_bug() -> None:
-    number = next(n for n, bug in enumerate(ALL_BUGS) if bug.name == "pre-votes count as votes")
-    detection = detect(number, 20)
-    assert "script figure_2_candidates" in detection.tests
-    assert str(detection).startswith("pre-votes count as votes ")
-    assert str(detection._replace(tests=())).endswith("NOT DETECTED")

@@ -1,4 +1,4 @@
-"""Thousands of random histories. ``make sim`` runs more of them."""
+"""The same random histories in every run. ``make nightly`` and ``make sim`` try new ones."""
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
@@ -8,9 +8,7 @@ import pytest
 
 from wraft.testing import PROFILES, Profile, simulate
 
-SEEDS = 2000
-FEW_SEEDS = 150
-"""How many of them `make test` runs."""
+SEEDS = 150
 CHUNK = 50
 
 
@@ -31,13 +29,7 @@ def require(counts: Counter[str], events: Iterable[str]) -> None:
     assert not missing, f"never occurred: {missing}"
 
 
-@pytest.mark.parametrize(
-    "first",
-    [
-        *range(0, FEW_SEEDS, CHUNK),
-        *(pytest.param(n, marks=pytest.mark.slow) for n in range(FEW_SEEDS, SEEDS, CHUNK)),
-    ],
-)
+@pytest.mark.parametrize("first", range(0, SEEDS, CHUNK))
 def test_no_history_breaks_an_invariant(first: int) -> None:
     counts = total_counts(range(first, first + CHUNK))
     require(counts, ["leaders", "acknowledged", "proposed again", "seen", "crash", "partition"])
@@ -133,10 +125,15 @@ EXPECTED = {
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("first", [0, 50])
-@pytest.mark.parametrize("name", EXPECTED)
-def test_the_faults_of_a_profile_occur(name: str, first: int) -> None:
-    counts = total_counts(range(first, first + 50), PROFILES[name])
+@pytest.mark.parametrize(
+    "name",
+    [
+        pytest.param(name, marks=() if name == "keepers" else pytest.mark.nightly)
+        for name in EXPECTED
+    ],
+)
+def test_the_faults_of_a_profile_occur(name: str) -> None:
+    counts = total_counts(range(50), PROFILES[name])
     expected = EXPECTED[name]
     require(counts, expected.events)
     for event, number in expected.more_than.items():

@@ -47,7 +47,7 @@ def commands(document: Path) -> list[str]:
 
 
 def test_the_readme_gives_the_commands() -> None:
-    assert {"make demo", "make test", "make test-full"} <= set(commands(ROOT / "README.md"))
+    assert {"make demo", "make test", "make test-integration"} <= set(commands(ROOT / "README.md"))
 
 
 @each_document

@@ -120,7 +120,7 @@ def test_the_workspace_knows_every_package() -> None:
 def test_the_check_runs_the_test_commands_of_the_readme() -> None:
     script = (ROOT / ".ci/run").read_text().splitlines()
     assert script[:2] == ["#!/usr/bin/env bash", "set -euo pipefail"]
-    assert script[-2:] == ["make test", "make test-full"]
+    assert script[-2:] == ["make test", "make test-integration"]
 
 
 def test_make_looks_for_tests_in_browsers_where_they_are() -> None:

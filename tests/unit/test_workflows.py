@@ -1,17 +1,32 @@
-"""The workflows run commands that exist."""
+"""The workflows run commands that exist, within a time limit, and publish only tested code."""
 
 import re
 
+import yaml
+
 from tests.unit.test_documents import ROOT, TARGETS
 
-WORKFLOWS = [path.read_text() for path in ROOT.glob(".github/workflows/*.yml")]
+WORKFLOWS = {path.stem: path.read_text() for path in ROOT.glob(".github/workflows/*.yml")}
+JOBS = {name: yaml.safe_load(text)["jobs"] for name, text in WORKFLOWS.items()}
 
 
-def test_the_workflows_use_targets_of_make() -> None:
-    text = "\n".join(WORKFLOWS)
-    (targets,) = re.findall(r"target: \[(.*)\]", text)
-    named = {*targets.split(", "), *re.findall(r"run: make ([\w-]+)", text)}
-    assert {"test", "test-full", "dist"} <= named <= TARGETS
+def test_the_workflows_run_every_tier() -> None:
+    on_each_change = JOBS["tests"]["test"]["strategy"]["matrix"]["target"]
+    assert on_each_change == re.findall(r"\nmake (\S+)", (ROOT / ".ci/run").read_text())
+    others = re.findall(r"(?:run: make|target:) ([\w-]+)", "\n".join(WORKFLOWS.values()))
+    assert {"nightly", "dist"} <= {*on_each_change, *others} <= TARGETS
+
+
+def test_every_job_has_a_time_limit() -> None:
+    for jobs in JOBS.values():
+        for name, job in jobs.items():
+            assert "timeout-minutes" in job or "uses" in job, name
+
+
+def test_publishing_waits_for_the_tests() -> None:
+    jobs = JOBS["publish"]
+    awaited = [jobs[name].get("uses") for name in jobs["index"]["needs"]]
+    assert "./.github/workflows/tests.yml" in awaited
 
 
 def test_the_actions_of_others_are_pinned_by_hash() -> None:

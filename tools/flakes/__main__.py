@@ -1,4 +1,8 @@
-"""Run pytest with the given arguments, while processes freeze and their sockets are late."""
+"""Runs pytest while processes freeze and their sockets are late: ``SEED [ARGUMENT...]``.
+
+The seed determines the freezes, the delays and the examples of Hypothesis. Scheduling is still up
+to the system, so a seed makes a failure likely to recur, but not certain.
+"""
 
 import os
 import random
@@ -21,16 +25,21 @@ def is_running(process: int) -> bool:
 
 def main() -> int:
     """Return the exit code of pytest."""
-    command = [sys.executable, "-m", "pytest", "--hypothesis-profile=random", *sys.argv[1:]]
-    environment = {**os.environ, "PYTHONPATH": str(Path(__file__).parent / "delays")}
+    seed, *arguments = sys.argv[1:]
+    print(f"== To repeat this run, add SEED={seed}", flush=True)
+    rng = random.Random(seed)
+    examples = ["--hypothesis-profile=random", f"--hypothesis-seed={seed}"]
+    command = [sys.executable, "-m", "pytest", *examples, *arguments]
+    delays = str(Path(__file__).parent / "delays")
+    environment = {**os.environ, "PYTHONPATH": delays, "FLAKES_SEED": seed}
     with subprocess.Popen(command, env=environment) as pytest:
         while pytest.poll() is None:
-            time.sleep(random.expovariate(1 / 0.7))
-            running = list(filter(is_running, descendants(pytest.pid)))
-            frozen = random.sample(running, min(1, len(running)))
+            time.sleep(rng.expovariate(1 / 0.7))
+            running = sorted(filter(is_running, descendants(pytest.pid)))
+            frozen = running[int(rng.random() * len(running)) :][:1]
             try:
                 send_signal(frozen, signal.SIGSTOP)
-                time.sleep(min(random.expovariate(1 / 0.4), 1.5))
+                time.sleep(min(rng.expovariate(1 / 0.4), 1.5))
             finally:
                 send_signal(frozen, signal.SIGCONT)
     return pytest.returncode

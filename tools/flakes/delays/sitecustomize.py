@@ -3,6 +3,7 @@
 Nothing is lost, and each socket keeps its order: correct code only gets slower.
 """
 
+import os
 import random
 import selectors
 import time
@@ -10,7 +11,8 @@ from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
-_random = random.SystemRandom()  # Tests may seed the shared one.
+# A process that a test starts gets the delays of that test, whichever worker runs it.
+_random = random.Random(os.environ["FLAKES_SEED"] + os.environ.get("PYTEST_CURRENT_TEST", ""))
 _submit = ThreadPoolExecutor.submit
 
 
