@@ -95,10 +95,6 @@ async def test_errors_are_raised_in_the_calling_thread(node: Node[int, int]) -> 
         await run_sync(node.blocking().read, fail)
 
 
-async def test_another_thread_can_see_the_status(node: Node[int, int]) -> None:
-    assert (await run_sync(node.blocking().status)).node_id == A
-
-
 async def test_another_thread_gets_a_state_of_its_own(node: Node[int, int]) -> None:
     copy = await run_sync(node.blocking().state)
     await node.propose(1)

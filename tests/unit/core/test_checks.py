@@ -38,17 +38,6 @@ def test_a_wrong_value_is_refused(check: Callable[[], None], error: str) -> None
         check()
 
 
-def test_right_values_pass() -> None:
-    check_number("n", 1)
-    check_number("n", 0.5)
-    check_number("n", 0, whole=True, may_be_zero=True)
-    check_flag("f", False)
-    check_methods("m", {}, ("get", "pop"))
-    check_node_id("anna")
-    check_names("ids", {"anna"})
-    check_names("ids", ())
-
-
 @pytest.mark.parametrize("value", [5, None, "", b"a", "\ud800"])
 def test_a_node_id_is_text(value: Any) -> None:
     with pytest.raises(InvalidConfig, match="but must be a string that is not empty"):

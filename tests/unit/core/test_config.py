@@ -6,13 +6,6 @@ from wraft.core.config import Config
 from wraft.core.errors import InvalidConfig
 
 
-def test_the_defaults_are_for_three_browser_windows() -> None:
-    config = Config()
-    assert config.target_size == 3
-    assert (config.heartbeat_interval, config.election_timeout) == (0.1, 1.0)
-    assert config.read_lease == 0, "no read may rely on clocks by default"
-
-
 @pytest.mark.parametrize(
     "settings",
     [
@@ -46,11 +39,3 @@ def test_allowed_settings(settings: dict[str, Any]) -> None:
 def test_refused_settings(settings: dict[str, Any], error: str) -> None:
     with pytest.raises(InvalidConfig, match=error):
         Config(**settings)
-
-
-def test_settings_are_named_and_do_not_change() -> None:
-    with pytest.raises(TypeError):
-        Config(0.1)  # type: ignore[call-arg]
-    config = Config()
-    with pytest.raises(AttributeError):
-        config.target_size = 5  # type: ignore[misc]

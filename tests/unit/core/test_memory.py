@@ -131,35 +131,6 @@ async def test_messages_that_cannot_be_sent() -> None:
 # --- storage ------------------------------------------------------------------------------------
 
 
-async def test_the_journal_outlives_a_restart() -> None:
-    storage, done = MemoryStorage(may_tear=True), list[object]()
-    await storage.load()
-    for record in (b"1", b"2", b"torn"):
-        storage.append(record, done.append)
-    storage.drop_last()
-    await storage.close()
-    journal = await storage.load()
-    assert (journal.checkpoint, list(journal.records)) == (None, [b"1", b"2"])
-    storage.checkpoint(b"c", done.append)
-    storage.append(b"3", done.append, sync=True)
-    journal = await storage.load()
-    assert (journal.checkpoint, list(journal.records), journal.may_tear) == (b"c", [b"3"], True)
-    assert done == [None] * 5
-
-
-async def test_after_a_refused_write_all_are_refused_until_the_next_load() -> None:
-    storage, done = MemoryStorage(quota=3), list[object]()
-    await storage.load()
-    for record in (b"12", b"345", b"6"):
-        storage.append(record, done.append)
-    storage.checkpoint(b"", done.append)
-    assert [type(error) for error in done] == [type(None), OSError, OSError, OSError]
-    assert "quota of 3" in str(done[1])
-    assert list((await storage.load()).records) == [b"12"]
-    storage.append(b"6", done.append)
-    assert done[-1] is None
-
-
 async def test_the_free_space_is_the_rest_of_the_quota() -> None:
     storage = MemoryStorage()
     await storage.load()

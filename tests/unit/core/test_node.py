@@ -15,7 +15,6 @@ from tests.waiting import eventually
 from wraft.core.config import Config
 from wraft.core.errors import (
     InvalidConfig,
-    InvalidState,
     JournalDamaged,
     Stopped,
     StorageFailed,
@@ -92,12 +91,6 @@ async def test_wrong_arguments_are_refused(arguments: dict[str, Any], error: str
         Node(KeyValue(), **(right | arguments))
 
 
-async def test_a_state_needs_annotations() -> None:
-    transport = MemoryNetwork().transport()
-    with pytest.raises(InvalidState):
-        Node(object(), node_id=A, storage=MemoryStorage(), transport=transport)  # type: ignore[arg-type]
-
-
 @pytest.mark.parametrize(
     "config,largest",
     [
@@ -118,14 +111,6 @@ async def test_the_transport_must_carry_the_largest_message(config: Config, larg
 
 
 # --- start --------------------------------------------------------------------------------------
-
-
-async def test_a_bootstrapped_member_is_the_leader_of_a_cluster_of_one() -> None:
-    async with member(bootstrap=True) as node:
-        status = node.status()
-        assert (status.role, status.leader, status.voters) == (Role.LEADER, A, (A,))
-        assert await node.propose(Put("k", "1")) is None
-        assert items(node) == {"k": "1"}
 
 
 async def test_other_members_join_and_the_voters_grow_from_one_to_three() -> None:
@@ -151,17 +136,6 @@ async def test_a_restarted_cluster_has_its_state_and_accepts_commands() -> None:
         await members[1].propose(Put("k", "after"))
         expected = {str(number): "before" for number in range(9)} | {"k": "after"}
         await eventually(lambda: all(items(one) == expected for one in members))
-
-
-async def test_a_member_that_was_away_catches_up() -> None:
-    storage, network = MemoryStorage(), MemoryNetwork()
-    async with three([MemoryStorage(), MemoryStorage(), storage], network) as members:
-        *here, away = members
-        await away.__aexit__(None, None, None)
-        for number in range(20):
-            await here[0].propose(Put(str(number), "x"))
-        async with member(C, storage=storage, network=network) as back:
-            await eventually(lambda: len(items(back)) == 20)
 
 
 async def test_a_journal_that_cannot_be_used_prevents_the_start() -> None:

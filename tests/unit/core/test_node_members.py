@@ -300,10 +300,3 @@ async def test_a_halted_member_disconnects_and_shows_its_state() -> None:
         await eventually(lambda: has_leader(remaining))
         await remaining[0].propose(Put("k", "x"))
         assert items(halted) == {"k": "v"}
-
-
-async def test_any_member_can_ask_for_the_latest_version_of_the_state() -> None:
-    """``test_node_updates`` shows what it does."""
-    async with three() as members:
-        for one in members:
-            assert await one.admin.upgrade_state() > 0

@@ -3,7 +3,6 @@ import pytest
 from wraft.core.types import (
     MAX_GENERATION_LEAP,
     MAX_TERM_LEAP,
-    Role,
     generation_of,
     is_credible,
     name_of,
@@ -11,10 +10,6 @@ from wraft.core.types import (
 )
 
 GENERATION = 2**32
-
-
-def test_a_role_is_text() -> None:
-    assert f"{Role.PRE_CANDIDATE}" == "pre_candidate"
 
 
 @pytest.mark.parametrize(

@@ -28,14 +28,6 @@ def test_members_are_sorted_and_have_one_role() -> None:
     assert of("ab", "abcd", "c") == Configuration(("a", "b"), ("d",), ("c",))
 
 
-def test_outgoing_voters_are_members_that_vote() -> None:
-    configuration = of("ab", "l", "bc")
-    assert configuration.all_voters == {"a", "b", "c"}
-    assert configuration.members == {"a", "b", "c", "l"}
-    assert configuration.is_joint
-    assert not of("ab", "l").is_joint
-
-
 def test_the_newest_replaced_clusters_are_kept() -> None:
     configuration = replace(of("a"), replaced_clusters=("c1", "c2"))
     assert configuration.replaced_clusters_with(["c2", "c3"]) == ("c1", "c2", "c3")

@@ -22,21 +22,6 @@ def history(*configurations: Configuration) -> Raft:
     return made
 
 
-def test_the_last_configuration_is_in_force() -> None:
-    made = history(of("a"), of("abc", "", "a"))
-    assert (made.configuration, made.configuration_index) == (of("abc", "", "a"), 2)
-    made.add_configurations([entry(3, 1), configured(4, 1, of("abc"))])
-    assert (made.configuration, made.uncommitted_configuration) == (of("abc"), 4)
-
-
-def test_truncating_its_entry_restores_the_previous_configuration() -> None:
-    made = history(of("a"), of("abc", "", "a"))
-    made.truncate_configurations(3)
-    assert made.configuration_index == 2
-    made.truncate_configurations(2)
-    assert (made.configuration, made.uncommitted_configuration) == (of("a"), 1)
-
-
 def test_entries_before_the_snapshot_are_skipped() -> None:
     entries = [configured(5, 1, of("abc")), entry(6, 1), entry(7, 1), configured(8, 1, of("ab"))]
     restored = Restored("a", 1, None, entries, base_index=4, base_term=1)

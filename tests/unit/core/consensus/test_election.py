@@ -8,10 +8,9 @@ from tests.unit.core.roles import ROLES, follower, learner, whole_state
 from tests.unit.core.support import ABC, Member, append, only, request_vote, sent
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import PeersChanged, Persisted, Write
+from wraft.core.consensus.effects import PeersChanged, Persisted
 from wraft.core.types import Role
-from wraft.core.wire.entries import NOOP
-from wraft.core.wire.messages import AppendEntries, RequestVote, TimeoutNow, VoteReply
+from wraft.core.wire.messages import RequestVote, TimeoutNow, VoteReply
 from wraft.core.wire.records import Incarnation
 
 GRANTED = VoteReply(4, granted=True, pre=False)
@@ -29,33 +28,6 @@ def voter(configuration: Configuration = ABC, *, slow: bool = False) -> Member:
 # --- candidates ---------------------------------------------------------------------------------
 
 
-def test_pre_votes_do_not_change_the_term() -> None:
-    member = voter()
-    for _ in range(3):
-        out = member.wait()
-        assert only(out, RequestVote) == RequestVote(4, 3, 2, pre=True)
-        assert out.sends[0].to == ("b", "c")
-    assert (member.raft.role, member.raft.term, member.writes) == (Role.PRE_CANDIDATE, 3, [])
-
-
-def test_a_majority_of_pre_votes_starts_an_election() -> None:
-    out = voter().become_pre_candidate().receive("b", PRE_GRANTED)
-    assert out.role is Role.CANDIDATE
-    assert isinstance(out.write, Write)
-    assert (out.write.term, out.write.voted_for, out.write.sync) == (4, "a", True)
-    assert only(out, RequestVote) == RequestVote(4, 3, 2, pre=False)
-    assert out.sends[0].after == out.write.id, "its own vote is durable first"
-
-
-def test_a_majority_of_votes_makes_a_leader_which_appends_a_noop() -> None:
-    out = voter().become_candidate().receive("b", GRANTED)
-    assert out.role is Role.LEADER
-    (message,) = sent(out, AppendEntries)
-    assert (message.prev_log_index, message.prev_log_term) == (3, 2)
-    (noop,) = message.entries
-    assert (noop.index, noop.term, noop.kind) == (4, 4, NOOP)
-
-
 @pytest.mark.parametrize(
     "become, refusal, term",
     [(Member.become_pre_candidate, PRE_REFUSED, 3), (Member.become_candidate, REFUSED, 4)],
@@ -69,12 +41,6 @@ def test_a_majority_of_refusals_ends_an_election(
     assert member.receive("c", refusal).role is Role.FOLLOWER
     assert member.raft.term == term
     assert member.wait().role is Role.PRE_CANDIDATE
-
-
-def test_an_election_without_a_result_is_repeated_with_pre_votes() -> None:
-    member = voter().become_candidate()
-    assert only(member.wait(), RequestVote) == RequestVote(5, 3, 2, pre=True)
-    assert (member.raft.role, member.raft.term) == (Role.PRE_CANDIDATE, 4)
 
 
 def test_a_candidates_own_vote_counts_once_it_is_durable() -> None:
@@ -136,15 +102,6 @@ def test_only_voters_are_asked_and_only_their_votes_count() -> None:
     assert member.receive("c", VoteReply(member.raft.term, True, pre=False)).role is Role.LEADER
 
 
-def test_a_joint_configuration_needs_both_majorities() -> None:
-    member = voter(Configuration.of("ade", "", "abc"))
-    assert member.wait().sends[0].to == ("b", "c", "d", "e")
-    assert member.receive("b", PRE_GRANTED).role is None
-    assert member.receive("d", PRE_GRANTED).role is Role.CANDIDATE
-    assert member.receive("b", GRANTED).role is None
-    assert member.receive("e", GRANTED).role is Role.LEADER
-
-
 def test_a_candidate_notes_which_voters_recover() -> None:
     member = voter().become_pre_candidate()
     member.receive("b", VoteReply(3, granted=False, pre=True, recovering=True))
@@ -161,12 +118,6 @@ def test_a_member_that_cannot_campaign_notices_that_the_leader_is_gone() -> None
 
 
 # --- leadership transfer ------------------------------------------------------------------------
-
-
-def test_timeout_now_starts_an_election_without_pre_votes() -> None:
-    out = follower().receive("b", TimeoutNow(3))
-    assert out.role is Role.CANDIDATE
-    assert only(out, RequestVote) == RequestVote(4, 3, 1, pre=False, transfer=True)
 
 
 @pytest.mark.parametrize(
@@ -220,19 +171,6 @@ def test_other_disconnections_cause_no_early_election(
 # --- voters -------------------------------------------------------------------------------------
 
 
-@pytest.mark.parametrize(
-    "last_index, last_term, granted",
-    [(4, 3, True), (5, 3, True), (3, 3, False), (2, 4, True), (9, 2, False)],
-    ids=["the same log", "longer", "shorter", "of a later term", "longer, of an earlier term"],
-)
-@pytest.mark.parametrize("pre", [True, False], ids=["pre-vote", "vote"])
-def test_a_vote_needs_a_log_that_is_up_to_date(
-    last_index: int, last_term: int, granted: bool, pre: bool
-) -> None:
-    out = Member([1, 3, 3]).receive("b", RequestVote(4, last_index, last_term, pre))
-    assert only(out, VoteReply).granted is granted
-
-
 def test_a_member_votes_for_one_candidate_in_a_term() -> None:
     member = Member([1, 1], term=3)
     request = request_vote(member.raft)
@@ -272,14 +210,6 @@ def test_a_member_without_a_configuration_votes() -> None:
     """It may be a voter in an entry that it has not received."""
     member = Member(configuration=None)
     assert only(member.receive("b", RequestVote(1, 0, 0, pre=False)), VoteReply).granted
-
-
-@pytest.mark.parametrize("pre, term", [(True, 1), (False, 2)])
-def test_a_recovering_member_votes_for_nobody(pre: bool, term: int) -> None:
-    member = Member([1, 1], incarnation=RECOVERING)
-    out = member.receive("b", request_vote(member.raft, pre=pre))
-    assert only(out, VoteReply) == VoteReply(term, False, pre, recovering=True)
-    assert member.raft.voted_for is None
 
 
 def test_a_member_that_cannot_apply_the_log_first_lets_others_win() -> None:

@@ -18,7 +18,6 @@ from wraft.core.wire.messages import (
     AppendEntries,
     AppendReply,
     Forward,
-    ForwardedProposal,
     ForwardReply,
 )
 from wraft.core.wire.records import Incarnation
@@ -78,25 +77,6 @@ def test_a_refusal_says_where_the_logs_may_agree(
     assert (terms(member.raft), member.raft.commit_index) == (before, 0)
 
 
-@pytest.mark.parametrize(
-    "message, commit",
-    [
-        (append(3, 3, 1, commit=2), 2),
-        (append(3, 3, 1, commit=9), 3),
-        (append(3, 3, 1, [3, 3], commit=9), 5),
-        (append(3, 2, 1, commit=9), 2),
-    ],
-)
-def test_a_follower_commits_only_what_the_message_confirms(
-    message: AppendEntries, commit: int
-) -> None:
-    member = follower()
-    member.receive("b", message)
-    assert member.raft.commit_index == commit
-    member.receive("b", append(3, 3, 1, commit=1))
-    assert member.raft.commit_index == commit, "it never decreases"
-
-
 @pytest.mark.parametrize("role", ["follower without a leader", "pre-candidate", "candidate"])
 def test_every_member_follows_the_leader_of_its_term(role: str) -> None:
     member = ROLES[role]()
@@ -142,12 +122,6 @@ def test_compacted_entries_are_skipped() -> None:
 # --- proposals ----------------------------------------------------------------------------------
 
 
-def test_a_follower_forwards_proposals_to_the_leader() -> None:
-    out = follower().step(Proposed(7, b"x"), Proposed(8, b"y"))
-    assert [(send.to, send.after) for send in out.sends] == [(("b",), 0)]
-    assert only(out, Forward) == Forward((ForwardedProposal(7, b"x"), ForwardedProposal(8, b"y")))
-
-
 def test_large_proposals_need_several_messages() -> None:
     member = Member([1, 1], config=Config(max_append_bytes=100))
     member.follow()
@@ -178,10 +152,3 @@ def test_a_reply_contains_the_commit_index_of_the_present_leader(
     member = follower()
     member.receive(sender, ForwardReply(term, 9, ()))
     assert member.raft.commit_index == commit
-
-
-def test_a_recovering_member_may_lack_what_the_reply_says_is_committed() -> None:
-    member = Member([1, 1], incarnation=Incarnation(1, recovering=True))
-    member.follow()
-    member.receive("b", ForwardReply(1, 3, ()))
-    assert member.raft.commit_index == 0

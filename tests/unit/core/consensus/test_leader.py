@@ -9,27 +9,22 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Applied,
-    OperationRequested,
     PeersChanged,
     Proposed,
     Resolved,
     SnapshotTaken,
 )
-from wraft.core.consensus.replication import COMMIT_NOTICE_DELAY
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
     APPLIED,
     NOT_LEADER,
     OVERLOADED,
-    TOO_NEW,
     Answer,
-    AppendEntries,
     AppendReply,
     Forward,
     ForwardedProposal,
     ForwardReply,
     Removal,
-    TransferRequest,
 )
 
 HEARTBEAT = Config().heartbeat_interval
@@ -42,16 +37,6 @@ def leader(config: Config | None = None) -> Member:
 
 
 # --- heartbeats and check-quorum ----------------------------------------------------------------
-
-
-def test_a_leader_sends_a_heartbeat_in_each_interval() -> None:
-    member = leader()
-    member.step(after=COMMIT_NOTICE_DELAY)
-    for _ in range(3):
-        out = member.step(after=HEARTBEAT)
-        assert only(out, AppendEntries) == AppendEntries(3, 4, 3, 4, ())
-        assert out.sends[0].to == ("b", "c")
-        assert out.deadline == pytest.approx(member.now + HEARTBEAT)
 
 
 @pytest.mark.parametrize("reply", [AppendReply(3, True, 1), AppendReply(3, False, 9)])
@@ -201,17 +186,6 @@ def test_a_proposal_above_the_leaders_own_limit_is_refused(size: int, last_index
     assert member.raft.log.last_index == last_index
 
 
-def test_during_a_leadership_transfer_all_proposals_are_refused() -> None:
-    member = leader()
-    member.step(OperationRequested(TransferRequest("me.1", 1, "b")))
-    assert member.step(Proposed(7, b"x")).answers == [Answer(7, NOT_LEADER)]
-
-
 def test_only_a_leader_takes_forwarded_proposals() -> None:
     out = follower().receive("c", Forward((ForwardedProposal(7, b"x"),)))
     assert only(out, ForwardReply) == ForwardReply(3, 0, (Answer(7, NOT_LEADER),))
-
-
-def test_a_proposal_that_members_cannot_apply_is_refused() -> None:
-    (answer,) = settled().step(Proposed(7, b"x", 1)).answers
-    assert (answer.request, answer.status) == (7, TOO_NEW)

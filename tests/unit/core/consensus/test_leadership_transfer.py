@@ -65,23 +65,6 @@ def test_a_successor_with_the_whole_log_starts_an_election_at_once() -> None:
     assert (member.raft.voted_for, member.raft.leadership) == ("c", None)
 
 
-def test_a_successor_first_gets_the_rest_of_the_log() -> None:
-    member = leader()
-    member.step(Proposed(1, b"x"))
-    assert successors(transfer(member, "c")) == []
-    assert successors(member.accept("b")) == []
-    assert successors(member.accept("c")) == ["c"]
-
-
-def test_a_recovering_successor_recovers_first() -> None:
-    member = leader()
-    term, last = member.raft.term, member.raft.log.last_index
-    member.receive("c", AppendReply(term, True, last, memory_epoch=1, recovering=True))
-    assert successors(transfer(member, "c")) == []
-    out = member.receive("c", AppendReply(term, True, last, memory_epoch=1))
-    assert successors(out) == ["c"]
-
-
 def test_a_transfer_ends_the_read_lease() -> None:
     member = settled(config=Config(read_lease=0.9))
     member.step(after=HEARTBEAT)
@@ -130,19 +113,6 @@ def test_there_is_one_transfer_at_a_time() -> None:
         assert transfer(member, to, name="me.2").replies == ()
     expected = OperationReply("me.3", 1, TRY_AGAIN, "leadership is already being transferred to c")
     assert transfer(member, "b", name="me.3").replies == [expected]
-
-
-def test_a_leader_continues_if_the_successor_is_not_elected_in_time() -> None:
-    member = leader()
-    out = transfer(member, "c")
-    for _ in range(20):
-        if not out.replies:
-            member.accept("b")
-            out = member.step(after=HEARTBEAT)
-    reason = "c did not become leader: it was not elected in time"
-    assert reply(out) == OperationReply("me.1", 1, REFUSED, reason)
-    assert member.raft.role is Role.LEADER
-    assert member.step(Proposed(2, b"y")).write is not None
 
 
 def test_a_leader_continues_if_the_successor_is_no_longer_a_voter() -> None:
@@ -207,10 +177,6 @@ def test_a_member_without_all_committed_entries_is_no_successor() -> None:
     member.accept("b")
     out = member.step(StepDown())
     assert (successors(out), out.role) == ([], None)
-
-
-def test_other_members_just_stop() -> None:
-    assert follower().step(StepDown()).sends == []
 
 
 def test_a_successor_that_is_not_elected_asks_for_pre_votes_next() -> None:

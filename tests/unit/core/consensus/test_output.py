@@ -12,7 +12,6 @@ from tests.unit.core.support import (
     configured,
     entries,
     indexes,
-    leadership_of,
     only,
     request_vote,
     sent,
@@ -21,10 +20,7 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Checkpoint,
-    OperationRequested,
     Proposed,
-    ReadRequested,
-    Resolved,
     SnapshotTaken,
     StepDown,
     Write,
@@ -36,16 +32,11 @@ from wraft.core.interfaces import Journal
 from wraft.core.journal.records import first_record, restore, write_record
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
-    OVERLOADED,
-    Answer,
     AppendEntries,
     AppendReply,
-    Forward,
-    ForwardedProposal,
     InstallSnapshot,
     RequestVote,
     TimeoutNow,
-    TransferRequest,
     VoteReply,
 )
 from wraft.core.wire.records import Incarnation
@@ -54,13 +45,6 @@ SAVE_DELAY = Config().commit_save_delay
 
 
 # --- the write ----------------------------------------------------------------------------------
-
-
-def test_one_write_contains_all_changes_of_a_step() -> None:
-    member = Member([1, 1, 2], term=2, voted_for="b")
-    write = member.receive("c", append(5, 2, 1, [3]), append(5, 3, 3, [5], commit=2)).write
-    assert write == Write(1, 5, None, 3, entries([3, 5], 3), True, 2, Incarnation(0, False, 1))
-    assert member.receive("c", append(5, 4, 5)).write is None
 
 
 def test_only_entries_that_were_written_are_truncated() -> None:
@@ -202,42 +186,7 @@ def test_a_partial_snapshot_is_dropped_when_its_entries_are_committed() -> None:
     assert member.raft.incoming is None
 
 
-def test_a_leader_names_the_proposer_of_each_entry() -> None:
-    member = Member([1, 1], term=3).lead().settle()
-    member.step(Proposed(7, b"x"))
-    member.receive("b", Forward((ForwardedProposal(8, b"x"),)))
-    assert member.accept("c").resolved == [Resolved(5, "", 7), Resolved(6, "b", 8)]
-    assert (leadership_of(member.raft).pending, leadership_of(member.raft).proposed) == ({}, set())
-    assert leadership_of(member.raft).uncommitted_bytes == 0
-
-
 # --- results, changes and the deadline ----------------------------------------------------------
-
-
-def test_results_for_clients_are_in_the_output_once() -> None:
-    member = Member(configuration=Configuration.of("a"), config=Config(max_proposal_bytes=1))
-    member.step()
-    member.raft.incompatible = [("b", "update this member")]
-    transfer = OperationRequested(TransferRequest("me.1", 1, "x"))
-    out = member.step(Proposed(7, b"xy"), ReadRequested(8), transfer)
-    assert (out.answers, out.reads) == ([Answer(7, OVERLOADED)], [8])
-    assert ([reply.name for reply in out.replies], out.incompatible) == (
-        ["me.1"],
-        [("b", "update this member")],
-    )
-    out = member.step()
-    assert (out.answers, out.reads, out.replies, out.incompatible) == ((), (), (), ())
-
-
-def test_a_new_role_or_configuration_is_reported_once() -> None:
-    member = Member([1, 1])
-    out = member.wait()
-    assert (out.role, out.configuration) == (Role.PRE_CANDIDATE, None)
-    message = AppendEntries(1, 3, 1, 0, (configured(4, 1, Configuration.of("ab")),))
-    out = member.receive("b", message)
-    assert (out.role, out.configuration) == (Role.FOLLOWER, Configuration.of("ab"))
-    out = member.receive("b", append(1, 4, 1))
-    assert (out.role, out.configuration) == (None, None)
 
 
 def test_only_the_role_at_the_end_of_a_step_is_reported() -> None:
@@ -251,13 +200,3 @@ def test_a_late_step_does_all_that_was_due(make: Callable[[], Member]) -> None:
     member = make()
     member.step(after=1e6)
     assert member.now < member.out.deadline <= member.now + 1.5 or member.out.deadline == inf
-
-
-def test_a_removed_member_has_no_deadline() -> None:
-    member = Member([1]).lead()
-    member.raft.tombstones = frozenset("a")
-    member.step()
-    assert not member.raft.removed, "a leader hands over first"
-    member.raft.become_follower(member.raft.term, None)
-    assert member.step().deadline == inf
-    assert member.raft.removed

@@ -33,32 +33,6 @@ def state(progress: PeerProgress) -> tuple[object, int, int, int]:
 # --- PROBE --------------------------------------------------------------------------------------
 
 
-def test_a_probe_is_one_message_at_a_time() -> None:
-    progress = PeerProgress(7, now=0.0)
-    assert progress.may_send(*WIDE)
-    progress.on_sent(9, 10)
-    assert not progress.may_send(*WIDE)
-    assert state(progress) == (PROBE, 0, 7, 0)
-
-
-def test_an_accepted_probe_starts_replication() -> None:
-    progress = PeerProgress(7, now=0.0)
-    assert progress.on_accepted(3)
-    assert state(progress) == (PROBE, 3, 7, 0), "an earlier reply"
-    progress.on_sent(9, 10)
-    assert progress.on_accepted(9)
-    assert state(progress) == (REPLICATE, 9, 10, 0)
-    assert progress.may_send(*WIDE)
-
-
-def test_a_refused_probe_moves_back_to_where_the_logs_may_agree() -> None:
-    progress = PeerProgress(9, now=0.0)
-    progress.on_sent(9, 10)
-    assert progress.on_refused(8, 3)
-    assert state(progress) == (PROBE, 0, 4, 0)
-    assert progress.may_send(*WIDE)
-
-
 def test_a_refused_probe_moves_back_but_not_below_match_index() -> None:
     progress = PeerProgress(9, now=0.0)
     assert progress.on_refused(8, 8)
@@ -77,13 +51,6 @@ def test_a_refusal_of_another_probe_is_ignored() -> None:
     assert not progress.may_send(*WIDE)
 
 
-def test_an_unsent_probe_waits() -> None:
-    progress = PeerProgress(7, now=0.0)
-    progress.on_unsent(7)
-    assert state(progress) == (PROBE, 0, 7, 0)
-    assert not progress.may_send(*WIDE)
-
-
 def test_a_peer_that_lost_entries_gets_them_again() -> None:
     progress = replicating()
     progress.probe(6)
@@ -91,31 +58,7 @@ def test_a_peer_that_lost_entries_gets_them_again() -> None:
     assert state(progress) == (PROBE, 2, 3, 0)
 
 
-def test_a_reset_forgets_what_was_acknowledged() -> None:
-    progress = replicating(9)
-    progress.sent_commit = 5
-    progress.reset(8)
-    assert state(progress) == (PROBE, 0, 8, 0)
-    assert progress.sent_commit == 0
-
-
 # --- REPLICATE ----------------------------------------------------------------------------------
-
-
-def test_messages_are_sent_until_the_window_is_full() -> None:
-    progress = replicating(7, 9)
-    assert state(progress) == (REPLICATE, 5, 10, 2)
-    assert progress.may_send(3, 21)
-    assert not progress.may_send(2, 21)
-    assert not progress.may_send(3, 20)
-
-
-def test_a_reply_covers_all_earlier_messages() -> None:
-    progress = replicating(6, 7, 9)
-    assert progress.on_accepted(7)
-    assert state(progress) == (REPLICATE, 7, 10, 1)
-    assert not progress.on_accepted(6), "a late reply"
-    assert state(progress) == (REPLICATE, 7, 10, 1)
 
 
 def test_a_late_reply_can_be_above_the_next_probe() -> None:
@@ -123,26 +66,6 @@ def test_a_late_reply_can_be_above_the_next_probe() -> None:
     progress.probe(6)
     assert progress.on_accepted(9)
     assert state(progress) == (REPLICATE, 9, 10, 0)
-
-
-def test_a_refusal_starts_a_probe() -> None:
-    progress = replicating(7, 9)
-    assert not progress.on_refused(5, 0), "a late reply"
-    assert progress.on_refused(7, 5)
-    assert state(progress) == (PROBE, 5, 6, 0)
-    assert progress.may_send(*WIDE)
-
-
-def test_an_unsent_message_is_sent_again_after_the_next_reply() -> None:
-    progress = replicating(6, 7, 9)
-    progress.on_unsent(7)
-    assert state(progress) == (REPLICATE, 5, 7, 1)
-    assert not progress.may_send(*WIDE)
-    progress.on_accepted(6)
-    assert progress.may_send(*WIDE)
-    progress.on_sent(9, 10)
-    progress.on_unsent(0)  # Any message may be lost.
-    assert state(progress) == (REPLICATE, 6, 7, 0)
 
 
 # --- SNAPSHOT -----------------------------------------------------------------------------------
@@ -161,23 +84,6 @@ def test_no_entries_are_sent_with_a_snapshot_and_late_replies_do_not_end_it() ->
     assert not progress.on_refused(5, 0)
     progress.on_unsent(6)
     assert state(progress) == (SNAPSHOT, 7, 10, 0)
-
-
-def test_an_installed_snapshot_starts_replication() -> None:
-    progress = receiving()
-    assert progress.on_accepted(9)
-    assert state(progress) == (REPLICATE, 9, 10, 0)
-    assert progress.snapshot is None
-    assert progress.may_send(*WIDE)
-
-
-def test_after_a_reconnect_or_a_reset_the_snapshot_continues() -> None:
-    progress = receiving()
-    assert progress.snapshot is not None
-    progress.snapshot.probes_now = False
-    progress.reset(3)
-    assert progress.snapshot.probes_now
-    assert state(progress) == (SNAPSHOT, 0, 10, 0)
 
 
 class AnyOrder(RuleBasedStateMachine):

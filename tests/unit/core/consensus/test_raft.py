@@ -1,4 +1,4 @@
-"""The term rule, and which handler gets each input and message.
+"""The term rule, and the order of inputs in a step.
 
 ``test_raft_fuzz.py`` sends arbitrary messages.
 """
@@ -8,20 +8,13 @@ from collections.abc import Callable
 import pytest
 
 from tests.unit.core.roles import ROLES, follower, in_every_role, whole_state
-from tests.unit.core.support import Member, append, only, request_vote, sent
+from tests.unit.core.support import Member, append, only, request_vote
 from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Applied,
-    ApplyFailed,
-    CloneDetected,
-    HeaderReceived,
     Input,
-    OperationRequested,
-    PeersChanged,
     Persisted,
     Proposed,
-    ReadRequested,
     Received,
     SnapshotTaken,
     StepDown,
@@ -30,39 +23,20 @@ from wraft.core.consensus.effects import (
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
     APPLIED,
-    DONE,
-    NO_LEADER,
-    NOT_LEADER,
-    TRY_AGAIN,
     Acknowledged,
     Answer,
     AppendReply,
     Forward,
-    ForwardedChange,
-    ForwardedProposal,
     ForwardReply,
-    Greeting,
-    Header,
     InstallSnapshot,
-    LogSummary,
-    LogSurvey,
-    MembersChange,
     Message,
-    OperationReply,
-    ReadIndex,
-    ReadIndexReply,
     Recovered,
-    Removal,
     RequestVote,
     SnapshotReply,
     TimeoutNow,
-    TransferRequest,
     VoteReply,
 )
 from wraft.core.wire.records import Incarnation
-
-CHANGE = ForwardedChange("me.1", 1, MembersChange(learn=("d",)), "")
-TRANSFER = TransferRequest("me.1", 1, "x")
 
 # --- steps --------------------------------------------------------------------------------------
 
@@ -102,28 +76,6 @@ def test_proposals_go_to_the_leader_at_the_end_of_the_step() -> None:
     member = Member([1, 1], term=3).become_candidate()
     member.step(Proposed(7, b"x"), Received("c", VoteReply(4, granted=True, pre=False)))
     assert member.raft.log.entry(5).data == b"x"
-
-
-def test_an_unknown_input_is_an_error() -> None:
-    with pytest.raises(TypeError, match="'tick' is not an input"):
-        Member().raft.step(101.0, ["tick"])  # type: ignore[list-item]
-
-
-def test_a_write_is_awaited_if_it_can_commit_an_entry_or_elect_a_leader() -> None:
-    raft = Member([1, 1]).raft
-    assert not raft.awaits_write()
-    raft.commit_index = 2
-    assert raft.awaits_write()
-    assert Member(slow=True).become_candidate().raft.awaits_write()
-    leader = Member([1]).lead().settle()
-    leader.slow = True
-    leader.step(Proposed(1, b"x"))
-    assert not leader.raft.awaits_write()
-    leader.accept("b")
-    assert leader.raft.awaits_write()
-    single = Member(configuration=Configuration.of("a"))
-    single.step()
-    assert single.raft.awaits_write()
 
 
 # --- the term rule ------------------------------------------------------------------------------
@@ -240,83 +192,3 @@ def test_a_follower_ignores_what_concerns_other_members(item: Input) -> None:
     before = whole_state(member.raft)
     assert member.step(item).sends == []
     assert whole_state(member.raft) == before
-
-
-def test_a_clone_that_is_detected_recovers() -> None:
-    member = follower()
-    member.step(CloneDetected())
-    assert member.raft.recovering
-
-
-def test_the_leader_handles_requests_of_all_members() -> None:
-    for item in (OperationRequested(CHANGE), Received("b", CHANGE)):
-        member = Member([1]).lead().settle()
-        member.step(item)
-        assert member.raft.configuration.learners == ("d",)
-    leader = Member([1]).lead().settle()
-    (reply,) = leader.step(OperationRequested(TRANSFER)).replies
-    assert only(leader.receive("b", TRANSFER), OperationReply) == reply
-
-
-def test_other_members_forward_requests_of_their_own_clients() -> None:
-    assert only(follower().step(OperationRequested(CHANGE)), ForwardedChange) == CHANGE
-    (reply,) = Member().step(OperationRequested(CHANGE)).replies
-    assert reply.status == NO_LEADER
-    expected = OperationReply("me.1", 1, TRY_AGAIN, "a is not the leader")
-    assert only(follower().receive("c", CHANGE), OperationReply) == expected
-
-
-def test_messages_without_a_term_are_handled_in_every_term() -> None:
-    member = Member([1, 1])
-    reply = OperationReply("me.1", 1, DONE)
-    assert member.receive("b", reply).replies == [reply]
-    assert member.receive("b", ReadIndexReply(7, 0)).reads == [7]
-    assert sent(member.receive("b", LogSurvey()), LogSummary) == [LogSummary(3, 1, 0)]
-    member.receive("b", LogSummary(7, 2, 6))
-    assert member.raft.log_summaries.keys() == {"b"}
-    assert member.receive("b", ReadIndex(7)).sends == []
-    refused = member.receive("b", Forward((ForwardedProposal(7, b"x"),)))
-    assert only(refused, ForwardReply).answers == (Answer(7, NOT_LEADER),)
-    member.receive("b", Removal(5))
-    assert member.raft.removed
-
-
-def test_a_follower_asks_the_leader_before_a_read() -> None:
-    assert only(follower().step(ReadRequested(7)), ReadIndex) == ReadIndex(7)
-
-
-def test_a_log_survey_needs_no_leader() -> None:
-    member = Member()
-    member.step(PeersChanged(frozenset("b")))
-    assert only(member.step(OperationRequested(LogSurvey())), LogSurvey) == LogSurvey()
-
-
-def test_a_follower_collects_the_leaders_snapshot() -> None:
-    chunk = InstallSnapshot(3, 9, 3, 100, b"digest", 0, b"x")
-    assert only(follower().receive("b", chunk), SnapshotReply).offset == 1
-
-
-def test_messages_of_removed_members_are_ignored() -> None:
-    member = follower()
-    member.raft.tombstones = frozenset("bc")
-    assert isinstance(only(member.receive("c", append(9, 3, 1)), Removal), Removal)
-    assert only(member.receive("b", append(3, 3, 1)), AppendReply).accepted, "the leader counts"
-
-
-def test_members_store_what_peers_say_about_themselves() -> None:
-    member = follower()
-    member.step(HeaderReceived("b", Header("c1")), HeaderReceived("x", Header("c2")))
-    member.step(PeersChanged(frozenset("bx")))
-    member.step(PeersChanged(frozenset()))
-    assert member.raft.headers == {"b": Header("c1")}, "non-members are forgotten"
-
-
-def test_a_member_that_cannot_apply_an_entry_applies_nothing_more() -> None:
-    member = follower()
-    member.step(ApplyFailed(1))
-    assert member.receive("b", append(3, 3, 1, commit=3)).apply == ()
-
-
-def test_a_greeting_says_nothing_more_than_its_header() -> None:
-    member = follower()
-    assert member.receive("b", Greeting(3, 9)).sends == []

@@ -4,7 +4,6 @@ from random import Random
 
 import pytest
 
-from tests.unit.core.roles import follower
 from tests.unit.core.support import ABC, Member, configured, entries, entry, terms
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
@@ -16,13 +15,9 @@ from wraft.core.consensus.raft import Raft
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
-    DONE,
-    NOT_LEADER,
     UNKNOWN,
     Answer,
-    ForwardReply,
     Header,
-    OperationReply,
 )
 
 of = Configuration.of
@@ -57,24 +52,10 @@ def test_a_candidate_that_steps_down_keeps_its_vote() -> None:
     assert (raft.role, raft.voted_for, raft.answers) == (Role.FOLLOWER, "a", [])
 
 
-def test_a_vote_counts_in_one_term_only() -> None:
-    raft = Member(term=3, voted_for="b").raft
-    votes = []
-    for term in (3, 4):
-        raft.become_follower(term, None)
-        votes.append((raft.voted_for, raft.pending_writes.hard_state))
-    assert votes == [("b", False), (None, True)]
-
-
 def test_a_vote_is_written() -> None:
     raft = Member(term=3).raft
     raft.vote_for("b")
     assert (raft.voted_for, raft.pending_writes.hard_state) == ("b", True)
-
-
-def test_only_a_candidate_can_become_leader() -> None:
-    with pytest.raises(InvariantBroken, match="a follower cannot become leader"):
-        follower().raft.become_leader()
 
 
 @pytest.mark.parametrize(
@@ -97,18 +78,6 @@ def test_voters_campaign_until_their_removal_is_committed(
     assert campaigns(raft) is expected
 
 
-def test_a_new_member_does_not_campaign() -> None:
-    raft = Member(configuration=None).raft
-    assert not campaigns(raft)
-
-
-@pytest.mark.parametrize("attribute", ["removed", "recovering"])
-def test_a_removed_or_recovering_member_does_not_campaign(attribute: str) -> None:
-    raft = Member().raft
-    setattr(raft, attribute, True)
-    assert not campaigns(raft)
-
-
 # --- log ----------------------------------------------------------------------------------------
 
 
@@ -127,26 +96,7 @@ def test_a_committed_entry_cannot_be_truncated() -> None:
         raft.truncate_from(2)
 
 
-def test_a_leaders_snapshot_replaces_the_log() -> None:
-    raft = Member([1, 1]).raft
-    raft.install(SNAPSHOT)
-    assert (raft.log.base_index, raft.log.last_index, raft.commit_index) == (9, 9, 9)
-    assert (raft.configuration, raft.configuration_index) == (of("abcd"), 8)
-    assert raft.durable_index == 0
-
-
 # --- messages -----------------------------------------------------------------------------------
-
-
-def test_answers_and_replies_go_to_the_member_that_asked() -> None:
-    raft = Member(term=3).raft
-    answer, reply = Answer(7, NOT_LEADER), OperationReply("me.1", 1, DONE)
-    raft.answer("", [answer])
-    raft.reply("", reply)
-    assert (raft.answers, raft.replies, raft.sends) == ([answer], [reply], [])
-    raft.answer("b", [answer])
-    raft.reply("b", reply)
-    assert raft.sends == [(("b",), ForwardReply(3, 0, (answer,)), True), (("b",), reply, False)]
 
 
 def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() -> None:

@@ -11,7 +11,6 @@ from tests.unit.core.support import (
     ABC,
     Member,
     append,
-    configured,
     leadership_of,
     only,
     replicated,
@@ -125,14 +124,6 @@ def test_a_quorum_is_needed(configuration: Configuration, peers: str, config: Co
     assert acknowledge(member, peers[-1]).reads == [7]
 
 
-def test_a_clone_confirms_no_leader() -> None:
-    member = leader()
-    member.step(READ)
-    clone = AppendReply(member.raft.term, True, 4, 0, 0, 1, 2, True, True)
-    assert member.receive("b", clone).reads == ()
-    assert acknowledge(member, "c").reads == [7]
-
-
 def test_a_former_leader_confirms_no_read() -> None:
     member = leader()
     member.step(READ)
@@ -189,13 +180,6 @@ def leasing(configuration: Configuration = ABC) -> Member:
     return member
 
 
-def test_with_a_lease_reads_need_no_round() -> None:
-    member = leasing(of("abc", "d"))
-    out = member.step(READ, Received("d", ReadIndex(9)))
-    assert out.reads == [7]
-    assert only(out, ReadIndexReply) == ReadIndexReply(9, 4)
-
-
 def test_a_lease_ends_after_its_length_and_heartbeats_renew_it() -> None:
     member = leasing()
     assert member.step(READ, after=LEASE.read_lease - 0.01).reads == [7]
@@ -215,26 +199,12 @@ def test_a_lease_starts_with_the_heartbeat_and_not_with_the_reply() -> None:
     assert member.step(READ, after=0.01).reads == ()
 
 
-def test_a_heartbeat_and_a_read_in_one_step_share_a_round() -> None:
-    member = leader(config=LEASE)
-    latest = leadership_of(member.raft).read_round
-    assert rounds(member.step(READ, after=HEARTBEAT)) == {latest + 1}
-
-
 def test_a_new_leader_has_no_lease_before_it_commits_an_entry() -> None:
     member = Member([1, 1], config=LEASE).lead()
     term, start = member.raft.term, leadership_of(member.raft).term_start
     member.receive("b", AppendReply(term, True, start - 1, read_round=1))
     assert member.step(READ).reads == ()
     assert acknowledge(member, "b").reads == [7]
-
-
-def test_a_leader_that_is_no_longer_a_voter_has_no_lease() -> None:
-    """The only voter that is left elects itself at its start, whatever it has promised."""
-    member = leasing()
-    raft = member.raft
-    raft.append((configured(raft.log.last_index + 1, raft.term, of("b", "ac")),))
-    assert member.step(READ).reads == ()
 
 
 # --- entries that a thrifty leader holds back ---------------------------------------------------

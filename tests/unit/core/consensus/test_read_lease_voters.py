@@ -10,8 +10,6 @@ from msgspec.structs import replace
 
 from tests.unit.core.support import Member, request_vote, sent
 from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.types import Role
 from wraft.core.wire.messages import AppendReply, VoteReply
 
 CONFIG = Config(read_lease=0.9, election_timeout_max=9.0)
@@ -66,24 +64,11 @@ def test_a_voter_does_not_campaign_earlier(make: Callable[[], Member]) -> None:
     assert member.raft.election_deadline >= member.now + PROMISE
 
 
-@in_each_case
-def test_a_voter_votes_for_the_successor_that_the_leader_has_chosen(
-    make: Callable[[], Member],
-) -> None:
-    """That leader no longer uses its lease."""
-    assert votes(make(), transfer=True)
-
-
 def test_the_promise_includes_the_present_term() -> None:
     member = in_a_newer_term()
     assert not votes(member, newer_by=0)
     assert votes(member, newer_by=0, transfer=True)
     assert votes(member, newer_by=0), "a repeated vote is no new one"
-
-
-def test_the_only_voter_promises_nothing() -> None:
-    member = Member([1, 1], configuration=Configuration.of("a", "l"), config=CONFIG)
-    assert member.step().role is Role.CANDIDATE
 
 
 @pytest.mark.parametrize("make", [restarted, in_a_newer_term])

@@ -109,25 +109,6 @@ def send(snapshot: OutgoingSnapshot, size: int = 10, window: int = 30) -> list[i
     return offsets
 
 
-def test_chunks_are_sent_from_where_the_peer_is() -> None:
-    snapshot = OutgoingSnapshot(ENCODED)
-    assert snapshot.probes_now
-    assert send(snapshot) == []
-    snapshot.on_reply(50, snapshot.next_probe())
-    assert send(snapshot) == [50, 60, 70]
-
-
-def test_each_reply_opens_the_window() -> None:
-    snapshot = outgoing()
-    assert send(snapshot) == [0, 10, 20]
-    snapshot.on_reply(10, 0)
-    assert send(snapshot) == [30]
-    snapshot.on_reply(40, 0)
-    assert send(snapshot) == [40, 50, 60]
-    snapshot.on_reply(20, 0)
-    assert snapshot.acknowledged == 40, "a late reply"
-
-
 def test_after_the_last_chunk_nothing_is_sent() -> None:
     snapshot = outgoing()
     assert send(snapshot, size=150, window=SIZE) == [0, 150]

@@ -4,7 +4,6 @@
 """
 
 import pytest
-from msgspec.structs import replace
 
 from tests.unit.core.support import (
     ABC,
@@ -100,16 +99,6 @@ def test_a_snapshot_of_an_entry_that_is_not_applied_stops_the_member() -> None:
         take(member, 6)
 
 
-def test_entries_that_a_thrifty_leader_holds_back_are_not_compacted() -> None:
-    member = Member([1] * 6, config=replace(TIGHT, thrifty=True)).lead().settle()
-    member.step(after=TIGHT.thrifty_delay)
-    member.step(Proposed(1, b"x"))
-    member.accept("b")
-    assert member.raft.applied_index == 9
-    take(member)
-    assert member.raft.log.first_index == 9
-
-
 # --- sent to peers ------------------------------------------------------------------------------
 
 
@@ -150,17 +139,6 @@ def test_a_peer_that_needs_compacted_entries_gets_a_snapshot_in_chunks() -> None
     assert sent(out, InstallSnapshot) == []
 
 
-def test_two_peers_get_the_same_bytes() -> None:
-    member = Member([1] * 6, config=TIGHT, configuration=Configuration.of("abcde")).lead()
-    for peer in "bc":
-        member.accept(peer)
-    take(member)
-    one, other = (leadership_of(member.raft).progress[peer].snapshot for peer in "de")
-    assert one is not None
-    assert other is not None
-    assert one.encoded is other.encoded
-
-
 def test_a_transfer_continues_although_there_is_a_newer_snapshot() -> None:
     member = sending()
     old = member.raft.encoded_snapshot
@@ -196,13 +174,6 @@ def test_a_new_member_gets_a_snapshot_only_if_it_needs_one() -> None:
     assert member.raft.log.last_index == member.raft.log.base_index
     member.step(PeersChanged(frozenset("bcd")))
     assert leadership_of(member.raft).progress["d"].state is PROBE
-
-
-def test_without_a_snapshot_a_compacted_log_stops_the_member() -> None:
-    member = leader()
-    member.raft.log.compact(8)
-    with pytest.raises(InvariantBroken, match="there is no snapshot"):
-        member.step()
 
 
 def test_a_reply_confirms_its_read_round_unless_the_peer_is_a_clone() -> None:

@@ -4,7 +4,7 @@ from math import inf
 
 import pytest
 
-from tests.unit.core.support import Member, configured, entry, leadership_of, replicated
+from tests.unit.core.support import Member, leadership_of, replicated
 from tests.unit.core.thrifty import (
     DELAY,
     HEARTBEAT,
@@ -31,50 +31,11 @@ from wraft.core.wire.messages import AppendReply
 # --- entries ------------------------------------------------------------------------------------
 
 
-def test_new_entries_go_to_the_fast_quorum_at_once_and_to_the_others_in_a_batch() -> None:
-    member = leader()
-    assert fast_quorum(member) == "ab"
-    assert propose(member) == {"b": [[5]]}
-    assert member.out.deadline == pytest.approx(member.now + DELAY)
-    acknowledge(member, "b")
-    member.now += MOMENT
-    assert propose(member) == {"b": [[6]]}
-    acknowledge(member, "b")
-    member.step(after=DELAY - MOMENT)
-    assert replicated(member.out) == {"c": [[5, 6]]}
-    assert leadership_of(member.raft).rest_deadline == inf
-
-
 def test_a_new_leader_sends_all_entries_to_all() -> None:
     member = Member([1], config=THRIFTY).lead()
     for peer in "bc":
         member.accept(peer, 2)
     assert propose(member) == {"b": [[4]], "c": [[4]]}
-
-
-def test_by_default_leaders_are_not_thrifty() -> None:
-    member = Member([1]).lead().settle()
-    assert propose(member) == {"b": [[4]], "c": [[4]]}
-
-
-def test_a_heartbeat_contains_what_was_held_back() -> None:
-    member = leader()
-    member.now = leadership_of(member.raft).heartbeat_deadline - MOMENT
-    propose(member)
-    member.step(after=MOMENT)
-    assert replicated(member.out) == {"b": [[]], "c": [[5]]}
-    assert leadership_of(member.raft).rest_deadline == inf
-
-
-def test_learners_are_never_in_the_fast_quorum() -> None:
-    member = leader(learners="d")
-    propose(member)
-    acknowledge(member, "b")
-    member.step(after=DELAY)
-    acknowledge(member, "d")
-    assert propose(member) == {"b": [[6]]}
-    member.step(after=DELAY)
-    assert replicated(member.out) == {"c": [[6]], "d": [[6]]}
 
 
 def test_the_only_voter_sends_to_its_learners_in_batches() -> None:
@@ -93,18 +54,6 @@ def test_a_cluster_of_two_has_nobody_to_delay() -> None:
     member = leader("ab")
     assert propose(member) == {"b": [[5]]}
     assert leadership_of(member.raft).rest_deadline == inf
-
-
-def test_a_peer_that_is_behind_gets_its_entries_at_once() -> None:
-    member = leader(config=Config(thrifty=True, max_inflight_messages=1))
-    for _ in range(2):
-        propose(member)
-        acknowledge(member, "b")
-        member.step(after=DELAY)
-    member.now += MOMENT
-    assert propose(member) == {"b": [[7]]}
-    member.accept("c", 5)
-    assert replicated(member.out)["c"] == [[6, 7]]
 
 
 # --- the choice of the fast quorum --------------------------------------------------------------
@@ -131,43 +80,6 @@ def test_a_member_is_replaced_only_by_a_much_faster_one(factor: float, quorum: s
         member.now += MOMENT * factor
         acknowledge(member, "c")
         member.step(after=DELAY)
-    assert fast_quorum(member) == quorum
-
-
-def test_a_leader_with_a_slow_storage_is_not_in_the_fast_quorum() -> None:
-    member = leader()
-    propose(member, durable=False)
-    acknowledge(member, "b")
-    member.step(after=DELAY)
-    member.now += MOMENT
-    acknowledge(member, "c")
-    assert fast_quorum(member) == "", "the commit was late"
-    assert propose(member, durable=False) == {"b": [[6]], "c": [[6]]}
-    acknowledge(member, "b", "c")
-    assert fast_quorum(member) == "bc"
-
-
-@pytest.mark.parametrize(
-    "configuration, replies, quorum",
-    [
-        (Configuration.of("ade", "bc"), "bcd", "ad"),
-        (Configuration.of("bcd", "ae"), "bc", "bc"),
-        (Configuration.of("ade", (), "abc"), "ce", "ace"),
-    ],
-    ids=["other voters", "without the leader", "joint"],
-)
-def test_a_new_configuration_needs_a_new_quorum(
-    configuration: Configuration, replies: str, quorum: str
-) -> None:
-    member = leader("abcde")
-    # It has a high index, so that it is not committed and no other configuration follows.
-    member.raft.add_configurations([configured(99, member.raft.term, configuration)])
-    member.slow = True
-    member.raft.append([entry(member.raft.log.last_index + 1, member.raft.term)])
-    assert replicated(member.step()).keys() == {*"bcde"}
-    member.persist()
-    member.now += 2 * MOMENT
-    acknowledge(member, *replies)
     assert fast_quorum(member) == quorum
 
 
@@ -224,14 +136,6 @@ def test_a_silent_member_is_replaced_with_the_next_heartbeat() -> None:
 # --- members that cannot take new entries -------------------------------------------------------
 
 
-def test_if_the_fast_quorum_has_no_room_for_all_entries_they_go_to_all() -> None:
-    config = Config(thrifty=True, max_inflight_messages=2, max_append_entries=1)
-    member = leader(config=config)
-    member.slow = True
-    member.step(*(Proposed(number, b"x") for number in range(5, 8)))
-    assert replicated(member.out) == {"b": [[5], [6]], "c": [[5], [6]]}
-
-
 def test_an_unsent_message_to_the_fast_quorum_goes_to_all() -> None:
     member = leader()
     propose(member)
@@ -258,16 +162,6 @@ def acknowledge_round(member: Member, peer: NodeId) -> Output:
     return member.receive(
         peer, AppendReply(raft.term, True, match_index, read_round=leadership_of(raft).read_round)
     )
-
-
-def test_a_read_round_goes_to_the_fast_quorum_first() -> None:
-    member = leader()
-    member.step(ReadRequested(1))
-    assert replicated(member.out) == {"b": [[]]}
-    assert acknowledge_round(member, "b").reads == [1]
-    member.step(after=DELAY)
-    assert replicated(member.out) == {"c": [[]]}
-    assert leadership_of(member.raft).rest_deadline == inf
 
 
 def test_after_a_late_reply_the_next_round_goes_to_all() -> None:

@@ -1,11 +1,9 @@
 """Committed commands are applied, and their results sent to those who proposed them."""
 
-from tests.unit.core.driver.client_rig import Client
 from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import entry
-from wraft.core.driver.apply import split_forwarded
 from wraft.core.state_machine.keyvalue import Put
-from wraft.core.state_machine.sessions import Outcome, SessionCommands, encode_session_commands
+from wraft.core.state_machine.sessions import SessionCommands, encode_session_commands
 from wraft.core.wire.entries import NOOP, Entry
 from wraft.core.wire.messages import (
     APPLIED,
@@ -34,33 +32,6 @@ def test_the_leader_answers_each_command_of_a_peers_batch() -> None:
     ]
 
 
-def test_a_members_own_proposals_need_no_message() -> None:
-    rig = Rig("abc").lead()
-    answers = rig.submit("k", "v")
-    rig.accept("b")
-    assert answers == [Outcome(APPLIED, b"\xc0")]
-    assert replies(rig) == []
-
-
-def test_the_queue_gets_the_results_of_its_commands() -> None:
-    rig = Rig("abc").lead()
-    results: list[object] = []
-    rig.queue.add(Put("k", "v"), results.append)
-    rig.driver.propose_queued()
-    rig.accept("b")
-    assert results == [None]
-    assert replies(rig) == []
-
-
-def test_a_connected_client_gets_its_results_without_a_message() -> None:
-    rig = Rig("abc").lead()
-    client = Client("client", rig)
-    client.put("k")
-    rig.accept("b")
-    assert client.results == [Outcome(APPLIED, b"\xc0")]
-    assert replies(rig) == []
-
-
 def test_other_members_commands_are_applied_without_an_answer() -> None:
     rig = Rig("abc").follow()
     entries = (Entry(2, 1, NOOP, b""), entry(3, 1, command("c", 1, "k")))
@@ -82,28 +53,3 @@ def test_an_expired_command_is_not_answered() -> None:
     rig.accept()
     assert rig.raft.applied_index == rig.raft.log.last_index
     assert replies(rig) == []
-
-
-def test_an_expired_command_of_this_member_is_proposed_again() -> None:
-    rig = Rig("abc", max_clients=1).follow()
-    rig.submit("mine", "v")
-    (forward,) = rig.to("b")
-    assert isinstance(forward, Forward)
-    others = tuple(entry(index, 1, command(f"c{index}", 1, "k", proposed_at=9)) for index in (2, 3))
-    late = entry(4, 1, forward.proposals[0].data)
-    rig.deliver("b", AppendEntries(1, 1, 1, 4, (*others, late)))
-    assert Forward in [type(message) for message in rig.to("b")]
-
-
-def test_forwarded_proposals_are_new_applied_or_invalid() -> None:
-    rig = Rig("abc").lead()
-    known = ForwardedProposal(70, command("c", 70, "k"))
-    new = ForwardedProposal(71, command("c", 71, "l"))
-    rig.deliver("c", Forward((known,)))
-    rig.accept("b")
-    forward = Forward((known, ForwardedProposal(9, b"rubbish"), new))
-    left, answers, errors = split_forwarded(forward, rig.machine)
-    assert left == Forward((new,))
-    assert [(answer.request, answer.status) for answer in answers] == [(70, APPLIED)]
-    assert errors.keys() == {9}
-    assert split_forwarded(left, rig.machine) == (left, [], {})

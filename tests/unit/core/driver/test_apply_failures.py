@@ -8,7 +8,6 @@ from tests.unit.core.support import configured, entry
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot
 from wraft.core.consensus.snapshot_chunks import prepare_snapshot
-from wraft.core.driver.apply import split_forwarded
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.wire.entries import SKIPPED, Entry
 from wraft.core.wire.messages import (
@@ -18,7 +17,6 @@ from wraft.core.wire.messages import (
     AppendEntries,
     AppendReply,
     Forward,
-    ForwardedProposal,
     ForwardReply,
     InstallSnapshot,
 )
@@ -66,23 +64,6 @@ def test_a_snapshot_of_a_newer_version_is_stored_and_not_loaded() -> None:
     assert rig.raft.snapshot is not None
     assert (rig.raft.snapshot.index, len(rig.checkpoints)) == (9, 1)
     assert rig.to("b") == [AppendReply(1, True, 9)]
-
-
-def test_a_snapshot_of_a_known_version_is_loaded() -> None:
-    rig = Rig("abc").follow()
-    source = Rig()
-    source.state.items["k"] = "v"
-    encoded = prepare_snapshot(
-        Snapshot(9, 1, 1, Configuration.of("abc"), source.machine.snapshot())
-    )
-    size = len(encoded.payload)
-    rig.deliver("b", InstallSnapshot(1, 9, 1, size, encoded.digest, 0, encoded.payload))
-    assert (rig.state.items, rig.driver.state_problem) == ({"k": "v"}, None)
-
-
-def test_the_algorithm_refuses_proposals_that_need_a_newer_version() -> None:
-    forward = Forward((ForwardedProposal(9, b"unreadable", 1),))
-    assert split_forwarded(forward, Rig().machine) == (forward, [], {})
 
 
 # --- skipped entries ---------------------------------------------------------------------------

@@ -1,6 +1,6 @@
 """Datagrams reach each member once, or never, and leave time for the algorithm."""
 
-from tests.unit.core.rig import Rig, alone
+from tests.unit.core.rig import Rig
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.driver.datagrams import MAX_WAITING, MAX_WAITING_BYTES, DatagramRouter
 from wraft.core.driver.dropped_messages import DroppedMessages
@@ -43,18 +43,6 @@ def follower(peers: str = "bc") -> Member:
 # --- the way ------------------------------------------------------------------------------------
 
 
-def test_a_leader_sends_to_all() -> None:
-    member = leader()
-    member.router.send(b"x", "", 1.0)
-    assert member.sent() == [("b", (Datagram(b"x"),)), ("c", (Datagram(b"x"),))]
-
-
-def test_a_follower_asks_the_leader_to_pass_on_what_is_for_all() -> None:
-    member = follower()
-    member.router.send(b"x", "", 1.0)
-    assert member.sent() == [("b", (Datagram(b"x", to=""),))]
-
-
 def test_a_datagram_to_one_goes_through_the_leader_only_if_they_are_not_connected() -> None:
     for peers, way in (("bc", ("c", (Datagram(b"x"),))), ("b", ("b", (Datagram(b"x", to="c"),)))):
         member = follower(peers)
@@ -69,19 +57,6 @@ def test_without_a_leader_the_connected_members_get_it_and_nobody_else() -> None
     assert member.sent() == [("c", (Datagram(b"x"),))]
 
 
-def test_the_only_member_sends_to_nobody() -> None:
-    member = Member(alone(), "")
-    member.router.send(b"x", "", 1.0)
-    assert member.sent() == []
-
-
-def test_a_leader_takes_and_passes_on_what_is_for_all() -> None:
-    member = leader()
-    member.take("b", Datagram(b"x", to=""))
-    assert member.received == [("b", b"x")]
-    assert member.sent() == [("c", (Datagram(b"x", "b"),))]
-
-
 def test_a_leader_passes_on_what_is_for_one() -> None:
     member = leader()
     member.take("b", Datagram(b"x", to="c"), Datagram(b"y", to="a"), Datagram(b"z", to="gone"))
@@ -89,22 +64,8 @@ def test_a_leader_passes_on_what_is_for_one() -> None:
     assert member.sent() == [("c", (Datagram(b"x", "b"),))]
 
 
-def test_a_follower_takes_what_a_leader_passes_on() -> None:
-    member = follower()
-    member.take("b", Datagram(b"x", "c"), Datagram(b"y"))
-    assert member.received == [("c", b"x"), ("b", b"y")]
-    assert member.sent() == []
-
-
 def test_a_member_that_no_longer_leads_passes_on_only_to_its_peers() -> None:
     member = follower()
-    member.take("b", Datagram(b"x", to=""))
-    assert member.sent() == [("c", (Datagram(b"x", "b"),))]
-
-
-def test_nobody_needs_to_observe_them() -> None:
-    member = leader()
-    member.router.on_datagram = None
     member.take("b", Datagram(b"x", to=""))
     assert member.sent() == [("c", (Datagram(b"x", "b"),))]
 

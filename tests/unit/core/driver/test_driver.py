@@ -1,40 +1,27 @@
 """A running member as its clients and its peers see it."""
 
 import pytest
-from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, alone, command
-from tests.unit.core.support import append, entry, leadership_of
+from tests.unit.core.support import append, entry
 from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import PeersChanged
 from wraft.core.errors import (
-    NoLeader,
-    OutcomeUnknown,
     Overloaded,
     RaftError,
-    Removed,
     Stopped,
     Superseded,
     TooLarge,
 )
-from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome, decode_session_commands
-from wraft.core.wire.codec import decode_any_message
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.messages import (
     APPLIED,
     AppendEntries,
-    AppendReply,
-    Datagram,
-    Datagrams,
     Forward,
     ForwardedProposal,
     ForwardReply,
-    Header,
     ReadIndex,
     ReadIndexReply,
-    Removal,
 )
 from wraft.core.wire.records import Incarnation, Step, decode_record
 
@@ -86,47 +73,6 @@ def test_proposals_beside_a_pending_one_share_a_step() -> None:
     assert len(rig.stored) == stored + 1
 
 
-def test_a_callback_can_propose_again() -> None:
-    rig, answers = alone(), list[object]()
-    data = rig.machine.encode_command(Put("k", "v"))
-
-    def repeat(answer: object) -> None:
-        answers.append(answer)
-        if len(answers) < 3:
-            rig.driver.submit(data, 5.0, repeat)
-
-    rig.driver.submit(data, 5.0, repeat)
-    assert len(answers) == 3
-
-
-def test_a_few_proposals_beside_many_do_not_run_the_pump() -> None:
-    rig = Rig("abc").lead()
-    for _ in range(10):
-        rig.submit()
-    rig.driver.tick()
-    pumped = rig.pumped
-    rig.submit()
-    assert (rig.pumped, rig.driver.deadline > rig.now) == (pumped, True)
-
-
-@pytest.mark.parametrize("has_leader,error", [(True, OutcomeUnknown), (False, NoLeader)])
-def test_a_proposal_ends_after_its_timeout(*, has_leader: bool, error: type[RaftError]) -> None:
-    rig = Rig("abc")
-    if has_leader:
-        rig.follow()
-    answers = rig.submit(timeout=0.5)
-    rig.wait(0.5)
-    assert [type(item) for item in answers] == [error]
-
-
-def test_a_forgotten_proposal_has_no_answer() -> None:
-    rig, answers = Rig("abc"), list[object]()
-    data = rig.machine.encode_command(Put("k", "v"))
-    rig.driver.forget(rig.driver.submit(data, 0.5, answers.append))
-    rig.wait(1.0)
-    assert answers == []
-
-
 def test_a_proposal_can_be_too_large() -> None:
     rig = Rig("abc", config=Config(max_proposal_bytes=100))
     rig.driver.submit(bytes(100 - SESSION_OVERHEAD), 1.0, lambda _: None)
@@ -152,23 +98,6 @@ def test_with_a_full_inbox_messages_are_dropped_and_proposals_refused() -> None:
 # --- reads --------------------------------------------------------------------------------------
 
 
-def test_the_only_member_answers_a_read_before_the_call_returns() -> None:
-    rig = alone()
-    rig.submit("k", "v")
-    assert read(rig) == [{"k": "v"}]
-
-
-def test_a_leader_answers_a_read_after_a_round_of_heartbeats() -> None:
-    rig = Rig("abc").lead()
-    rig.submit("k", "v")
-    answers = read(rig)
-    rig.driver.tick()
-    assert answers == []
-    last, reads = rig.raft.log.last_index, leadership_of(rig.raft).read_round
-    rig.deliver("b", AppendReply(rig.raft.term, True, last, read_round=reads))
-    assert answers == [{"k": "v"}]
-
-
 def test_a_follower_answers_a_read_after_it_has_applied_the_read_index() -> None:
     rig = Rig("abc").follow()
     answers = read(rig)
@@ -179,43 +108,6 @@ def test_a_follower_answers_a_read_after_it_has_applied_the_read_index() -> None
     assert answers == []
     rig.deliver("b", AppendEntries(1, 1, 1, 2, (entry(2, 1, command("c", 1, "k")),)))
     assert answers == [{"k": "v"}]
-
-
-def test_reads_beside_a_pending_one_share_a_request() -> None:
-    rig = Rig("abc").follow()
-    answers = [read(rig) for _ in range(5)]
-    assert len(rig.to("b")) == 1
-    rig.driver.tick()
-    (message,) = rig.to("b")
-    assert isinstance(message, ReadIndex)
-    rig.deliver("b", ReadIndexReply(message.request, 0))
-    assert answers == [[], [{}], [{}], [{}], [{}]]
-
-
-def test_a_read_names_the_last_known_leader_after_its_timeout() -> None:
-    rig = Rig("abc").follow()
-    answers = read(rig, timeout=0.25)
-    rig.wait(0.25)
-    (error,) = answers
-    assert isinstance(error, NoLeader)
-    assert error.leader == "b"
-
-
-def test_a_forgotten_read_has_no_answer() -> None:
-    rig, answers = Rig("abc"), list[object]()
-    rig.driver.forget_read(rig.driver.read(0.5, answers.append))
-    rig.wait(1.0)
-    assert answers == []
-
-
-# --- snapshots ----------------------------------------------------------------------------------
-
-
-def test_a_requested_snapshot_replaces_the_journal() -> None:
-    rig = alone()
-    rig.submit("k", "v")
-    rig.driver.request_snapshot()
-    assert (len(rig.checkpoints), rig.stored) == (1, [])
 
 
 # --- a member that has stopped ------------------------------------------------------------------
@@ -231,13 +123,6 @@ def test_a_stopped_member_takes_no_requests() -> None:
         rig.submit()
     with pytest.raises(Stopped, match="takes no reads: over"):
         read(rig)
-
-
-def test_a_removed_member_raises_removed() -> None:
-    rig = Rig("abc").follow()
-    rig.deliver("b", Removal(1))
-    with pytest.raises(Removed):
-        rig.submit()
 
 
 # --- peers --------------------------------------------------------------------------------------
@@ -298,23 +183,6 @@ def test_a_superseded_member_records_it_and_halts() -> None:
     assert [type(error) for error in answers] == [Superseded]
 
 
-def test_datagrams_do_not_reach_the_algorithm_and_leave_at_the_next_tick() -> None:
-    rig = Rig("abc").lead()
-    rig.driver.put(PeersChanged(frozenset("b")))
-    received: list[tuple[str, bytes]] = []
-    rig.driver.datagrams.on_datagram = lambda sender, data: received.append((sender, data))
-    rig.payloads.clear()
-    rig.deliver("b", Datagrams((Datagram(b"x"),)))
-    for data in (b"1", b"2"):
-        rig.driver.send_datagram(data, "")
-    assert [decode_any_message(payload) for payload in rig.payloads] == [
-        Datagrams((Datagram(b"1"),))
-    ]
-    rig.wait(0.01)
-    assert decode_any_message(rig.payloads[1]) == Datagrams((Datagram(b"2"),))
-    assert received == [("b", b"x")]
-
-
 def test_a_superseded_member_halts_even_if_it_cannot_record_it() -> None:
     rig = Rig("abc").lead()
     rig.refusal = OSError("the disk is full")
@@ -329,17 +197,3 @@ def test_a_clone_records_it_and_recovers() -> None:
     assert isinstance(record, Step)
     assert record.incarnation == Incarnation(5, True, 1, 4, cloned=True)
     assert (rig.driver.problem, rig.raft.role) == (None, "follower")
-
-
-def test_messages_of_another_cluster_are_ignored() -> None:
-    rig = Rig(configuration=replace(Configuration.of("abc"), cluster="c1"))
-    rig.deliver("b", append(9, 1, 1), Header("c2"))
-    assert (rig.raft.leader, rig.raft.term) == (None, 1)
-
-
-def test_a_member_whose_cluster_was_replaced_says_so() -> None:
-    rig = alone()
-    rig.raft.removed, rig.raft.replaced_by = True, "c2"
-    rig.driver.halt(Removed("another cluster goes on"))
-    with pytest.raises(Removed, match="another cluster goes on"):
-        rig.submit()

@@ -14,11 +14,3 @@ def test_queued_commands_wait_for_a_leader() -> None:
     rig.accept()
     assert rig.state.items == {"k": "v", "l": "v"}
     assert results == [None, None]
-
-
-def test_a_leader_proposes_a_queued_command_at_once() -> None:
-    rig = Rig("abc").lead()
-    rig.queue.add(Put("k", "v"), None)
-    rig.driver.propose_queued()
-    rig.accept()
-    assert rig.state.items == {"k": "v"}

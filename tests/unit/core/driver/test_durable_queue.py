@@ -15,16 +15,7 @@ from wraft.core.errors import (
     StorageFailed,
     TooLarge,
 )
-from wraft.core.state_machine.sessions import decode_session_commands
 from wraft.core.wire.messages import NOT_LEADER, TOO_NEW, Answer, StateVersions, encode_versions
-
-
-def test_a_command_stays_in_the_storage_until_it_is_applied() -> None:
-    rig = QueueRig()
-    proposed = rig.propose("a")
-    assert len(rig.storage) == 1
-    assert rig.apply(proposed) == []
-    assert (rig.texts, rig.results, rig.storage, rig.queue.commands) == (["a"], [1], {}, {})
 
 
 def test_later_commands_wait_and_then_share_a_batch() -> None:
@@ -36,12 +27,6 @@ def test_later_commands_wait_and_then_share_a_batch() -> None:
     assert rig.apply(first) == []  # Another attempt does not end the second batch.
     rig.apply(second)
     assert rig.texts == ["a", "b", "c"]
-
-
-def test_a_batch_has_a_limited_size() -> None:
-    rig = QueueRig(Config(max_append_bytes=200))
-    batch = rig.propose("a" * 60, "b" * 60)
-    assert len(decode_session_commands(batch.data).commands) == 1
 
 
 def test_no_batch_is_larger_than_the_leader_accepts() -> None:

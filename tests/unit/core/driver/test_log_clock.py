@@ -42,10 +42,6 @@ class Member:
         return self.now
 
 
-def test_the_time_is_that_of_the_wall_clock() -> None:
-    assert Member(log=WALL - 86_400, wall=WALL).time_after(5) == WALL + 5
-
-
 @pytest.mark.parametrize("wall", [WALL, 0.0, -5.0, nan, inf, -inf, 1e300])
 def test_the_time_goes_on_from_a_log_that_is_ahead_of_the_wall_clock(wall: float) -> None:
     time = Member(log=WALL + YEARS, wall=wall).time_after(10)

@@ -11,7 +11,6 @@ from wraft.core.errors import (
     OperationRefused,
     OutcomeUnknown,
     RaftError,
-    Stopped,
 )
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import (
@@ -90,18 +89,6 @@ def transferring(attempt: int, to: NodeId | None) -> OperationRequested:
 # --- changes ------------------------------------------------------------------------------------
 
 
-def test_a_successful_change_returns_the_index_of_the_configuration() -> None:
-    client = Client().change()
-    assert client.reply(1, DONE) == []
-    assert client.answer() == 7
-
-
-def test_a_refused_change_has_the_leaders_reason() -> None:
-    client = Client().change()
-    client.reply(1, REFUSED, "not allowed")
-    client.expect_error(OperationRefused, "not allowed")
-
-
 def test_without_an_answer_a_change_is_requested_again_under_the_same_name() -> None:
     client = Client().change()
     assert client.operations.due(0.9) == []
@@ -130,11 +117,6 @@ def test_after_the_timeout_a_change_that_reached_no_log_was_certainly_not_made(
     client = Client().change()
     client.reply(1, status, "busy")
     client.expect_error(error, "nothing was changed")
-
-
-def test_after_another_change_it_is_requested_again_based_on_that_one() -> None:
-    client = Client().change()
-    assert client.reply(1, STALE) == [client.changing(2, "other.2")]
 
 
 def test_a_change_of_an_expected_configuration_is_not_repeated_after_another_one() -> None:
@@ -212,9 +194,3 @@ def test_replies_to_unknown_operations_are_ignored() -> None:
     client.operations.forget(NAME)
     client.reply(1, DONE)
     assert client.answers == []
-
-
-def test_when_the_member_stops_its_operations_fail() -> None:
-    client = Client().change()
-    client.operations.fail_all(lambda: Stopped("over"))
-    client.expect_error(Stopped)

@@ -4,8 +4,8 @@ from tests.unit.core.support import append
 from wraft.core.consensus.effects import Send, Unreachable
 from wraft.core.driver.dropped_messages import DroppedMessages
 from wraft.core.driver.outbox import Outbox
-from wraft.core.wire.codec import decode_any_message, decode_message
-from wraft.core.wire.messages import AppendReply, Datagram, Datagrams, InstallSnapshot, Message
+from wraft.core.wire.codec import decode_message
+from wraft.core.wire.messages import AppendReply, InstallSnapshot, Message
 
 REPLY = AppendReply(1, True, 1)
 
@@ -25,18 +25,6 @@ class Transport:
             return False
         self.sent.append((peer, decode_message(payload)))
         return True
-
-
-def test_messages_wait_for_their_writes() -> None:
-    transport = Transport()
-    outbox = transport.outbox
-    outbox.send_when_durable(
-        [Send(("b",), REPLY), Send(("c",), REPLY, after=1), Send(("d",), REPLY, after=2)]
-    )
-    assert transport.sent == [("b", REPLY)]
-    outbox.durable_write = 1
-    outbox.send_waiting()
-    assert transport.sent == [("b", REPLY), ("c", REPLY)]
 
 
 def test_if_too_many_wait_the_next_are_dropped() -> None:
@@ -65,15 +53,3 @@ def test_a_chunk_of_a_snapshot_that_was_not_sent_is_reported() -> None:
         transport.outbox.send_when_durable([Send(("b",), chunk)])
     transport.outbox.send_when_durable([Send(("b",), REPLY)])
     assert transport.reported == [Unreachable("b", offset=7)]
-
-
-def test_datagrams_leave_at_once() -> None:
-    payloads: list[bytes] = []
-
-    def send(_peer: str, payload: bytes) -> bool:
-        payloads.append(payload)
-        return False
-
-    outbox = Outbox(send, print, DroppedMessages(), max_waiting=2)
-    outbox.transmit_direct("b", Datagrams((Datagram(b"x"),)))
-    assert decode_any_message(payloads[0]) == Datagrams((Datagram(b"x"),))

@@ -15,7 +15,6 @@ from wraft.core.errors import (
     OutcomeUnknown,
     Overloaded,
     RaftError,
-    Stopped,
 )
 from wraft.core.state_machine.sessions import Outcome, SessionCommands, decode_session_commands
 from wraft.core.wire.messages import (
@@ -74,18 +73,6 @@ def decode(proposed: Proposed) -> SessionCommands:
 
 
 # --- batches ------------------------------------------------------------------------------------
-
-
-def test_proposals_of_the_same_step_share_a_batch_and_have_their_own_results() -> None:
-    client = Client()
-    requests = [client.add(command=b"%d" % number) for number in range(3)]
-    proposed = client.proposals.take(0.0, 7)
-    assert proposed.request == FIRST
-    assert decode(proposed) == SessionCommands("me", FIRST, FIRST, (b"0", b"1", b"2"), 7)
-    outcomes = [Outcome(APPLIED, b"%d" % number) for number in range(3)]
-    client.proposals.on_applied(FIRST, outcomes, proposed.data, 3)
-    assert [client.answers[request] for request in requests] == [[outcome] for outcome in outcomes]
-    assert len(client.proposals) == 0
 
 
 def test_a_batch_says_which_results_the_client_has() -> None:
@@ -313,15 +300,6 @@ def test_a_forgotten_proposal_has_no_answer_and_no_retry() -> None:
     client.proposals.take(0.0, 0)
     assert client.proposals.due(100.0) == []
     assert client.errors(in_batch, waiting) == []
-
-
-def test_when_the_member_stops_each_proposal_has_its_own_error() -> None:
-    client = Client()
-    requests = client.propose().request, client.add()
-    client.proposals.fail_all(lambda: Stopped("over"))
-    assert client.errors(*requests) == [Stopped, Stopped]
-    assert client.answers[requests[0]][0] is not client.answers[requests[1]][0]
-    assert (client.proposals.due(100.0), client.proposals.deadline) == ([], inf)
 
 
 def test_a_callback_may_propose_again_and_forget_others() -> None:

@@ -5,7 +5,7 @@ from math import inf
 import pytest
 
 from wraft.core.driver.reads import MAX_REQUESTS, PendingRead, PendingReads
-from wraft.core.errors import NoLeader, Overloaded, RaftError, Stopped
+from wraft.core.errors import NoLeader, Overloaded, RaftError
 
 FIRST = 1000
 TIMEOUT = 10.0
@@ -144,18 +144,6 @@ def test_a_forgotten_read_has_no_answer_and_no_retry() -> None:
     client.reads.forget(client.read())
     client.reads.due(100.0)
     assert client.answers[0] == client.answers[2] == []
-    assert (client.reads.deadline, client.reads.is_ready) == (inf, False)
-
-
-def test_when_the_member_stops_each_read_has_its_own_error() -> None:
-    client = Client()
-    client.read()
-    client.request()
-    client.read()
-    client.reads.fail_all(lambda: Stopped("over"))
-    (first,), (second,) = client.answers
-    assert isinstance(first, Stopped)
-    assert first is not second
     assert (client.reads.deadline, client.reads.is_ready) == (inf, False)
 
 

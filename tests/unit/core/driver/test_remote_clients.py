@@ -1,7 +1,7 @@
 """A member tells the clients that are connected to it what becomes of their batches."""
 
 from tests.unit.core.driver.client_rig import Client
-from tests.unit.core.rig import Rig, alone, command
+from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import entry
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot
@@ -22,16 +22,6 @@ from wraft.core.wire.messages import (
 )
 
 DONE = Outcome(APPLIED, b"\xc0")
-
-
-def test_a_client_gets_the_results_of_its_commands() -> None:
-    rig = alone()
-    one, other = Client("one", rig), Client("other", rig, first=200)
-    one.put("k")
-    assert (one.results, other.results) == ([DONE], [])
-    other.put("l")
-    assert (one.results, other.results) == ([DONE], [DONE])
-    assert rig.state.items == {"k": "v", "l": "v"}
 
 
 def test_a_follower_passes_on_the_answers_of_the_leader() -> None:

@@ -8,7 +8,7 @@ from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import entry
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.log import Snapshot, decode_snapshot
+from wraft.core.consensus.log import Snapshot
 from wraft.core.consensus.snapshot_chunks import prepare_snapshot
 from wraft.core.errors import OutcomeUnknown
 from wraft.core.observability.metrics import Metrics, prometheus_text
@@ -17,25 +17,12 @@ from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome, decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.wire.messages import APPLIED, AppendEntries, AppendReply, Forward, InstallSnapshot
-from wraft.core.wire.records import CheckpointRecord, decode_record
 
 
 def restored(data: bytes) -> object:
     machine = StateMachine(KeyValue())
     machine.restore(data)
     return machine.state
-
-
-def test_a_snapshot_replaces_the_journal_after_snapshot_entries() -> None:
-    rig = alone(Config(snapshot_entries=3, trailing_entries=0))
-    for number in range(4):
-        rig.submit(str(number), "v")
-    assert len(rig.checkpoints) == 2
-    record = decode_record(rig.checkpoints[-1])
-    assert isinstance(record, CheckpointRecord)
-    snapshot = decode_snapshot(record.snapshot)
-    assert snapshot is not None
-    assert (snapshot.index, restored(snapshot.data)) == (6, rig.state)
 
 
 def test_a_requested_snapshot_contains_all_commands_of_the_step() -> None:

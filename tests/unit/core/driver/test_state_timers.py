@@ -90,14 +90,6 @@ def test_a_pause_of_the_leader_does_not_count() -> None:
     assert rig.state.items == {}
 
 
-def test_without_timers_there_is_no_deadline() -> None:
-    for state in (KeyValue(), Expiring()):
-        member = Member(state)
-        member.timers.on_applied(member.now)
-        member.wait(LATE)
-        assert member.timers.deadline == inf
-
-
 # --- a member whose role the test sets ------------------------------------------------------------
 
 

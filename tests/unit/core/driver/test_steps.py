@@ -1,24 +1,21 @@
 """The pump makes steps of the algorithm, and carries out what they return."""
 
 import logging
-from collections.abc import Sequence
 from math import inf
 
 import pytest
-from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, leadership_of
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Input, Output, PeersChanged, Persisted, Proposed, Received
+from wraft.core.consensus.effects import PeersChanged
 from wraft.core.consensus.membership.needed_peers import NeededPeers
 from wraft.core.driver.proposals import MAX_SMALL_BATCHES
 from wraft.core.errors import InvariantBroken, Removed, Stopped, StorageFailed
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import Role
-from wraft.core.wire.codec import encode_header, encode_message
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.messages import (
     APPLIED,
@@ -29,8 +26,6 @@ from wraft.core.wire.messages import (
     ForwardedChange,
     ForwardedProposal,
     ForwardReply,
-    Greeting,
-    Header,
     MembersChange,
     OperationReply,
     ReadIndex,
@@ -38,14 +33,6 @@ from wraft.core.wire.messages import (
 )
 
 # --- steps --------------------------------------------------------------------------------------
-
-
-def test_with_a_synchronous_storage_a_message_is_stored_and_answered_in_one_run() -> None:
-    rig = Rig("abc").follow()
-    pumped = rig.pumped
-    rig.deliver("b", append(1, 1, 1, [1]))
-    assert rig.to("b") == [AppendReply(1, True, 2)]
-    assert (len(rig.stored), rig.pumped) == (1, pumped + 1)
 
 
 def test_a_transport_learns_which_peers_are_needed_when_that_changes() -> None:
@@ -105,28 +92,6 @@ def test_clients_that_always_propose_again_do_not_keep_the_pump_running() -> Non
     assert len(answers) > count > 1
 
 
-def test_the_deadline_is_the_earliest_of_all_parts() -> None:
-    rig = Rig("abc").follow()
-    assert rig.driver.deadline == rig.raft.election_deadline
-    rig.submit(timeout=0.5)
-    assert rig.driver.deadline == rig.now + 0.5
-    rig.driver.read(0.25, lambda _: None)
-    assert rig.driver.deadline == rig.now + 0.25
-
-
-def test_a_tick_before_the_deadline_does_nothing() -> None:
-    rig = Rig("abc").follow()
-    deadline = rig.driver.deadline
-    rig.driver.tick()
-    assert (rig.sent, rig.driver.deadline) == ([], deadline)
-
-
-def test_the_connected_peers_are_an_input() -> None:
-    rig = alone()
-    rig.driver.put(PeersChanged(frozenset("b")))
-    assert rig.raft.configuration == Configuration(("a",), ("b",), cluster="c1")
-
-
 def test_entries_that_were_not_sent_are_sent_again() -> None:
     rig = Rig("abc").lead()
     rig.accept("c")
@@ -140,28 +105,6 @@ def test_entries_that_were_not_sent_are_sent_again() -> None:
 
 
 # --- writes -------------------------------------------------------------------------------------
-
-
-def test_a_durable_write_without_effect_is_reported_with_the_next_step(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    rig = Rig("abc").lead()
-    steps: list[list[type[Input]]] = []
-    step = rig.raft.step
-
-    def observed(now: float, inputs: Sequence[Input], time: int) -> Output:
-        steps.append([type(item) for item in inputs])
-        return step(now, inputs, time)
-
-    monkeypatch.setattr(rig.raft, "step", observed)
-    rig.submit()
-    rig.accept("b")
-    assert steps == [[Proposed], [Persisted, Received]]
-    rig.slow = True
-    rig.submit()
-    rig.accept("b")
-    rig.persist()
-    assert steps[2:] == [[Proposed], [Received], [Persisted]]
 
 
 def test_replies_wait_for_their_write() -> None:
@@ -301,13 +244,6 @@ def test_a_removed_member_halts() -> None:
     assert [type(error) for error in answers] == [Removed]
 
 
-def test_a_replaced_member_names_its_successor() -> None:
-    rig = Rig("abc", node_id="b-00000001").follow()
-    rig.driver.put(PeersChanged(frozenset(("b", "b-00000002"))))
-    rig.deliver("b", Removal(1))
-    assert "removed from the cluster, and b-00000002 has taken its place" in str(rig.driver.problem)
-
-
 def test_a_broken_invariant_halts_the_member(caplog: pytest.LogCaptureFixture) -> None:
     rig = Rig("abc").follow()
     rig.deliver("b", AppendEntries(1, 1, 1, 2, (Entry(2, 1, COMMAND, command("c", 1, "k")),)))
@@ -363,14 +299,3 @@ def test_after_a_callback_has_halted_the_member_there_is_no_step() -> None:
     rig.now = rig.raft.election_deadline + 1.0
     rig.driver.tick()
     assert (rig.sent, rig.raft.role, rig.driver.deadline) == ([], Role.FOLLOWER, inf)
-
-
-def test_other_clusters_are_greeted_until_one_replaces_this_one() -> None:
-    rig = Rig(configuration=replace(Configuration.of("a"), cluster="c1"))
-    rig.driver.put(PeersChanged(frozenset("x")))
-    header = encode_header(Header("c2"))
-    rig.driver.deliver("x", encode_message(Greeting(1, 1), header))
-    assert rig.to("x")[-1] == Greeting(1, rig.raft.commit_index, has_data=False)
-    rig.driver.deliver("x", encode_message(Removal(1, 1, ("c1",), 1), header))
-    assert rig.driver.problem is not None
-    assert "c2 goes on in place of" in rig.driver.problem

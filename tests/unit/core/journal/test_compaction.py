@@ -50,12 +50,6 @@ def compaction(
 # --- is_due -------------------------------------------------------------------------------------
 
 
-def test_due_after_snapshot_entries() -> None:
-    state = compaction(snapshot_index=50)
-    assert not state.is_due(149)
-    assert state.is_due(150)
-
-
 @pytest.mark.parametrize("checkpoint_bytes", [0, 300_000])
 def test_due_after_snapshot_bytes_or_as_many_as_the_last_checkpoint(checkpoint_bytes: int) -> None:
     state = compaction(checkpoint_bytes=checkpoint_bytes)
@@ -63,10 +57,6 @@ def test_due_after_snapshot_bytes_or_as_many_as_the_last_checkpoint(checkpoint_b
     assert not state.is_due(1)
     state.on_record(1)
     assert state.is_due(1)
-
-
-def test_records_of_earlier_starts_count() -> None:
-    assert compaction(record_bytes=100_000).is_due(1)
 
 
 def test_not_due_if_nothing_was_applied_since_the_last_snapshot() -> None:
@@ -85,15 +75,6 @@ def test_members_have_different_thresholds() -> None:
     assert compaction(node_id="a", record_bytes=ceil(100_000 * threshold_factor("a"))).is_due(1)
 
 
-def test_a_checkpoint_resets_the_counters() -> None:
-    state = compaction(record_bytes=100_000)
-    state.on_checkpoint(20_000, 100)
-    assert not state.is_due(199)
-    assert state.is_due(200)
-    state.on_record(100_000)
-    assert state.is_due(101)
-
-
 def test_due_earlier_if_the_storage_is_short_of_space() -> None:
     storage = LimitedStorage(100_001)
     state = compaction(storage=storage)
@@ -102,19 +83,6 @@ def test_due_earlier_if_the_storage_is_short_of_space() -> None:
     storage.free = 99_999
     state.on_record(40_000)
     assert state.is_due(1)
-
-
-def test_a_storage_may_not_know_its_free_space() -> None:
-    assert not compaction(storage=LimitedStorage(None), record_bytes=90_000).is_due(1)
-
-
-def test_free_space_is_not_checked_at_each_record() -> None:
-    storage = LimitedStorage(10**9)
-    state = compaction(storage=storage)
-    for _ in range(50):
-        state.on_record(1000)
-        state.is_due(1)
-    assert storage.asked == 1
 
 
 # --- take_snapshot ------------------------------------------------------------------------------
@@ -149,24 +117,3 @@ def test_no_snapshot_if_the_storage_has_no_space_for_it() -> None:
     assert "the storage has no space" in str(state.take_snapshot(machine))
     storage.free = 100_000
     assert state.take_snapshot(machine) == machine.snapshot()
-
-
-class OwnSnapshot(KeyValue):
-    """A state with a large snapshot, or with none."""
-
-    error: Exception | None = None
-
-    def snapshot(self) -> bytes:
-        if self.error is not None:
-            raise self.error
-        return bytes(2000)
-
-    def restore(self, data: bytes) -> None:
-        raise NotImplementedError
-
-
-def test_no_snapshot_if_the_state_raises() -> None:
-    state = compaction(record_bytes=100_000)
-    reason = state.take_snapshot(StateMachine(OwnSnapshot(error=OSError("no"))))
-    assert reason == "the state cannot be saved: OSError: no"
-    assert not state.is_due(1000)

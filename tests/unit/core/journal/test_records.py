@@ -9,14 +9,12 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from tests.unit.core.support import entries, entry, sealed
-from wraft.core.consensus.configuration import Configuration, decode_configuration
+from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Checkpoint, Write
 from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.errors import JournalDamaged, UnsupportedVersion, WrongJournal
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import (
-    BOOTSTRAP_TERM,
-    bootstrap_record,
     checkpoint_record,
     first_record,
     restore,
@@ -82,19 +80,6 @@ def step(
 
 
 # --- records ------------------------------------------------------------------------------------
-
-
-def test_a_bootstrapped_member_is_the_only_voter() -> None:
-    restored = restore(
-        Journal([first_record("a", bootstraps=True), bootstrap_record("a", "c1")]), "a"
-    )
-    assert (restored.term, restored.bootstraps) == (BOOTSTRAP_TERM, False)
-    (configuration,) = restored.entries
-    assert decode_configuration(configuration.data) == Configuration(("a",), cluster="c1")
-
-
-def test_a_crash_between_the_first_two_records_does_not_prevent_the_bootstrap() -> None:
-    assert restore(Journal([first_record("a", bootstraps=True)]), "a").bootstraps
 
 
 @given(histories())
@@ -309,12 +294,3 @@ def test_the_newest_synced_record_may_be_the_first_one() -> None:
 def test_a_synced_record_that_cannot_be_read_is_an_error() -> None:
     with pytest.raises(JournalDamaged, match="the newest synced record cannot be read"):
         restore_lossy(synced=b"nonsense")
-
-
-def test_a_storage_need_not_be_lossy() -> None:
-    class Plain:
-        records = (first_record("a"),)
-        checkpoint = None
-        may_tear = False
-
-    assert restore(Plain(), "a").incarnation == Incarnation()

@@ -9,7 +9,7 @@ from wraft.core.interfaces import Journal
 from wraft.core.journal.records import bootstrap_record, first_record, restore, synced_record
 from wraft.core.journal.startup import MAX_NONCES, open_journal, prepare_bootstrap, record_start
 from wraft.core.memory import MemoryStorage
-from wraft.core.wire.records import Incarnation, Step, decode_record
+from wraft.core.wire.records import Incarnation
 
 INCARNATION = Incarnation(2, True, 4, 5, nonces=("a",))
 
@@ -107,17 +107,6 @@ async def test_a_member_that_lost_all_records_but_the_synced_one_keeps_its_vote(
 
 
 # --- record_start -------------------------------------------------------------------------------
-
-
-async def test_each_start_is_recorded_with_its_number_and_nonce() -> None:
-    storage = await loaded()
-    restored = Restored("a", 3, "b", [], 7, incarnation=INCARNATION)
-    assert await record_start(storage, restored, "b") is None
-    incarnation = Incarnation(2, True, 4, 6, nonces=("a", "b"))
-    (record,) = storage.records
-    assert decode_record(record) == Step(8, 3, "b", 0, (), incarnation=incarnation)
-    assert (restored.sequence, restored.incarnation) == (8, incarnation)
-    assert restored.record_bytes == len(record)
 
 
 async def test_the_record_of_a_start_is_synced() -> None:

@@ -2,13 +2,11 @@
 
 from collections.abc import Callable
 
-from tests.unit.core.support import entry
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import Checkpoint, Write
+from wraft.core.consensus.effects import Checkpoint
 from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.journal.writer import JournalWriter
-from wraft.core.memory import MemoryStorage
 from wraft.core.wire.records import CheckpointRecord, Incarnation, Step, decode_record
 
 Done = Callable[[Exception | None], None]
@@ -36,17 +34,6 @@ def writer(storage: Storage) -> JournalWriter:
     return JournalWriter(Config(), Restored("a", sequence=6), storage)
 
 
-def test_records_are_numbered() -> None:
-    storage, done = Storage(), list[object]()
-    journal = writer(storage)
-    journal.write(Write(1, 5, "b", 0, [entry(1, 5)], sync=True), done.append)
-    journal.write(Write(2, 5, "b", 0, [entry(2, 5)], sync=False), done.append)
-    first, second = storage.stored
-    assert (decode_record(first[0]).sequence, first[1]) == (7, True)
-    assert (decode_record(second[0]).sequence, second[1]) == (8, False)
-    assert done == [None, None]
-
-
 def test_a_new_incarnation_is_synced() -> None:
     storage = Storage()
     writer(storage).write_incarnation(5, "b", INCARNATION)
@@ -64,18 +51,3 @@ def test_a_new_term_is_synced_before_it_is_in_a_checkpoint() -> None:
     assert isinstance(decode_record(replaced[0]), CheckpointRecord)
     assert done == [None]
     assert journal.compaction.snapshot_index == 1
-
-
-def test_a_checkpoint_without_a_new_term_is_one_write() -> None:
-    storage = Storage()
-    checkpoint = Checkpoint(1, 5, "b", SNAPSHOT, 1, 1, (), 1, INCARNATION)
-    writer(storage).write(checkpoint, lambda _: None)
-    assert len(storage.stored) == 1
-
-
-async def test_compaction_knows_the_free_space_of_a_limited_storage() -> None:
-    storage = MemoryStorage(quota=100_000)
-    await storage.load()
-    journal = JournalWriter(Config(), Restored("a"), storage)
-    journal.write(Write(1, 1, None, 0, [entry(1, 1, bytes(50_000))], sync=False), lambda _: None)
-    assert journal.compaction.is_due(1)

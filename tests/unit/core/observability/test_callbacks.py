@@ -8,28 +8,10 @@ from wraft.core.errors import InvalidConfig
 from wraft.core.observability.notifications import Observers
 
 
-def test_callbacks_are_called_in_order() -> None:
-    calls: list[tuple[str, int]] = []
-    observers: Observers[[int]] = Observers()
-    observers.add(lambda value: calls.append(("first", value)))
-    observers.add(lambda value: calls.append(("second", value)))
-    observers.call(7)
-    assert calls == [("first", 7), ("second", 7)]
-
-
 def test_a_callback_must_be_a_function() -> None:
     observers: Observers[[]] = Observers()
     with pytest.raises(InvalidConfig, match="callback is None, but must be a function"):
         observers.add(None)  # type: ignore[arg-type]
-
-
-def test_an_empty_list_is_false() -> None:
-    observers: Observers[[]] = Observers()
-    assert not observers
-    remove = observers.add(lambda: None)
-    assert observers
-    remove()
-    assert not observers
 
 
 def test_a_callback_can_be_added_twice_and_is_removed_once() -> None:

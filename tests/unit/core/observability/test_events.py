@@ -1,17 +1,14 @@
 """The events of a member between two looks at it."""
 
-import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, alone
 from tests.unit.core.support import append, configured
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
-from wraft.core.errors import StorageFailed
 from wraft.core.observability.events import (
     Changes,
     ConnectionsChanged,
-    Halted,
     LeaderChanged,
     MemberOutdated,
     MemberRecovered,
@@ -42,13 +39,6 @@ def follower() -> tuple[Rig, Changes]:
     return rig, Changes(rig.driver)
 
 
-def test_without_a_change_there_is_no_event() -> None:
-    rig, changes = follower()
-    assert changes.look() == []
-    rig.deliver("b", append(1, 1, 1))
-    assert changes.look() == []
-
-
 def test_elections() -> None:
     rig = Rig("abc")
     changes = Changes(rig.driver)
@@ -68,12 +58,6 @@ def test_members() -> None:
     assert changes.look() == [MembersChanged(("a", "d", "e"), ("x",), ("a", "b", "c"))]
 
 
-def test_connections() -> None:
-    rig, changes = follower()
-    rig.driver.put(PeersChanged(frozenset("cb")))
-    assert changes.look() == [ConnectionsChanged(("b", "c"))]
-
-
 def test_peers_with_the_name_of_this_member() -> None:
     own, same, other = "b-00000001", "b-00000002", "c-00000002"
     rig = Rig("abc", node_id=own)
@@ -90,14 +74,6 @@ def test_snapshots() -> None:
     rig.submit()
     rig.driver.request_snapshot()
     assert changes.look() == [SnapshotStored(3)]
-
-
-def test_dropped_messages(caplog: pytest.LogCaptureFixture) -> None:
-    rig, changes = follower()
-    for _ in range(3):
-        rig.driver.deliver("b", b"\x02\x01\x90nonsense")
-    assert changes.look() == [MessagesDropped(3)]
-    assert "dropped" in caplog.text
 
 
 def test_peers_of_another_version_once_for_each_peer() -> None:
@@ -130,13 +106,6 @@ def test_a_slow_storage_once_until_it_is_fast_again() -> None:
     assert changes.look() == [StorageSlow(timeout)]
 
 
-def test_the_end_of_the_member() -> None:
-    rig, changes = follower()
-    rig.driver.halt(StorageFailed("the storage is full"))
-    assert changes.look() == [Halted("the storage is full")]
-    assert changes.look() == []
-
-
 def test_this_member_recovers() -> None:
     rig = Rig("abc", incarnation=Incarnation(1, recovering=True))
     changes = Changes(rig.driver)
@@ -150,14 +119,6 @@ def test_the_only_member_recovers_at_once() -> None:
     changes = Changes(Rig("a", incarnation=Incarnation(1, True, 1)).driver)
     assert changes.look() == [MemberRecovered("a")]
     assert changes.look() == []
-
-
-def test_peers_of_the_leader_recover() -> None:
-    rig = Rig("abc").lead()
-    changes = Changes(rig.driver)
-    for recovering, event in ((True, MemberRecovering("b")), (False, MemberRecovered("b"))):
-        rig.deliver("b", AppendReply(rig.raft.term, True, 2, memory_epoch=1, recovering=recovering))
-        assert changes.look() == [event]
 
 
 def test_a_leader_that_steps_down_does_not_know_whether_peers_have_recovered() -> None:

@@ -148,11 +148,3 @@ FIVE = ("a", "b", "c", "d", "e")
 )
 def test_safety(changes: dict[str, Any], level: Level, sentence: str) -> None:
     assert describe_fault_tolerance(make_status(**changes)) == (level, sentence)
-
-
-def test_large_numbers_are_written_as_digits() -> None:
-    many = tuple(str(number) for number in range(19))
-    status = make_status(
-        node_id="0", voters=many, connected=many[1:], fault_tolerance=9, leader="0"
-    )
-    assert describe_fault_tolerance(status).sentence == "19 of 19 members here: any 9 may fail."

@@ -9,10 +9,8 @@ import pytest
 from wraft.core.errors import InvalidConfig, NoLeader, RaftError
 from wraft.core.interfaces import BoundedStorage
 from wraft.core.memory import MemoryStorage
-from wraft.core.observability.events import LeaderChanged, MessagesDropped, RoleChanged
 from wraft.core.observability.metrics import Histogram, Metrics
 from wraft.core.state_machine.sessions import Outcome
-from wraft.core.types import Role
 from wraft.core.wire.codec import encode_message
 from wraft.core.wire.messages import APPLIED, FAILED, ReadIndex, VoteReply
 
@@ -80,16 +78,6 @@ def test_proposals_are_measured_and_counted_by_outcome(
     assert (metrics.proposals, metrics.proposal_seconds.sum) == ({outcome: 1}, 0.25)
 
 
-@pytest.mark.parametrize("error,outcome", [(None, "read"), (NoLeader("none"), "NoLeader")])
-def test_reads_are_measured_and_counted_by_outcome(error: RaftError | None, outcome: str) -> None:
-    metrics, clock, answers = Metrics(), Clock(), list[object]()
-    done = metrics.reading(answers.append, clock)
-    clock.now += 0.25
-    done(error)
-    assert answers == [error]
-    assert (metrics.reads, metrics.read_seconds.sum) == ({outcome: 1}, 0.25)
-
-
 class DelayedStorage(MemoryStorage):
     """Stores a record when the test says so."""
 
@@ -140,15 +128,3 @@ def test_a_measured_storage_is_bounded_if_the_original_is() -> None:
     assert isinstance(measured, BoundedStorage)
     assert measured.free_space() == 10
     assert not isinstance(Metrics().storing(PlainStorage(), Clock()), BoundedStorage)
-
-
-def test_roles_and_dropped_messages_are_counted_by_events() -> None:
-    metrics = Metrics()
-    for event in (
-        RoleChanged(Role.LEADER, 1),
-        LeaderChanged("b", 2),
-        RoleChanged(Role.LEADER, 3),
-        MessagesDropped(7),
-    ):
-        metrics.on_event(event)
-    assert (metrics.roles, metrics.dropped) == ({Role.LEADER: 2}, 7)

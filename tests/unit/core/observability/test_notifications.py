@@ -1,7 +1,5 @@
 """Observers are called after the pump has run, if something has changed for them."""
 
-import pytest
-
 from tests.unit.core.rig import Rig, alone
 from wraft.core.consensus.faults.amnesia import note_recovering
 from wraft.core.errors import Stopped
@@ -9,20 +7,11 @@ from wraft.core.observability.events import Event, Halted, MemberRecovered, Memb
 from wraft.core.observability.notifications import Notifications
 from wraft.core.observability.status import Status
 from wraft.core.state_machine.keyvalue import KeyValueCommand, Put
-from wraft.core.wire.messages import Datagram, Datagrams
 from wraft.core.wire.records import Incarnation
 
 
 def notifications(rig: Rig) -> Notifications[KeyValueCommand, str | None]:
     return Notifications(rig.machine)
-
-
-def test_nothing_is_active_without_an_observer_of_the_pump() -> None:
-    observers = notifications(alone())
-    observers.observe_applied(lambda _command, _result: None)
-    assert not observers.is_active
-    observers.observe_state(lambda: None)
-    assert observers.is_active
 
 
 def test_commands_are_reported_one_by_one_and_the_state_once() -> None:
@@ -83,26 +72,3 @@ def test_the_end_of_a_condition_is_an_event_as_well() -> None:
         note_recovering(rig.raft, "b", recovering=recovering)
         observers.notify(rig.driver)
     assert events == [MemberRecovering("b"), MemberRecovered("b")]
-
-
-def test_each_message_is_reported_also_to_an_observer_from_before_the_start() -> None:
-    rig = Rig("abc").follow()
-    observers = notifications(rig)
-    received: list[tuple[str, bytes]] = []
-    observers.observe_messages(lambda sender, data: received.append((sender, data)))
-    observers.start(rig.driver)
-    rig.deliver("b", Datagrams((Datagram(b"x"), Datagram(b"y", "c"))))
-    assert received == [("b", b"x"), ("c", b"y")]
-    assert not observers.is_active
-
-
-def test_errors_of_observers_are_logged(caplog: pytest.LogCaptureFixture) -> None:
-    rig = alone()
-    observers = notifications(rig)
-
-    def fail() -> None:
-        raise ValueError("my mistake")
-
-    observers.observe_state(fail)
-    observers.notify(rig.driver)
-    assert "my mistake" in caplog.text

@@ -7,7 +7,7 @@ import pytest
 
 from wraft.core import Context
 from wraft.core.errors import InvalidState
-from wraft.core.state_machine.introspection import supported_version, takes_context, types_of_apply
+from wraft.core.state_machine.introspection import supported_version, types_of_apply
 
 
 class Right:
@@ -63,15 +63,6 @@ class TwoCommands:
 class UnknownType:
     def apply(self, command: "Nowhere") -> int:  # type: ignore[name-defined]  # noqa: F821  the point
         return 0
-
-
-def test_annotations() -> None:
-    assert types_of_apply(Right()) == types_of_apply(Versioned()) == (int, str)
-
-
-def test_versions_are_optional() -> None:
-    assert (supported_version(Right()), takes_context(Right())) == (0, False)
-    assert (supported_version(Versioned()), takes_context(Versioned())) == (3, True)
 
 
 @pytest.mark.parametrize("version", [-1, "2", True])

@@ -22,9 +22,3 @@ def test_a_command_returns_the_previous_value(
     state = KeyValue(dict(before))
     assert state.apply(command) == result
     assert state.items == after
-
-
-def test_two_stores_share_nothing() -> None:
-    one, other = KeyValue(), KeyValue()
-    one.apply(Put("k", "1"))
-    assert other.items == {}

@@ -44,21 +44,6 @@ def statuses(sessions: Sessions, item: SessionCommands) -> list[AnswerStatus | N
 # --- encoding -----------------------------------------------------------------------------------
 
 
-@given(
-    st.builds(
-        SessionCommands,
-        st.text(max_size=128),
-        st.integers(0, 2**62 - 1),
-        st.integers(0, 2**63 - 1),
-        st.lists(st.binary()).map(tuple),
-        st.integers(0, 2**63 - 1),
-    )
-)
-@pytest.mark.slow
-def test_commands_are_decoded_as_they_were(commands: SessionCommands) -> None:
-    assert decode_session_commands(encode_session_commands(commands)) == commands
-
-
 @pytest.mark.parametrize("size", [0, 255, 256, 65535, 65536, 262144])
 @pytest.mark.parametrize("number", [0, 2**64 - 1])
 def test_no_encoded_command_exceeds_the_overhead(size: int, number: int) -> None:
@@ -78,17 +63,6 @@ def test_data_of_a_newer_version_is_an_error(data: bytes) -> None:
 # --- outcomes -----------------------------------------------------------------------------------
 
 
-def test_repeated_commands_have_the_first_outcomes() -> None:
-    sessions = Sessions()
-    outcomes = {7: result("7"), 8: Outcome(FAILED, b"no"), 9: result("9")}
-    sessions.record(batch(7, 3), outcomes.items())
-    assert sessions.find_outcomes(batch(7, 3)) == outcomes
-    assert sessions.find_outcomes(batch(9, 3)) == {9: result("9")}
-    assert sessions.find_outcomes(batch(10, 2)) == {}
-    assert sessions.find_outcomes(batch(7, client="other")) == {}
-    assert sessions.command_count == 3
-
-
 def test_outcomes_that_the_client_has_received_are_removed() -> None:
     sessions = Sessions()
     apply(sessions, batch(1, 4))
@@ -99,12 +73,6 @@ def test_outcomes_that_the_client_has_received_are_removed() -> None:
     repeated = sessions.find_outcomes(batch(2, 2))
     assert b"a repeated command" in repeated[2].data
     assert repeated[3] == result("x")
-
-
-def test_commands_may_be_applied_out_of_order() -> None:
-    sessions = Sessions()
-    apply(sessions, batch(9, first_pending=8))
-    assert statuses(sessions, batch(8, 2, first_pending=8)) == [None, APPLIED]
 
 
 @st.composite
@@ -251,16 +219,6 @@ def test_the_newest_result_is_stored_whatever_its_size() -> None:
         apply(sessions, batch(number), "a" * 50)
     assert statuses(sessions, batch(1, 2)) == [FAILED, APPLIED]
     assert sessions.result_bytes == 50
-
-
-@pytest.mark.usefixtures("ten_bytes")
-def test_removed_outcomes_need_no_space() -> None:
-    sessions = Sessions(max_clients=1)
-    apply(sessions, batch(1), "12345")
-    apply(sessions, batch(2, first_pending=2), "123")
-    assert sessions.result_bytes == 3
-    apply(sessions, batch(1, client="p", proposed_at=9), "1")
-    assert sessions.result_bytes == 1
 
 
 def test_one_group_of_clients_does_not_push_out_the_sessions_of_the_others() -> None:

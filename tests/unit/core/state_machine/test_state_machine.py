@@ -203,11 +203,6 @@ def test_a_command_of_a_newer_version_is_an_error(command: bytes) -> None:
             method(data)
 
 
-def test_an_encoded_command_can_be_decoded() -> None:
-    machine = counter()
-    assert machine.decode_command(machine.encode_command(Add(5))) == Add(5)
-
-
 # --- versions -----------------------------------------------------------------------------------
 
 

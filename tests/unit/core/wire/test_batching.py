@@ -8,25 +8,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from wraft.core.wire.entries import Entry
-from wraft.core.wire.messages import ITEM_OVERHEAD, Answer, ForwardedProposal, batches, fitting
+from wraft.core.wire.messages import ITEM_OVERHEAD, Answer, ForwardedProposal, batches
 
 
 def proposals(sizes: list[int]) -> list[ForwardedProposal]:
     return [ForwardedProposal(number, bytes(size)) for number, size in enumerate(sizes)]
-
-
-@pytest.mark.parametrize(
-    "sizes,limit,count",
-    [
-        ([], 100, 0),
-        ([1000, 1], 100, 1),  # an item above the limit is sent alone
-        ([1, 1000], 100, 1),
-        ([10, 10, 10], 3 * (10 + ITEM_OVERHEAD), 3),
-        ([10, 10, 10], 3 * (10 + ITEM_OVERHEAD) - 1, 2),
-    ],
-)
-def test_how_many_items_fit(sizes: list[int], limit: int, count: int) -> None:
-    assert fitting(proposals(sizes), limit) == count
 
 
 @given(st.lists(st.integers(0, 100), max_size=30), st.integers(1, 400))

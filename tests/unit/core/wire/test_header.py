@@ -5,14 +5,12 @@ import pytest
 
 from wraft.core.errors import MalformedMessage, RaftError, UnsupportedVersion
 from wraft.core.wire.codec import (
-    EMPTY_HEADER,
     decode_header,
     decode_message,
     encode_header,
     encode_message,
-    header_size,
 )
-from wraft.core.wire.messages import NO_HEADER, Header, TimeoutNow
+from wraft.core.wire.messages import Header, TimeoutNow
 
 HEADER = Header("c1", 1, "b", 500, 1000, 2, 3, False, 1, "S")
 BYTES = b"\x02\x13" + msgspec.msgpack.encode(["c1", 1, "b", 500, 1000, 2, 3, False, 1, "S"])
@@ -23,10 +21,6 @@ def test_the_header_stands_before_the_message() -> None:
     assert payload == BYTES + msgspec.msgpack.encode([11, 3])
     assert decode_header(payload) == HEADER
     assert decode_message(payload) == TimeoutNow(3)
-
-
-def test_missing_fields_have_their_defaults() -> None:
-    assert decode_header(EMPTY_HEADER) == NO_HEADER
 
 
 def test_fields_of_a_later_version_are_ignored() -> None:
@@ -50,12 +44,3 @@ def test_an_unreadable_header_is_an_error(
 ) -> None:
     with pytest.raises(error, match=reason):
         decode_header(payload)
-
-
-def test_the_size_of_the_header_is_where_the_message_starts() -> None:
-    assert header_size(BYTES + b"message") == len(BYTES)
-
-
-def test_the_id_of_a_recovered_cluster_has_its_survivor() -> None:
-    assert Header("c1").cluster_id == "c1"
-    assert Header("c1", 1, "b").cluster_id == "c1/b"

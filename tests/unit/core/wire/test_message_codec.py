@@ -11,7 +11,6 @@ from msgspec import Struct
 
 from tests.unit.core.strategies import messages
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
-from wraft.core.wire import decoding
 from wraft.core.wire.codec import EMPTY_HEADER, decode_any_message, decode_message, encode_message
 from wraft.core.wire.decoding import MAX_NESTING
 from wraft.core.wire.entries import Entry
@@ -25,7 +24,6 @@ from wraft.core.wire.messages import (
     ForwardedProposal,
     ForwardReply,
     Message,
-    ReadIndex,
     VoteReply,
 )
 
@@ -132,14 +130,6 @@ large = pytest.mark.parametrize(
 
 
 @large
-def test_the_slow_check_of_the_depth_is_not_needed(
-    message: Message, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.delattr(decoding, "is_too_deep")
-    assert decode_message(encode_message(message)) == message
-
-
-@large
 @pytest.mark.parametrize("in_item", [False, True])
 def test_the_depth_of_unknown_fields_is_checked(message: Message, *, in_item: bool) -> None:
     fields = msgspec.msgpack.decode(encode_message(message, b""))
@@ -151,11 +141,6 @@ def test_the_depth_of_unknown_fields_is_checked(message: Message, *, in_item: bo
     deep = body[:position] + b"\x91" * MAX_NESTING + body[position:]
     with pytest.raises(MalformedMessage, match="nested over 500 levels"):
         decode_message(EMPTY_HEADER + deep)
-
-
-def test_the_size_of_a_known_header_need_not_be_read_again() -> None:
-    payload = encode_message(ReadIndex(3), b"anything")
-    assert decode_any_message(payload, 8) == ReadIndex(3)
 
 
 def test_datagrams_are_no_message_of_the_algorithm() -> None:

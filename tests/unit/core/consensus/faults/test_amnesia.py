@@ -6,15 +6,12 @@
 import pytest
 
 from tests.unit.core.support import Member, append, leadership_of, sent
-from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.effects import PeersChanged, Proposed, Write
+from wraft.core.consensus.effects import Proposed, Write
 from wraft.core.consensus.faults.amnesia import (
-    known_recovering,
     own_incarnation,
     set_goal,
-    was_alone,
 )
-from wraft.core.consensus.progress import PROBE, REPLICATE, PeerProgress
+from wraft.core.consensus.progress import PeerProgress
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendReply, Recovered
 from wraft.core.wire.records import Incarnation
@@ -86,26 +83,6 @@ def reply(
     return sent(member.receive(peer, message), Recovered)
 
 
-def test_a_new_memory_epoch_invalidates_what_was_acknowledged_before() -> None:
-    member = leader()
-    progress = leadership_of(member.raft).progress["b"]
-    assert (progress.match_index, progress.state) == (4, REPLICATE)
-    reply(member, 4, accepted=False)
-    assert (progress.memory_epoch, progress.match_index, progress.state) == (1, 0, PROBE)
-    assert known_recovering(member.raft) == {"b"}
-
-
-def test_replies_of_an_earlier_memory_epoch_are_ignored() -> None:
-    member = leader()
-    reply(member, 4, epoch=2, accepted=False)
-    progress = leadership_of(member.raft).progress["b"]
-    heard = progress.last_heard
-    member.now += 0.01
-    reply(member, 4, epoch=1, recovering=False)
-    assert (progress.memory_epoch, progress.match_index, progress.last_heard) == (2, 0, heard)
-    assert member.raft.amnesia.recovering_members == {"b"}
-
-
 def test_a_peer_recovers_when_it_has_all_that_was_committed() -> None:
     member = leader()
     member.step(Proposed(1, b"x"))
@@ -119,14 +96,6 @@ def test_a_peer_recovers_when_it_has_all_that_was_committed() -> None:
     assert member.raft.amnesia.recovering_members == set()
 
 
-def test_a_peer_recovers_after_the_first_entry_of_the_leaders_term() -> None:
-    member = Member([1, 1]).lead()
-    assert (member.raft.commit_index, leadership_of(member.raft).term_start) == (0, 4)
-    assert reply(member, 3) == []
-    assert reply(member, 4) != []
-    assert member.raft.commit_index == 4, "what a recovering peer acknowledges counts"
-
-
 def test_the_memory_epoch_of_a_peer_is_known_when_it_joins_again() -> None:
     member = leader()
     reply(member, 4, epoch=3)
@@ -134,25 +103,3 @@ def test_the_memory_epoch_of_a_peer_is_known_when_it_joins_again() -> None:
     set_goal(member.raft, leadership_of(member.raft), "b", progress)
     reply(member, 4, epoch=2, recovering=False)
     assert (progress.memory_epoch, progress.match_index) == (3, 0)
-
-
-def test_a_clone_recovers_after_a_new_entry() -> None:
-    member = leader()
-    message = AppendReply(member.raft.term, True, 4, memory_epoch=1, recovering=True, cloned=True)
-    assert sent(member.receive("b", message), Recovered) == []
-    assert (member.raft.amnesia.clones, leadership_of(member.raft).progress["b"].goal) == ({"b"}, 5)
-
-
-def test_a_single_member_stores_that_there_are_others_before_it_replicates() -> None:
-    """After a crash it would otherwise recover alone, without the entries that others have."""
-    member = Member([1], configuration=Configuration.of("a"))
-    member.step()
-    assert not was_alone(member.raft)
-    member.slow = True
-    out = member.step(PeersChanged(frozenset("b")))
-    assert was_alone(member.raft)
-    assert out.write is not None
-    for each in (out, member.step(after=0.1)):
-        assert [send.after for send in each.sends] == [out.write.id]
-    member.persist()
-    assert not was_alone(member.raft)

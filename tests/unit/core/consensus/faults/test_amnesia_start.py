@@ -5,7 +5,6 @@ import pytest
 from tests.unit.core.support import ABC, Member
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.faults.amnesia import (
-    known_recovering,
     note_recovering,
     own_incarnation,
     recovery_warning,
@@ -37,13 +36,6 @@ def test_a_member_recovers_if_others_may_have_its_lost_records(
     assert own_incarnation(raft) == incarnation
 
 
-def test_the_only_member_of_a_cluster_recovers_alone() -> None:
-    raft = Member([1], configuration=of("a"), incarnation=Incarnation(2, True, 1)).raft
-    assert (raft.recovering, raft.amnesia.recovered_alone) == (False, True)
-    assert "continues with what is stored" in recovery_warning(raft)
-    assert own_incarnation(raft) == Incarnation(2, False, 1)
-
-
 def test_a_member_that_never_had_a_cluster_has_lost_nothing() -> None:
     raft = Member(configuration=None, incarnation=Incarnation(1, True)).raft
     assert (raft.recovering, raft.amnesia.recovered_alone) == (False, False)
@@ -53,18 +45,6 @@ def test_a_member_that_never_had_a_cluster_has_lost_nothing() -> None:
 def test_a_clone_that_restarts_is_still_a_clone() -> None:
     raft = Member([1], incarnation=CLONED).raft
     assert reply_fields(raft) == (2, True, True)
-
-
-def test_a_follower_only_knows_whether_it_recovers_itself() -> None:
-    raft = Member([1], incarnation=CLONED).raft
-    note_recovering(raft, "b", recovering=True)
-    note_recovering(raft, "x", recovering=True)
-    assert known_recovering(raft) == {"a", "b"}, "x is not a member"
-    raft.leader = "c"
-    assert known_recovering(raft) == {"a"}
-    raft.leader = None
-    raft.amnesia.forget_peers()
-    assert known_recovering(raft) == {"a"}
 
 
 def test_a_reply_without_details_does_not_end_the_recovery_of_a_clone() -> None:

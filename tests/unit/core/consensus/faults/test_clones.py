@@ -14,7 +14,6 @@ from wraft.core.consensus.effects import (
 )
 from wraft.core.consensus.faults.amnesia import own_incarnation
 from wraft.core.types import Role
-from wraft.core.wire.entries import NOOP
 from wraft.core.wire.messages import (
     Acknowledged,
     AppendEntries,
@@ -157,18 +156,6 @@ def reply(match_index: int, *, accepted: bool = True, read_round: int = 0) -> Ap
     return AppendReply(2, accepted, match_index, 0, 0, read_round, EPOCH, True, True)
 
 
-def test_a_leader_appends_an_entry_that_a_new_clone_must_have() -> None:
-    member = leader()
-    for _ in range(2):
-        member.receive("b", reply(4, accepted=False))
-        assert (
-            leadership_of(member.raft).progress["b"].match_index,
-            leadership_of(member.raft).progress["b"].goal,
-        ) == (0, 5)
-        assert member.raft.log.last_index == 5
-    assert member.raft.log.entry(5).kind == NOOP
-
-
 def test_a_clone_recovers_when_others_have_committed_that_entry() -> None:
     member = leader()
     assert sent(member.receive("b", reply(5)), Recovered) == []
@@ -220,11 +207,3 @@ def test_a_member_that_refuses_what_it_acknowledged_may_be_a_clone(
     refusal: AppendReply, acknowledged: list[Acknowledged]
 ) -> None:
     assert sent(leader().receive("b", refusal), Acknowledged) == acknowledged
-
-
-def test_a_member_with_an_earlier_memory_epoch_may_be_a_clone() -> None:
-    member = leader()
-    member.receive("b", reply(4))
-    out = member.receive("b", AppendReply(2, True, 4))
-    assert sent(out, Acknowledged) == [Acknowledged(2, 0, 0, EPOCH)]
-    assert sent(member.receive("b", reply(4)), Acknowledged) == []

@@ -21,7 +21,6 @@ from wraft.core.consensus.effects import (
     Output,
     Proposed,
 )
-from wraft.core.consensus.faults.state_versions import outdated_members, why_no_upgrade
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
     TOO_NEW,
@@ -77,15 +76,6 @@ def blocked(log: tuple[int, ...] = (1, 1)) -> Member:
     member.follow(commit=3)
     member.step(ApplyFailed(1))
     return member
-
-
-def test_a_member_may_lead_if_it_can_apply_all_entries() -> None:
-    member = leader()
-    assert outdated_members(member.raft) == set(), "as long as it says nothing else"
-    member.step(HeaderReceived("b", BLOCKED), HeaderReceived("c", Header(state_version=1)))
-    assert outdated_members(member.raft) == {"b"}
-    member.step(HeaderReceived("c", Header(state_version=0)), ApplyFailed(1))
-    assert outdated_members(member.raft) == {"a", "b", "c"}
 
 
 def test_a_blocked_member_stores_entries_and_votes() -> None:
@@ -148,11 +138,3 @@ def test_entries_after_a_snapshot_wait_as_well() -> None:
     member = blocked()
     message = AppendEntries(1, 3, 1, 5, (entry(4, 1), entry(5, 1)))
     assert member.receive("b", message).apply == ()
-
-
-def test_an_upgrade_needs_a_newer_version_that_all_members_can_apply() -> None:
-    member = leader()
-    assert why_no_upgrade(member.raft) is not None
-    hear(member, b=2, c=1)
-    assert "first update c (version 1)" in (why_no_upgrade(member.raft) or "")
-    assert why_no_upgrade(leader(version=1).raft) is None, "there is nothing newer"

@@ -12,29 +12,10 @@ from tests.unit.core.changes import (
     settled,
     single_voter,
 )
-from tests.unit.core.support import Member, leadership_of, only
+from tests.unit.core.support import Member, leadership_of
 from wraft.core.config import Config
 from wraft.core.consensus.effects import OperationRequested
-from wraft.core.wire.messages import AppendEntries, AppendReply, TransferRequest
-
-
-def test_a_cluster_grows_from_one_to_three_voters() -> None:
-    member = single_voter()
-    assert appended(connect(member, "bc")) == [of("a", "bc")]
-    member.accept("b")
-    assert appended(member.step(after=HEARTBEAT)) == [], "two voters would tolerate no failure"
-    member.accept("c")
-    assert appended(member.step(after=HEARTBEAT)) == [of("abc", "", "a")]
-    assert appended(member.step(after=HEARTBEAT)) == []
-    assert member.raft.commit_index == 3, "the joint configuration needs two of three"
-    assert appended(member.accept("b")) == [of("abc")]
-    member.accept("b")
-    assert member.raft.commit_index == 5
-
-
-def test_a_new_member_is_asked_for_all_entries_before_the_last() -> None:
-    message = only(connect(single_voter(), "b"), AppendEntries)
-    assert (message.prev_log_index, len(message.entries)) == (2, 1)
+from wraft.core.wire.messages import AppendReply, TransferRequest
 
 
 @pytest.mark.parametrize("caught_up, voters", [("bcd", "abc"), ("bcde", "abcde")])

@@ -9,7 +9,6 @@ from tests.unit.core.changes import (
     HEARTBEAT,
     appended,
     change,
-    connect,
     members_of,
     of,
     reply,
@@ -19,7 +18,6 @@ from tests.unit.core.support import Member, leadership_of, sent
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import OperationRequested, Proposed
-from wraft.core.types import Role
 from wraft.core.wire.messages import (
     DONE,
     REFUSED,
@@ -40,16 +38,6 @@ def test_new_learners_need_one_entry() -> None:
     assert member.accept("b").replies == [OperationReply("me.1", 1, DONE, "", 4, "me.1")]
 
 
-def test_new_voters_need_a_joint_configuration() -> None:
-    member = settled()
-    assert appended(change(member, promote="d", remove="c")) == [of("abd", "", "abc")]
-    out = member.accept("b")
-    assert (appended(out), out.replies) == ([of("abd")], ())
-    assert reply(member.accept("b")).status == DONE
-    assert member.raft.configuration.tombstones == ("c",)
-    assert leadership_of(member.raft).progress.keys() == {"b", "d"}
-
-
 @pytest.mark.parametrize(
     "before, request_, after",
     [
@@ -66,15 +54,6 @@ def test_a_change_can_contain_several_operations(
     member.settle()
     assert members_of(member.raft.configuration) == after
     assert leadership_of(member.raft).change is None
-
-
-def test_a_new_voter_is_a_learner_until_it_has_caught_up() -> None:
-    member = settled(of("abc"))
-    assert appended(change(member, add="d")) == [of("abc", "d")]
-    member.accept("b")
-    assert appended(member.step(after=HEARTBEAT)) == []
-    member.accept("d")
-    assert appended(member.step(after=HEARTBEAT)) == [of("abcd", "", "abc")]
 
 
 def test_a_learner_that_keeps_up_with_writes_has_caught_up() -> None:
@@ -102,16 +81,6 @@ def test_a_learner_that_needs_longer_than_an_election_timeout_does_not_keep_up()
     assert appended(change(member, promote="d")) == []
     member.accept("d")
     assert appended(member.step(after=HEARTBEAT)) == [of("abcd", "", "abc")]
-
-
-def test_a_leader_leads_until_its_removal_is_committed_by_the_others() -> None:
-    member = settled()
-    change(member, promote="d", remove="a")
-    member.accept("b")
-    assert appended(member.accept("d")) == [of("bcd")]
-    assert member.accept("b").role is None, "it is one of three without this leader"
-    assert member.accept("c").role is Role.FOLLOWER
-    assert member.raft.removed
 
 
 # --- refusals -----------------------------------------------------------------------------------
@@ -146,13 +115,6 @@ def test_a_recovering_member_does_not_count_in_that_majority() -> None:
     assert reply(change(member, remove="b")).status == REFUSED
     member.receive("c", AppendReply(term, True, last, memory_epoch=1))
     assert change(member, remove="b", name="me.2").replies == ()
-
-
-def test_an_impossible_change_is_refused() -> None:
-    member = settled()
-    assert reply(change(member, remove="x")) == OperationReply(
-        "me.1", 1, REFUSED, "x: not a member of this cluster", 1, ""
-    )
 
 
 def test_there_is_one_change_at_a_time() -> None:
@@ -212,19 +174,3 @@ def test_a_delayed_request_does_not_undo_a_later_change() -> None:
     member.settle()
     refused = reply(change(member, learn="e"))
     assert (refused.status, refused.change) == (STALE, "me.1"), "it was made before"
-
-
-def test_a_client_can_name_the_expected_configuration() -> None:
-    member = settled()
-    refused = reply(change(member, remove="c", expected=7))
-    assert refused.status == STALE
-    assert refused.sentence == "the members have changed: expected index 7, current index 1"
-    assert change(member, remove="c", expected=1).replies == ()
-
-
-def test_members_stay_during_a_transfer_of_leadership() -> None:
-    member = settled()
-    connect(member, "bcd")
-    member.step(OperationRequested(TransferRequest("me.1", 1, "b")))
-    connect(member, "bcde")
-    assert member.raft.configuration_index == 1

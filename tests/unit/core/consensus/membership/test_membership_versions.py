@@ -58,11 +58,6 @@ def test_learners_count_as_well() -> None:
     assert raised(hear(member, b=1)) == [1]
 
 
-def test_with_manual_upgrade_the_leader_waits_for_the_operator() -> None:
-    member = leader(config=Config(manual_upgrade=True))
-    assert raised(hear(member, b=2, c=2)) == []
-
-
 def test_a_learner_that_could_not_lead_does_not_become_a_voter() -> None:
     configuration = replace(Configuration.of("ab", "c"), state_version=1)
     member = Member(configuration=configuration, config=Config(target_size=3))

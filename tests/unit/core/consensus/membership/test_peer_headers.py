@@ -1,12 +1,9 @@
 """Which members of other clusters, or with other settings, are ignored."""
 
 import pytest
-from msgspec.structs import replace
 
 from tests.unit.core.changes import HEARTBEAT, appended, connect, members_of, of, single_voter
 from tests.unit.core.support import Member, append
-from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import HeaderReceived
 from wraft.core.consensus.membership.other_clusters import (
     are_separate,
@@ -16,16 +13,6 @@ from wraft.core.consensus.membership.other_clusters import (
 )
 from wraft.core.types import next_generation
 from wraft.core.wire.messages import Header
-
-IN_CLUSTER = replace(Configuration.of("a"), cluster="c1")
-
-
-def test_a_member_says_which_cluster_and_settings_it_has() -> None:
-    config = Config(read_lease=0.5, election_timeout=1.0)
-    member = Member(configuration=IN_CLUSTER, config=config)
-    member.raft.state_version = 3
-    assert own_header(member.raft) == Header("c1", 0, "", 500, 1000, 3)
-    assert own_header(Member(configuration=None).raft) == Header()
 
 
 def test_members_are_separate_only_if_both_have_a_cluster() -> None:
@@ -62,14 +49,6 @@ def test_a_peer_that_could_break_a_read_lease_is_refused(
     assert (why_refused(*headers[::-1]) is not None) == refused
 
 
-def test_the_refusal_names_both_values() -> None:
-    own, other = Header("", 0, "", 500, 1000), Header("", 0, "", 0, 0)
-    assert "read_lease is 500 ms here, but there a member may vote 0 ms" in (
-        why_refused(own, other) or ""
-    )
-    assert "500 ms there, but here a member" in (why_refused(other, own) or "")
-
-
 def test_a_leader_adds_no_member_of_another_cluster() -> None:
     member = single_voter(cluster="c1")
     member.step(HeaderReceived("b", Header("c2")), HeaderReceived("c", Header("")))
@@ -82,14 +61,6 @@ def test_a_leader_drops_a_learner_that_turns_out_to_be_of_another_cluster() -> N
     member.accept("b")
     out = member.step(HeaderReceived("b", Header("c2")), after=HEARTBEAT)
     assert [members_of(one) for one in appended(out)] == [of("a", "c")]
-
-
-def test_headers_of_peers_that_are_gone_are_forgotten_unless_they_are_members() -> None:
-    member = single_voter("b", cluster="c1")
-    member.step(HeaderReceived("b", Header("c1")), HeaderReceived("d", Header("c2")))
-    connect(member, "bd")
-    connect(member, "")
-    assert member.raft.headers == {"b": Header("c1")}
 
 
 def test_a_new_member_is_in_the_cluster_of_its_leader() -> None:

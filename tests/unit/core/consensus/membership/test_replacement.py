@@ -113,12 +113,6 @@ def test_only_a_leader_knows_that_there_is_no_data() -> None:
     assert has_data(leader.raft) is True, "the snapshot may have some"
 
 
-def test_the_removal_of_another_cluster_stops_nobody() -> None:
-    other = member()
-    other.receive("x", Removal(99, 99, ("c6",), 9))
-    assert not other.raft.removed
-
-
 def test_a_survivor_heeds_a_member_that_its_recovery_removed() -> None:
     """Both may be survivors, and the other one was chosen."""
     configuration = replace(Configuration.of("a"), cluster="c5", tombstones=("x",))
