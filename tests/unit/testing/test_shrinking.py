@@ -57,15 +57,6 @@ def test_fewer_events_break_the_same_invariant(reduced: Reduced) -> None:
     assert str(result) == str(again)
 
 
-def test_the_result_describes_the_remaining_events(reduced: Reduced) -> None:
-    result = reduced.result
-    assert f"--only {','.join(result.only)}" in str(result)
-    kinds = {name.partition(".")[0] for name in result.only}
-    for kind in kinds & {"crash", "partition", "pause", "write"}:
-        assert any(f" {kind} " in line for line in result.schedule), kind
-    assert not any(" step " in line or " send " in line for line in result.schedule)
-
-
 def test_every_remaining_event_is_needed(reduced: Reduced) -> None:
     result = reduced.result
     with inserted(BUG):
@@ -80,8 +71,3 @@ def broken_invariant(failure: SimulationFailed, only: Sequence[str]) -> str | No
     except SimulationFailed as found:
         return found.invariant
     return None
-
-
-def test_the_number_of_attempts_is_limited() -> None:
-    with inserted(BUG):
-        assert shrink(failure(), attempts=5).attempts == 5

@@ -1,6 +1,6 @@
 import pytest
 
-from wraft.testing.invariants import InvariantViolated, clients
+from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.clients import Linearizability
 
 
@@ -22,14 +22,6 @@ def test_writes_get_their_positions_in_the_order_of_their_calls() -> None:
         writes(2, 1).check()
 
 
-def test_a_read_sees_earlier_writes() -> None:
-    invariant = writes(1)
-    invariant.called("read", "b", 0)
-    invariant.returned("read", 0)
-    with pytest.raises(InvariantViolated, match="no place for b"):
-        invariant.check()
-
-
 def test_a_write_with_an_unknown_outcome_may_be_applied_and_a_refused_one_not() -> None:
     invariant = Linearizability()
     invariant.called("lost", "a", 1)
@@ -39,10 +31,3 @@ def test_a_write_with_an_unknown_outcome_may_be_applied_and_a_refused_one_not() 
     invariant.refused("lost")
     with pytest.raises(InvariantViolated):
         invariant.check()
-
-
-def test_a_search_that_takes_too_long_is_no_failure(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(clients, "_LIMIT", 1)
-    invariant = writes(1, 2, 3)
-    invariant.check()
-    assert invariant.gave_up

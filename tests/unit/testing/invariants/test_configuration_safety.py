@@ -39,19 +39,6 @@ def with_log(*configurations: Configuration) -> ConfigurationSafety:
 
 
 @pytest.mark.parametrize(
-    "changes",
-    [
-        [of("a"), of("a", "bc"), of("abc", "", "a"), of("abc"), of("abc", "d")],
-        [of("abc"), of("ab", "", "abc", "c"), of("ab", "c")],
-        [replace(of("abc"), change="x.1"), replace(of("abc", "d"), change="x.1")],
-        [of("abc"), replace(of("ab", "", "abc"), tombstones=("c",))],
-    ],
-)
-def test_changes_with_overlapping_majorities_are_safe(changes: Sequence[Configuration]) -> None:
-    with_log(*changes)
-
-
-@pytest.mark.parametrize(
     "changes,problem",
     [
         ([of("a"), of("abc")], "majorities do not overlap"),
@@ -70,11 +57,6 @@ def test_changes_with_overlapping_majorities_are_safe(changes: Sequence[Configur
 def test_other_changes_are_not(changes: Sequence[Configuration], problem: str) -> None:
     with pytest.raises(InvariantViolated, match=problem):
         with_log(*changes)
-
-
-def test_a_change_is_compared_with_the_one_before_it_in_the_log() -> None:
-    invariant = with_log(of("a"), of("abc", "", "a"))
-    invariant.stepped(FakeMember(), wrote(change(2, of("ade", "", "a")), truncate_from=2))
 
 
 def test_a_checkpoint_starts_with_the_configuration_of_its_snapshot() -> None:

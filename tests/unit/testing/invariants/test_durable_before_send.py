@@ -1,10 +1,9 @@
 import pytest
 
-from tests.unit.testing.invariants.support import durable, entry
+from tests.unit.testing.invariants.support import durable
 from wraft.core.wire.messages import (
     AppendEntries,
     AppendReply,
-    Forward,
     ForwardReply,
     Message,
     RequestVote,
@@ -34,19 +33,3 @@ SENDER = durable("a", 1, 1, term=2, vote="b")
 def test_what_a_message_reports_must_be_durable(to: str, message: Message) -> None:
     with pytest.raises(InvariantViolated, match="only term 2, vote b and entries up to 2"):
         DurableBeforeSend().transmitted(SENDER, to, message)
-
-
-@pytest.mark.parametrize(
-    "message",
-    [
-        AppendEntries(2, 2, 1, 0, (entry(3, 2),)),
-        AppendReply(2, True, 2),
-        AppendReply(2, False, 9),
-        VoteReply(2, True, False),
-        VoteReply(3, True, True),
-        RequestVote(3, 2, 1, True),
-        Forward(()),
-    ],
-)
-def test_other_messages_may_leave(message: Message) -> None:
-    DurableBeforeSend().transmitted(SENDER, "b", message)

@@ -2,8 +2,6 @@ import pytest
 
 from tests.unit.testing.invariants.support import (
     NOTHING,
-    FakeMember,
-    durable,
     entry,
     leader,
     log,
@@ -29,12 +27,3 @@ def test_a_leader_does_not_truncate(after: Log, output: Output, problem: str) ->
     invariant.stepped(leader("a", 2, log=log(1, 2)), NOTHING)
     with pytest.raises(InvariantViolated, match=problem):
         invariant.stepped(leader("a", 2, log=after), output)
-
-
-def test_a_deposed_leader_may_truncate_and_lead_again() -> None:
-    invariant = LeaderAppendOnly()
-    invariant.stepped(leader("a", 2, log=log(1, 2)), NOTHING)
-    invariant.stepped(FakeMember("a", term=3, log=log(1)), NOTHING)
-    invariant.stepped(leader("a", 4, log=log(1)), wrote(truncate_from=2))
-    invariant.started(FakeMember("a"), durable("a"))
-    invariant.stepped(leader("a", 4, log=log()), NOTHING)

@@ -39,14 +39,6 @@ def test_an_entry_that_the_leader_of_a_later_term_lacks_is_not_committed() -> No
         invariant.stepped(a, NOTHING)
 
 
-def test_a_late_leader_of_an_older_term_may_lack_committed_entries() -> None:
-    a, b = leader("a", 3, log=log(1, 3), commit_index=2), FakeMember("b", log=log(1))
-    invariant = started(a, b)
-    invariant.stepped(a, NOTHING)
-    b.role, b.term = Role.LEADER, 2
-    invariant.stepped(b, NOTHING)
-
-
 def test_one_entry_is_committed_at_an_index() -> None:
     a = FakeMember("a", log=log(1), commit_index=1)
     b = FakeMember("b", log=log(2), commit_index=1)

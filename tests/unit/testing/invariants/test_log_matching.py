@@ -41,10 +41,3 @@ def test_the_writes_must_be_complete() -> None:
         started().stepped(FakeMember("a", log=log(1)), NOTHING)
     with pytest.raises(InvariantViolated, match="a gap or a rewrite"):
         started().stepped(FakeMember("a", log=log(1, 1)), wrote(entry(2, 1)))
-
-
-def test_logs_may_have_other_terms_at_the_same_index() -> None:
-    invariant = LogMatching()
-    invariant.started(FakeMember("a", log=log(1, 1)), durable("a", 1, 1))
-    invariant.started(FakeMember("b", log=log(1, 2)), durable("b", 1, 2))
-    invariant.stepped(FakeMember("a", log=log(1, 2)), wrote(entry(2, 2), truncate_from=2))

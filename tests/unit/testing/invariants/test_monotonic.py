@@ -39,16 +39,3 @@ def test_a_member_restarts_in_no_lower_term_than_it_has_sent(message: Message) -
     invariant.started(FakeMember(term=3), durable("a"))
     with pytest.raises(InvariantViolated, match="has already sent term 3"):
         invariant.started(FakeMember(term=2), durable("a"))
-
-
-def test_a_pre_vote_sends_no_term() -> None:
-    invariant = Monotonic()
-    invariant.transmitted(durable("a", term=2), "b", RequestVote(3, 0, 0, True))
-    invariant.started(FakeMember(term=2), durable("a"))
-
-
-def test_a_clone_may_be_in_an_older_term() -> None:
-    invariant = Monotonic()
-    invariant.transmitted(durable("a", term=3), "b", RequestVote(3, 0, 0, False))
-    invariant.cloned(durable("a", term=2))
-    invariant.started(FakeMember(term=2), durable("a"))

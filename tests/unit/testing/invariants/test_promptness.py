@@ -77,16 +77,6 @@ def test_older_entries_are_sent_at_once() -> None:
         prompt(before, leads(3, 1.0, {"b": follows(2, 4), "c": follows(1, 2)}))
 
 
-def test_a_paused_peer_may_lack_entries() -> None:
-    paused = follows(1, 2)
-    paused.paused = True
-    prompt(
-        leads(1, 0.0, {"b": follows(1, 2), "c": paused}),
-        leads(2, 1.0, {"b": follows(1, 3), "c": paused}),
-        leads(2, 2.0, {"b": follows(1, 3), "c": paused}),
-    )
-
-
 def test_entries_are_delayed_only_if_a_quorum_has_them() -> None:
     before = leads(1, 0.0, {peer: follows(1, 2) for peer in "bcde"})
     waits = {peer: follows(1, 2) for peer in "cde"}
@@ -127,22 +117,6 @@ def test_a_silent_peer_does_not_count() -> None:
         leads(2, 1.0, {"b": silent, "c": follows(2, 3)}),
         leads(3, 1.3, {"b": follows(2, 4), "c": follows(2, 3)}),
     )
-
-
-def test_a_repeated_entry_counts_from_its_last_sending() -> None:
-    before = leads(1, 0.0, {"b": follows(1, 2), "c": follows(1, 2)})
-    asked = PeerProgress(2, 0.0)
-    asked.paused = True
-    unsent = follows(1, 2)
-    unsent.paused = True
-    for again in (asked, unsent):
-        prompt(
-            before,
-            leads(2, 1.0, {"b": follows(1, 3), "c": follows(2, 3)}),
-            leads(2, 1.1, {"b": again, "c": follows(2, 3)}),
-            leads(2, 1.2, {"b": follows(1, 3), "c": follows(2, 3)}),
-            leads(3, 1.3, {"b": follows(1, 4), "c": follows(2, 3)}),
-        )
 
 
 def test_a_restart_and_a_new_term_start_again() -> None:

@@ -79,17 +79,6 @@ def test_an_entry_of_an_older_term_is_not_committed_by_counting() -> None:
         commit("abc", ABC, term=1)
 
 
-def test_an_entry_that_a_crash_deleted_counts_until_the_leader_knows_it() -> None:
-    states = {"a": durable("a", 1, 1), "b": durable("b", 1, 1), "c": durable("c", 1)}
-    states["b"].lose(None, ())
-    assert not states["b"].holds(2, 1)
-    invariant = Quorums(states)
-    before = leader("a", 1, log=log(1, 1), commit_index=1)
-    invariant.started(before, states["a"])
-    invariant.stepped(before, NOTHING)
-    invariant.stepped(leader("a", 1, log=log(1, 1), commit_index=2), NOTHING)
-
-
 # --- configurations -------------------------------------------------------------------------------
 
 

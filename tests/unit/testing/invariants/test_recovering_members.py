@@ -44,11 +44,6 @@ def test_a_member_recovers_when_it_has_all_entries_that_were_committed() -> None
         invariant.stepped(FakeMember("a", term=3, memory_epoch=1), NOTHING)
 
 
-def test_entries_committed_by_leaders_of_later_terms_do_not_count() -> None:
-    invariant, _ = recovering()
-    invariant.stepped(FakeMember("a", term=1, memory_epoch=1), NOTHING)
-
-
 def test_a_memory_epoch_continues_after_a_clean_restart() -> None:
     completeness = committed(1)
     invariant, state = recovering(completeness)

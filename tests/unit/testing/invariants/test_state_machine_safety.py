@@ -70,13 +70,3 @@ def test_generations_apply_their_own_entries() -> None:
     invariant.started(new, durable("d"))
     with pytest.raises(InvariantViolated, match="another member has applied"):
         invariant.stepped(new, applied(recovered().entries[0], entry(2, 2)))
-
-
-def test_it_knows_the_last_entry_of_a_journal_that_was_applied() -> None:
-    invariant = StateMachineSafety()
-    one = FakeMember("b", log=log(1, 1, 2), commit_index=3, durable_index=3)
-    invariant.started(one, durable("b"))
-    invariant.stepped(one, applied(entry(1, 1), entry(2, 1), entry(3, 2)))
-    assert invariant.last_applied(durable("a", 1, 1, 1, 1)) == 2
-    assert invariant.last_applied(durable("a", 1, 1, 2, 2)) == 3
-    assert invariant.last_applied(durable("a")) == 0

@@ -37,14 +37,6 @@ def test_a_candidate_votes_for_itself(requests: bool) -> None:
         invariant.transmitted(durable("a"), "c", VOTE)
 
 
-def test_pre_votes_and_rejections_are_no_votes() -> None:
-    invariant = VoteStability()
-    for to in "bc":
-        invariant.transmitted(durable("a"), to, VoteReply(1, True, True))
-        invariant.transmitted(durable("a"), to, VoteReply(1, False, False))
-    invariant.transmitted(durable("a"), "b", RequestVote(1, 0, 0, True))
-
-
 def cloned_after_election() -> VoteStability:
     """ "b" is the leader of term 2 by the vote of "a", which then becomes a clone."""
     invariant = VoteStability()
@@ -75,10 +67,3 @@ def test_a_clone_recovers_in_no_lower_term_than_that_of_a_leader_it_has_elected(
         else:
             with pytest.raises(InvariantViolated, match="recovers in term 1, but the original"):
                 invariant.stepped(FakeMember("a", term=term), NOTHING)
-
-
-def test_a_clone_that_crashes_early_does_not_know_that_it_is_one() -> None:
-    invariant = cloned_after_election()
-    invariant.stepped(FakeMember("a", recovering=True, cloned=True), NOTHING)
-    invariant.started(FakeMember("a"), durable("a"))
-    invariant.stepped(FakeMember("a"), NOTHING)

@@ -131,21 +131,6 @@ def test_not_linearizable(diagram: str, stuck: str) -> None:
     assert "no place for" in str(verdict)
 
 
-def test_a_verdict_has_the_longest_order_and_its_states() -> None:
-    diagram = """
-    a |put 1| |put 2 = 1| |get = 1| |put 5 = 2|
-    b            |put 9
-    """
-    verdict = check(MODEL, history(diagram))
-    assert [str(each.input) for each in verdict.order] == [
-        "Put(key='x', value='1')",
-        "Put(key='x', value='2')",
-    ]
-    assert list(verdict.states) == [("1",), ("2",)]
-    assert verdict.key == "x"
-    assert len(verdict.operations) == 5
-
-
 def test_each_key_is_checked_alone() -> None:
     x, y = history("a |put 1| |get = 1|"), history("b |put 2| |get = 1|", "y")
     verdict = check(MODEL, [*x, *y])

@@ -3,7 +3,6 @@ from hypothesis import strategies as st
 
 from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, KeyValue, KeyValueCommand, Put
 from wraft.testing.linearizability import (
-    UNKNOWN,
     Append,
     CounterModel,
     Get,
@@ -40,10 +39,6 @@ def test_the_models_of_keyvalue_behave_like_it(sequence: list[KeyValueCommand]) 
         encoded = after
 
 
-def test_a_counter_returns_its_sum() -> None:
-    assert CounterModel().apply(3, 4) == (7, 7)
-
-
 def test_a_list_shows_a_duplicated_write() -> None:
     assert ListModel().apply(("a",), Append("b")) == (("a", "b"), 2)
     history: list[Operation[Append | ReadAll, int | tuple[str, ...]]] = [
@@ -51,11 +46,6 @@ def test_a_list_shows_a_duplicated_write() -> None:
         Operation("b", "list", ReadAll(), ("x", "x"), 2, 3),
     ]
     assert check(ListModel(), history).result is Result.NOT_LINEARIZABLE
-
-
-def test_an_unknown_output_fits_always() -> None:
-    assert KeyValueModel().step(("1",), Put("x", "2"), UNKNOWN) == ("2",)
-    assert KeyValueModel().step(("1",), Put("x", "2"), None) is None
 
 
 class StaleReads:

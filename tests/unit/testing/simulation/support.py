@@ -15,18 +15,6 @@ QUIET = Profile(
 )
 
 
-WITH_CLONES = Profile(
-    name="clones",
-    established=1.0,
-    few_sessions=0.0,
-    torn_writes=0.0,
-    timer_early=0.0,
-    busy=0.0,
-    notice_delay=0.01,
-    clone_every=1e9,
-)
-
-
 def running(profile: Profile = QUIET, seconds: float = 2.0) -> SimulatedWorld:
     """A world whose cluster has run for a while and has a leader. Its actors have not started."""
     world = SimulatedWorld(1, profile)

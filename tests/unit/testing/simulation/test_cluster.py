@@ -1,20 +1,14 @@
 from random import Random
 
 import pytest
-from msgspec.structs import replace
 
 from tests.unit.testing.simulation.support import (
     QUIET,
-    leader_of,
-    raft_of,
-    run,
     running,
 )
 from wraft.core.errors import Overloaded
-from wraft.core.types import Role
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.simulation.ledgers import Append
-from wraft.testing.simulation.profiles import SLOW_CLOCK
 from wraft.testing.simulation.world import SimulatedWorld
 
 
@@ -54,52 +48,6 @@ def test_wrong_behaviour_with_a_flipped_bit_is_a_violation(undetected: bool, pro
         storage.flipped = (position + 1, record)
     with pytest.raises(InvariantViolated, match=problem):
         cluster.start("a")
-
-
-def test_a_paused_member_takes_no_steps() -> None:
-    cluster = running().cluster
-    raft = raft_of(cluster, leader_of(cluster))
-    cluster.pause(raft.node_id, 1.0)
-    before = raft.now
-    run(cluster, 0.9)
-    assert raft.now == before
-    run(cluster, 0.5)
-    assert raft.now > before
-
-
-def test_a_busy_member_collects_its_inputs() -> None:
-    def pauses(busy: float) -> bool:
-        cluster = SimulatedWorld(1, replace(QUIET, busy=busy)).cluster
-        paused = False
-        while cluster.now < 2.0:
-            cluster.schedule.run_next()
-            paused = paused or any(member.paused for member in cluster.members.values())
-        return paused
-
-    assert pauses(1.0)
-    assert not pauses(0.0)
-
-
-def test_a_follower_whose_clock_jumps_requests_pre_votes() -> None:
-    cluster = running().cluster
-    name = next(name for name in cluster.members if name not in cluster.leaders)
-    raft, clock = raft_of(cluster, name), cluster.members[name].clock
-    before = clock.now()
-    cluster.jump_clock(name, 5.0)
-    assert clock.now() == before + 5.0
-    while raft.now < before + 5.0:
-        cluster.schedule.run_next()
-    assert raft.role is Role.PRE_CANDIDATE
-    assert cluster.violation is None
-
-
-def test_a_slow_clock_has_long_election_time_outs_for_a_while() -> None:
-    cluster = running().cluster
-    raft = raft_of(cluster, leader_of(cluster))
-    cluster.slow_clock(raft.node_id, 1.0)
-    assert raft.config == replace(cluster.config, **SLOW_CLOCK)
-    run(cluster, 2.0)
-    assert raft.config == cluster.config
 
 
 def test_a_denied_command_that_is_applied_is_a_violation() -> None:

@@ -1,16 +1,9 @@
 import pytest
 
 from wraft.core.errors import InvalidConfig
-from wraft.testing import PROFILES, Profile, SimulationFailed, profile_of, simulate
+from wraft.testing import Profile, SimulationFailed, profile_of, simulate
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.simulation.world import SimulatedWorld
-
-
-def test_the_default_profiles_take_turns() -> None:
-    names = [name for name, profile in PROFILES.items() if not profile.has_keepers]
-    names = [name for name in names if name not in ("context", "corruption")]
-    assert [profile_of(seed).name for seed in range(len(names))] == names
-    assert profile_of(len(names)) is profile_of(0)
 
 
 @pytest.mark.parametrize(

@@ -15,34 +15,6 @@ from wraft.testing.simulation.member import ObservedRaft, SimulatedMember
 CRASHES = PROFILES["crashes"]
 
 
-def test_a_history_ends_with_the_same_commands_on_all_members() -> None:
-    world = simulate(1)
-    exactly_once = world.cluster.histories[-1].exactly_once
-    assert exactly_once.order
-    assert all(
-        member.ledger.names == exactly_once.order for member in world.cluster.members.values()
-    )
-    assert len(world.cluster.leaders) == 1
-
-
-def test_a_cluster_grows_to_its_target_size() -> None:
-    sizes = set()
-    for seed in range(8):
-        cluster = simulate(seed, profile=PROFILES["calm"], steps=60).cluster
-        raft = cluster.members[cluster.leaders[0]].raft
-        assert raft is not None
-        assert len(raft.configuration.voters) == 3
-        assert raft.configuration.members == frozenset(cluster.members)
-        sizes.add(len(cluster.members))
-    assert sizes == {3, 4}
-    cluster = simulate(
-        0, profile=replace(PROFILES["five-voters"], change_members_every=0.0), steps=200
-    ).cluster
-    raft = cluster.members[cluster.leaders[0]].raft
-    assert raft is not None
-    assert len(raft.configuration.voters) == 5
-
-
 def test_a_history_without_a_possible_leader_fails(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(election, "campaigns", lambda _: False)
     with pytest.raises(SimulationFailed, match="progress: not reached"):

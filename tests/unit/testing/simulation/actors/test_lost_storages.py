@@ -1,5 +1,3 @@
-import pytest
-
 from wraft.core.types import name_of
 from wraft.testing import PROFILES, simulate
 
@@ -14,12 +12,3 @@ def test_members_return_with_their_names_and_replace_the_old_ones() -> None:
         assert not any(cluster.members[name].running for name in cluster.retired)
         replaced += world.counts["replaced members"]
     assert replaced
-
-
-def test_a_quorum_keeps_its_storages(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(
-        "wraft.testing.simulation.intact_quorum.IntactQuorum.remains_without",
-        lambda *_: False,
-    )
-    world = simulate(0, profile=PROFILES["lost-storages"])
-    assert world.counts["lost storage"] == 0

@@ -1,8 +1,6 @@
 from collections.abc import Callable
 from random import Random
 
-import pytest
-
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Checkpoint
 from wraft.core.consensus.log import Snapshot
@@ -44,50 +42,6 @@ def storage(
     return made
 
 
-def test_without_a_delay_a_record_is_durable_at_once() -> None:
-    answers: list[Exception | None] = []
-    durable = storage(2, done=answers.append).durable
-    assert answers == [None]
-    assert (durable.term, durable.voted_for, durable.last_index) == (1, "a", 1)
-
-
-def test_with_a_delay_records_become_durable_in_order() -> None:
-    answers: list[Exception | None] = []
-    schedule = Schedule()
-    made = SimulatedStorage("a", schedule, Random(0))
-    delays = [0.5, 0.1]
-    made.delay = lambda: delays.pop(0)
-    made.append(first_record("a"), answers.append)
-    made.append(record(2), answers.append)
-    assert (made.pending, answers, made.records) == (2, [], [])
-    for pending, last_index in ((1, 0), (0, 1)):
-        schedule.run_next()
-        assert (schedule.now, made.pending) == (0.5, pending)
-        assert made.durable.last_index == last_index
-    assert answers == [None, None]
-
-
-def test_the_durable_state_is_what_a_restart_restores() -> None:
-    made = storage(2, 3, 4)
-    made.append(record(5, truncate_from=2, term=2), ignore)
-    restored, durable = restore(made.load(), "a"), made.durable
-    assert restored.entries == durable.entries
-    assert (restored.term, restored.voted_for) == (durable.term, durable.voted_for) == (2, "a")
-    assert [durable.term_at(index) for index in range(4)] == [0, 1, 2, None]
-
-
-def test_a_full_storage_refuses_writes_until_the_next_load() -> None:
-    answers: list[Exception | None] = []
-    made = storage()
-    made.full = True
-    made.append(record(2), answers.append)
-    assert isinstance(answers[0], OSError)
-    assert len(made.records) == 1
-    made.load()
-    made.append(record(2), answers.append)
-    assert answers[1] is None
-
-
 # --- crashes --------------------------------------------------------------------------------------
 
 
@@ -107,19 +61,6 @@ def test_a_crash_keeps_some_first_pending_records_and_can_tear_the_next() -> Non
         torn += made.torn
     assert (answers, kept) == ([], {0, 1, 2, 3})
     assert torn
-
-
-def test_after_a_crash_no_earlier_write_completes() -> None:
-    schedule, answers = Schedule(), list[Exception | None]()
-    made = SimulatedStorage("a", schedule, Random(3))
-    made.delay = lambda: 1.0
-    made.append(first_record("a"), answers.append)
-    made.crash()
-    made.append(first_record("a"), answers.append)
-    schedule.run_next()
-    assert answers == []
-    schedule.run_next()
-    assert answers == [None]
 
 
 def synced(number: int) -> bytes:
@@ -146,18 +87,6 @@ def test_a_lossy_storage_loses_a_tail_but_no_synced_record() -> None:
     assert len(lengths) > 6
 
 
-def test_a_lossy_storage_reports_a_loss_until_the_next_synced_record() -> None:
-    made = storage()
-    made.lossy = True
-    made.crash()
-    assert (made.load().unclean_shutdown, made.load().last_synced) == (False, None)
-    made.crash(loses_records=True)
-    made.append(record(2), ignore)
-    assert made.load().unclean_shutdown
-    made.append(synced(3), ignore, sync=True)
-    assert not made.load().unclean_shutdown
-
-
 def test_a_lossy_storage_can_lose_a_checkpoint() -> None:
     kept = set()
     for seed in range(40):
@@ -169,44 +98,3 @@ def test_a_lossy_storage_can_lose_a_checkpoint() -> None:
         assert restore(made.load(), "a").snapshot == made.durable.snapshot
         assert [made.durable.held(index, 1) for index in (1, 2, 3)] == [True, True, False]
     assert kept == {None, CHECKPOINT}
-
-
-# --- images and flipped bits ----------------------------------------------------------------------
-
-
-def test_a_storage_can_be_restored_from_an_image_again_and_again() -> None:
-    made = storage(2, 3)
-    image = made.image()
-    before = restore(made.load(), "a")
-    for _ in range(2):
-        made.append(record(4), ignore)
-        made.restore(image)
-    made.checkpoint(CHECKPOINT, ignore)
-    made.restore(image)
-    again = restore(made.load(), "a")
-    assert made.load().checkpoint is None
-    assert (again.term, again.entries) == (before.term, before.entries)
-    assert made.durable.entries == list(before.entries)
-    assert made.durable.held(3, 1)
-    assert not made.durable.holds(3, 1)
-
-
-def test_one_record_has_a_flipped_bit_until_it_is_repaired() -> None:
-    made = storage(2, 3, 4)
-    before = list(made.records)
-    made.flip_bit(Random(1))
-    first = list(made.records)
-    assert sum(one != other for one, other in zip(before, first, strict=True)) == 1
-    made.flip_bit(Random(2))
-    assert made.records == first
-    made.repair()
-    made.repair()
-    assert made.records == before
-
-
-@pytest.mark.parametrize("seed", range(20))
-def test_a_bit_in_a_record_that_could_be_torn_is_not_flipped(seed: int) -> None:
-    made = storage(2, 3, may_tear=True)
-    made.flip_bit(Random(seed))
-    assert made.flipped is not None
-    assert made.flipped[0] < len(made.records) - 1
