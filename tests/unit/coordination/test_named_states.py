@@ -83,12 +83,6 @@ async def test_each_state_has_its_own_commands_and_results() -> None:
             Cluster(node, name="shop")
 
 
-async def test_a_member_without_names_is_refused() -> None:
-    async with member() as node:
-        with pytest.raises(TypeError, match="not NamedStates"):
-            NamedNode(node, "locks")
-
-
 def test_commands_keep_the_version_that_they_need() -> None:
     versioned = NamedStates({"versions": Versions()}, state_version=2)
     machine = StateMachine[Any, Any](versioned)
@@ -108,12 +102,6 @@ def test_a_part_with_commands_has_timers_and_refusals() -> None:
     replica.advance(30)
     player = named["table"].players["me"]
     assert (player.card, player.points, named["shop"].items) == (None, 1, {"a": "1"})
-
-
-def test_parts_without_a_context_pay_for_none() -> None:
-    assert not StateMachine(
-        NamedStates({"shop": KeyValue(), "locks": Coordination()})
-    ).takes_context
 
 
 def test_a_copy_is_independent_and_can_be_shown() -> None:

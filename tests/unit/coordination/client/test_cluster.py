@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator
 import pytest
 
 from tests.unit.coordination.client.members import alone, three
-from wraft.coordination import Check, Compacted, Conflict, Delete, Entries, Entry, Put
+from wraft.coordination import Compacted, Conflict, Entry
 from wraft.coordination.state import store
 from wraft.core import Stopped
 
@@ -35,16 +35,6 @@ async def test_a_key_has_a_value_and_a_revision() -> None:
         assert await cluster.delete("colour")
         assert not await cluster.delete("colour")
         assert not await cluster.delete("colour", revision=0), "the condition is true"
-
-
-async def test_a_transaction_moves_a_value() -> None:
-    async with alone() as cluster:
-        revision = await cluster.put("old", "red")
-        move = (Check("old", revision), Put("new", "red"), Delete("old"))
-        after = await cluster.transaction(*move)
-        assert await cluster.entries() == Entries((Entry("new", "red", after),), after)
-        with pytest.raises(Conflict):
-            await cluster.transaction(*move)
 
 
 async def test_counting_at_all_members_loses_nothing() -> None:

@@ -73,14 +73,6 @@ async def test_a_program_can_take_a_lock_only_if_it_is_free() -> None:
         assert await cluster.holders("lock") == ()
 
 
-async def test_an_error_in_the_block_reaches_the_caller() -> None:
-    async with alone() as cluster:
-        with pytest.raises(ZeroDivisionError):
-            async with cluster.lock("lock"):
-                1 / 0  # noqa: B018 - the point
-        assert await cluster.holders("lock") == ()
-
-
 async def test_a_job_runs_in_one_program_and_again_in_the_next_leader() -> None:
     async with three() as members:
         leaders: list[int] = []

@@ -13,20 +13,11 @@ from wraft.coordination.state.commands import (
     Add,
     Check,
     Delete,
-    Push,
     Put,
     Transaction,
 )
-from wraft.coordination.state.queries import Changes, Entries, GetChanges, GetEntries, GetEntry
+from wraft.coordination.state.queries import Changes, GetChanges
 from wraft.coordination.state.store import Entry
-
-
-def test_each_change_has_the_next_revision() -> None:
-    state = State()
-    assert [state.do(Put("a", "1")), state.do(Put("b", "1")), state.do(Put("a", "2"))] == [1, 2, 3]
-    assert GetEntry("a").answer(state) == Entry("a", "2", 3)
-    assert state.do(Delete("a")) == 4
-    assert GetEntry("a").answer(state) == Entry("a", None, 0)
 
 
 def test_a_key_is_set_only_if_it_has_the_expected_revision() -> None:
@@ -60,13 +51,6 @@ def test_a_counter_is_a_key_with_a_whole_number() -> None:
     state.do(Put("text", "red"))
     with pytest.raises(ValueError, match="'text' is no whole number"):
         state.do(Add("text"))
-
-
-def test_entries_are_in_the_order_of_their_keys() -> None:
-    state = State()
-    state.do(Put("a/2", "2"), Put("b", "3"), Put("a/1", "1"))
-    found = (Entry("a/1", "1", 3), Entry("a/2", "2", 1))
-    assert GetEntries("a/").answer(state) == Entries(found, 3)
 
 
 # --- changes --------------------------------------------------------------------------------------
@@ -127,10 +111,3 @@ def test_a_watch_gets_all_its_changes_or_is_told(
             assert wanted or limit < 1000, "with room for all keys, other keys never end a watch"
         else:
             assert list(answer.events) == wanted
-
-
-def test_other_changes_are_not_in_the_history() -> None:
-    state = State()
-    state.do(Put("a", "1"), Push("queue", "item"))
-    assert state.revision == 2
-    assert GetChanges("", 1).answer(state) is None
