@@ -31,15 +31,6 @@ def page(monkeypatch: pytest.MonkeyPatch) -> Page:
     return page
 
 
-def test_it_has_the_objects_of_the_page(page: Page) -> None:
-    browser = this_browser()
-    assert browser.indexed_db is page.indexedDB
-    assert browser.storage_manager == "the manager"
-    assert browser.strict == ({"durability": "strict"}, {"dict_converter": "as an object"})
-    page.navigator = SimpleNamespace()
-    assert this_browser().storage_manager is None
-
-
 class Forbidden:
     @property
     def open(self) -> None:

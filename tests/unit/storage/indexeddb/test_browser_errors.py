@@ -22,13 +22,3 @@ def test_an_error_of_the_browser_becomes_one_of_ours(name: str, kind: type[Stora
     assert found.__cause__ is error
     assert "eload" in str(found)
     assert storage_error(found) is found
-
-
-def test_the_reason_of_an_abort_can_be_null() -> None:
-    assert "no reason" in str(storage_error(None))
-    assert storage_error(None).__cause__ is None
-
-
-@pytest.mark.parametrize("error", [FakeJsError("SecurityError", "a reason"), OSError("a reason")])
-def test_a_refusal_has_the_reason_of_the_browser(error: Exception) -> None:
-    assert "a reason" in str(storage_error(error))

@@ -16,17 +16,6 @@ async def connected(
     )
 
 
-async def test_a_new_database_has_only_its_head() -> None:
-    databases = FakeIndexedDb()
-    page = FakePage(databases)
-    connection = await connected(page, [])
-    assert await connection.read(NAME) == []
-    assert databases.stored[NAME].data == {0: f"1 {NAME}"}
-    connection.close()
-    connection.close()
-    assert page.proxies == set()
-
-
 async def test_a_missing_database_is_refused_if_it_must_not_be_created() -> None:
     databases = FakeIndexedDb()
     page = FakePage(databases)

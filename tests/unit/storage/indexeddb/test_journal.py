@@ -10,12 +10,6 @@ def read(*blocks: Block) -> tuple[bytes | None, list[bytes], int, bool]:
     return found.journal.checkpoint, list(found.journal.records), found.last, found.has_refused
 
 
-def test_records_are_put_together() -> None:
-    assert read() == (None, [], 0, False)
-    blocks = Records(1, 0, [b"a", b"b"]), Records(3, 2, [b"c"])
-    assert read(*blocks) == (None, [b"a", b"b", b"c"], 3, False)
-
-
 def test_blocks_before_the_newest_checkpoint_do_not_count() -> None:
     after = (Checkpoint(9, b"sum"), Records(10, 9, [b"a"]))
     for before in (

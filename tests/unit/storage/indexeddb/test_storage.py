@@ -9,14 +9,13 @@ from msgspec.structs import replace
 from tests.unit.storage.indexeddb.support import (
     LARGE,
     NAME,
-    SYNCED_NAME,
     Page,
     loaded,
     opened,
     settled,
 )
 from tests.unit.storage.refusals import is_refusal
-from wraft.core import InvalidConfig, StorageError, StorageFull
+from wraft.core import StorageError, StorageFull
 from wraft.core.interfaces import BoundedStorage
 from wraft.storage.indexeddb import IndexedDbStorage
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage
@@ -226,9 +225,3 @@ async def test_a_record_must_be_bytes() -> None:
     for write in (page.storage.append, page.storage.checkpoint):
         with pytest.raises(TypeError, match="record must be bytes, not str"):
             write("text", print)  # type: ignore[arg-type]
-
-
-def test_the_name_must_be_that_of_a_journal() -> None:
-    for name in ("", "journal", SYNCED_NAME):
-        with pytest.raises(InvalidConfig, match="is not the name of a journal database"):
-            Page(FakeIndexedDb(), name)

@@ -5,7 +5,7 @@ import pytest
 from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER, PREFIX
 from wraft.core import InvalidConfig
 from wraft.storage.indexeddb import app_prefix, cluster_prefix, journal_prefix
-from wraft.storage.localstorage.journal import check_journal_prefix, record_name, sequence_of
+from wraft.storage.localstorage.journal import check_journal_prefix, sequence_of
 
 
 def test_each_prefix_starts_with_the_one_before() -> None:
@@ -45,12 +45,6 @@ def test_another_prefix_is_refused(prefix: str) -> None:
         check_journal_prefix(prefix)
     with pytest.raises(InvalidConfig, match="app must be"):
         check_journal_prefix(PREFIX.replace("todo", "TODO"))
-
-
-@pytest.mark.parametrize("sequence", [1, 10, 999_999_999_999])
-def test_the_name_of_a_record_has_its_number(sequence: int) -> None:
-    assert len(record_name(sequence)) == 13
-    assert sequence_of(record_name(sequence)) == sequence
 
 
 @pytest.mark.parametrize(

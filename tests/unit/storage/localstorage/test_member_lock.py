@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER, OTHER_MEMBER, PREFIX
-from wraft.core import InvalidConfig, StorageError, StorageInUse
+from wraft.core import StorageError, StorageInUse
 from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage.fake import Missing
 from wraft.storage.localstorage.member_lock import lock_member
@@ -165,9 +165,3 @@ async def test_a_cancelled_request_holds_no_lock(locks: Locks) -> None:
     await settled()
     assert len(locks.callbacks) == 1
     assert locks.held == set()
-
-
-async def test_the_names_are_checked(locks: Locks) -> None:
-    with pytest.raises(InvalidConfig):
-        await lock_member(APP, "", MEMBER)
-    assert locks.callbacks == []

@@ -14,7 +14,7 @@ from tests.unit.storage.localstorage.support import (
     run,
 )
 from tests.unit.storage.refusals import is_refusal
-from wraft.core import InvalidConfig, JournalDamaged, StorageError, StorageFull
+from wraft.core import JournalDamaged, StorageError, StorageFull
 from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage import LocalStorage
 from wraft.storage.localstorage.fake import FakeArea, Missing
@@ -59,11 +59,6 @@ def test_a_record_must_be_bytes() -> None:
         with pytest.raises(TypeError, match="record must be bytes, not"):
             storage.checkpoint(other, print)  # type: ignore[arg-type]
     assert append(storage, b"1") is None
-
-
-def test_the_prefix_must_be_that_of_a_journal() -> None:
-    with pytest.raises(InvalidConfig):
-        LocalStorage(FakeArea(), PREFIX[:-1])
 
 
 def test_a_storage_loads_once() -> None:

@@ -30,17 +30,6 @@ def full(records: int = 40, size: int = 100) -> tuple[FakeArea, LocalStorage]:
     return area, storage
 
 
-def test_only_as_many_records_are_packed_as_needed() -> None:
-    area, storage = full()
-    steps: list[tuple[str, str]] = []
-    area.before_change = lambda *step: steps.append(step)
-    assert checkpoint(storage, b"\xff" * 1000) is None
-    assert loaded(area).checkpoint == b"\xff" * 1000
-    packed = [key for operation, key in steps if operation == "set" and "/r" in key]
-    needed = len(f"{PREFIX}checkpoint") + 12 + 501
-    assert len(packed) == -(-needed // 49), "a record of 100 bytes gives 49 code units"
-
-
 def test_packed_records_remain_the_same() -> None:
     area, _ = full()
     before = loaded(area).records

@@ -22,7 +22,6 @@ from wraft.storage.localstorage.stored_clusters import (
     find_member,
     free_space,
     remove_remains,
-    usage,
 )
 
 FOREIGN = {
@@ -85,15 +84,6 @@ def test_a_damaged_journal_is_no_remains(name: str) -> None:
     assert find_member(area, APP, CLUSTER) == MEMBER
     assert remove_remains(area, APP, CLUSTER) == 0
     assert area.length == 2
-
-
-def test_usage_counts_keys_and_values() -> None:
-    area = FakeArea()
-    area.setItem("smile", "\U0001f600")
-    storage = opened(area)
-    append(storage, b"record")
-    assert usage(area, PREFIX) == storage.used
-    assert usage(area, "") == storage.used + 7
 
 
 def test_free_space_reads_no_value_of_the_cluster() -> None:

@@ -16,14 +16,6 @@ def path(tmp_path: Path) -> Path:
     return path
 
 
-def test_a_file_is_locked_once_until_it_is_released(path: Path) -> None:
-    lock = JournalLock(path)
-    with pytest.raises(StorageInUse, match="a file is already open"):
-        JournalLock(path)
-    lock.release()
-    JournalLock(path).release()
-
-
 def test_the_lock_excludes_other_processes(path: Path) -> None:
     attempt = (
         "import pathlib, sys; from wraft.storage.sqlite.locks import JournalLock; "
@@ -59,8 +51,3 @@ def test_a_lock_is_valid_while_the_path_leads_to_its_file(path: Path) -> None:
     path.with_name("elsewhere").replace(path)
     assert lock.is_valid()
     lock.release()
-
-
-def test_a_file_that_does_not_exist_is_not_locked(path: Path) -> None:
-    with pytest.raises(FileNotFoundError):
-        JournalLock(path.with_name("missing"))

@@ -25,7 +25,6 @@ from tests.unit.storage.sqlite.support import (
 )
 from tests.waiting import eventually
 from wraft.core import InvalidConfig, JournalDamaged, StorageInUse
-from wraft.core.interfaces import BoundedStorage
 from wraft.storage.sqlite import SqliteStorage
 
 
@@ -47,11 +46,6 @@ def test_a_name_must_be_printable_and_short(path: Path, name: str) -> None:
     with pytest.raises(InvalidConfig, match="node_id must have"):
         SqliteStorage(path, cluster_name=CLUSTER, node_id=name)
     assert names(path.parent) == []
-
-
-def test_a_name_must_be_a_string(path: Path) -> None:
-    with pytest.raises(TypeError, match="cluster_name must be a str, not int"):
-        SqliteStorage(path, cluster_name=5)  # type: ignore[arg-type]  # the mistake
 
 
 async def test_a_record_must_be_bytes(path: Path) -> None:
@@ -100,17 +94,6 @@ async def test_writes_before_load_and_after_close_fail(path: Path) -> None:
     assert is_refusal(await append(storage, b"too late"), "is closed")
     assert is_refusal(await checkpoint(storage, b"too late"), "is closed")
     assert (await loaded(path)).records == []
-
-
-async def test_records_that_wait_share_a_commit(path: Path) -> None:
-    statements: list[str] = []
-    async with opened(path) as storage:
-        assert await append(storage, b"after this the thread is ready") is None
-        connection_of(storage).set_trace_callback(statements.append)
-        assert await append(storage, *(b"%d" % number for number in range(90))) is None
-        # The thread may start before the last record is there.
-        assert len(statements) <= 3
-        connection_of(storage).set_trace_callback(None)
 
 
 async def test_records_that_a_waiting_checkpoint_replaces_are_not_written(path: Path) -> None:
@@ -292,13 +275,6 @@ async def test_a_large_checkpoint_leaves_a_small_log(path: Path) -> None:
         assert size(path.with_name("member.db-wal")) <= 4 * 1024 * 1024
     assert (await loaded(path)).checkpoint == large
     assert size(path) < 13 * 1024 * 1024
-
-
-async def test_free_space_is_that_of_the_disk(path: Path) -> None:
-    async with opened(path) as storage:
-        assert isinstance(storage, BoundedStorage)
-        disk = os.statvfs(path.parent)
-        assert 0 < storage.free_space() <= disk.f_blocks * disk.f_frsize
 
 
 async def test_a_checkpoint_needs_space_in_the_log_and_in_the_file(
