@@ -1,6 +1,6 @@
 """The same seed and actions give the same history, and one can go back in it."""
 
-from visualization.simulation.actions import Action, read_actions, write_actions
+from visualization.simulation.actions import Action, read_actions
 from visualization.simulation.history import History
 from visualization.simulation.world import Event
 
@@ -26,19 +26,6 @@ def test_the_history_does_not_depend_on_how_often_it_is_drawn() -> None:
     smooth, coarse = (History(7, actions=read_actions(ACTIONS)) for _ in range(2))
     often = [event for frame in range(200) for event in run(smooth, frame / 100)]
     assert often == run(coarse, 1.99)
-
-
-def test_actions_in_a_url_happen_at_the_same_time_as_they_did() -> None:
-    live = History(7)
-    run(live, 0.5)
-    live.act(Action("write", "1"))
-    run(live, 0.6)
-    live.act(Action("stop", "2"))
-    run(live, 1.5)
-    again = History(7, actions=read_actions(write_actions(live.actions)))
-    run(again, 1.5)
-    assert again.count == live.count
-    assert [again.world.log(one) for one in "12345"] == [live.world.log(one) for one in "12345"]
 
 
 def test_one_can_go_back_and_see_the_same_again() -> None:

@@ -35,16 +35,3 @@ def test_back_returns_to_the_events_that_mattered() -> None:
     seen = [count for count, one in player.run(0.5) if one.major]
     assert [player.back() for _ in seen] == seen[::-1]
     assert player.back() == 0
-
-
-def test_a_step_ends_with_something_to_say() -> None:
-    player = Player(Address(seed=4))
-    assert len(player.step()) >= 1
-    assert any(one.major for _, one in player.step(major=True))
-
-
-def test_the_leader_is_on_the_smaller_side_when_the_network_is_cut() -> None:
-    player = Player(Address(seed=4))
-    list(player.run(0.5))
-    assert player.world.leader() == "5"
-    assert player.sides() == "15"

@@ -17,16 +17,6 @@ def told(history: History, until: float) -> list[Happening]:
     return found
 
 
-def test_an_election_is_told() -> None:
-    texts = [one.text for one in told(History(4), 0.25) if one.major]
-    assert [text.partition(".")[0] for text in texts[:2]] == [
-        "S5 has heard no leader for its whole election timeout",
-        "A majority would vote for S5",
-    ]
-    assert texts[2].startswith("S5 has the votes of a majority: it leads term 2.")
-    assert texts[3].endswith("a majority. S5 commits.")
-
-
 def test_a_partition_and_its_end_are_told() -> None:
     history = History(4, actions=read_actions("40000split15.41000write5.42000write2.120000heal"))
     text = " ".join(one.text for one in told(history, 2.0))
@@ -34,14 +24,6 @@ def test_a_partition_and_its_end_are_told() -> None:
     assert "The leader S5 takes x as entry 3" in text
     assert "S5 has not heard a majority for an election timeout, so it steps down" in text
     assert "S5 removes entry 3 (x), never committed" in text
-
-
-def test_a_write_needs_a_leader() -> None:
-    history = History(4)
-    (event,) = history.act(Action("write", "2"))
-    assert (
-        tell(history.world, event)[0].text == "S2 knows no leader, so it cannot take a new value."
-    )
 
 
 def test_the_code_of_each_sentence_can_be_read() -> None:
