@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import re
+import shlex
+import shutil
 from pathlib import Path
 
 import pytest
@@ -50,6 +53,17 @@ def test_raft_node_runs_members_in_programs_and_tests(install: Install) -> None:
     file = environment.folder / "test_readme.py"
     file.write_text(test)
     run(environment.folder / "bin/pytest", "-q", "-p", "no:cacheprovider", file, cwd=file.parent)
+
+
+def test_the_workflow_of_the_aiortc_example_installs_all_that_it_needs(install: Install) -> None:
+    example = ROOT / "examples/aiortc_cluster"
+    workflow = (example / "tests.yml").read_text()
+    (packages,) = re.findall(r"run: pip install -c wraft-packages.txt (.*)", workflow)
+    (test,) = re.findall(r"name: Test\n +run: (.*)", workflow)
+    assert packages in (example / "README.md").read_text()
+    folder = install(*shlex.split(packages)).folder
+    project = shutil.copytree(example, folder / "project")
+    assert "1 passed" in run("env", f"PATH={folder / 'bin'}", *shlex.split(test), cwd=project)
 
 
 def test_raft_web_builds_the_app_of_its_readme(install: Install, archives: Path) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import random
+import sys
 import threading
 from contextlib import suppress
 from pathlib import Path
@@ -173,6 +174,22 @@ async def test_a_wrong_call_is_refused(tmp_path: Path) -> None:
             cluster[0]
         with pytest.raises(NoLeader, match="wait_for_leader"):
             _ = cluster.leader
+
+
+async def test_webrtc_without_aiortc_says_what_to_install(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setitem(sys.modules, "aioice.ice", None)
+    with pytest.raises(InvalidConfig, match=r"install wraft\[webrtc\]"):
+        await Cluster(Counter, directory=tmp_path, transport="webrtc").__aenter__()
+
+
+async def test_webrtc_with_only_loopback_says_how_to_add_an_address(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("aioice.ice.get_host_addresses", lambda **_: [])
+    with pytest.raises(InvalidConfig, match="ip address add"):
+        await Cluster(Counter, directory=tmp_path, transport="webrtc").__aenter__()
 
 
 def test_invalid_arguments_are_refused(tmp_path: Path) -> None:

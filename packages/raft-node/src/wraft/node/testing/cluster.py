@@ -127,8 +127,11 @@ class Cluster(Generic[Command, Result]):
     async def __aenter__(self) -> Self:
         """Start all members, and wait until the cluster is complete.
 
+        :raises InvalidConfig: WebRTC is not installed, or this machine has no address for it
         :raises WaitTimedOut: it was not complete in time
         """
+        if self._server is not None:
+            _check_webrtc()
         try:
             for server in filter(None, (self._server, *self._keepers)):
                 await self._servers.enter_async_context(server)
@@ -413,6 +416,21 @@ class Cluster(Generic[Command, Result]):
             f"applied {status.applied_index}, {len(status.voters)} voters, connected to "
             f"{len(status.connected)}" + (f", {status.problem}" if status.problem else "")
             for number, status in self._statuses().items()
+        )
+
+
+def _check_webrtc() -> None:
+    """Fail immediately: without an address, the members would keep retrying until the timeout."""
+    try:
+        from aioice.ice import get_host_addresses  # noqa: PLC0415  an optional dependency
+    except ModuleNotFoundError as error:
+        raise InvalidConfig(
+            'transport="webrtc" needs aiortc: install wraft[webrtc], see docs/how_to/install.md'
+        ) from error
+    if not get_host_addresses(use_ipv4=True, use_ipv6=True):
+        raise InvalidConfig(
+            'transport="webrtc" needs an IP address other than 127.0.0.1, which aiortc ignores. '
+            "On Linux, add one with: sudo ip address add 192.0.2.1/32 dev lo"
         )
 
 
