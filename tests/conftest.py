@@ -10,10 +10,12 @@ from pathlib import Path
 import pytest
 from hypothesis import HealthCheck, configuration, settings
 
+from tests.virtual_time import TimerLoop, virtual_time
 from tools.harness.mosquitto import PROGRAM, Mosquitto
 from tools.harness.postgresql import PROGRAMS, Postgresql
 
 BROWSER_TESTS = Path(__file__).parent / "browser"
+VIRTUAL_TIME_TESTS = (Path(__file__).parent / "unit", Path(__file__).parent / "conformance")
 MEASURED = "measured"
 """The property in which a test records a measurement, to be shown at the end of the run."""
 EXPECTED_SKIPS = (
@@ -50,10 +52,15 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     )
 
 
-@pytest.fixture(scope="session")
-def anyio_backend() -> str:
-    """Run async tests with asyncio, as Pyodide has no other event loop."""
-    return "asyncio"
+@pytest.fixture
+def anyio_backend(request: pytest.FixtureRequest) -> Iterator[object]:
+    """Run async tests with asyncio, Pyodide's only event loop, and unit tests in virtual time."""
+    is_unit = any(map(request.path.is_relative_to, VIRTUAL_TIME_TESTS))
+    if is_unit and not request.node.get_closest_marker("real_clock"):
+        with virtual_time():
+            yield "asyncio", {"loop_factory": TimerLoop}
+    else:
+        yield "asyncio"
 
 
 @pytest.fixture

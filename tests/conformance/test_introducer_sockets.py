@@ -32,6 +32,7 @@ class InProcess(SocketConformance):
         await asyncio.gather(*self.closing)
 
 
+@pytest.mark.real_clock
 class TestIntroducer(InProcess):
     @pytest.fixture(autouse=True)
     async def _introducer(self, _closing: None) -> AsyncIterator[None]:
@@ -42,6 +43,7 @@ class TestIntroducer(InProcess):
         return NativeSocket(self.server.url, owner, on_closing=self.closing.append)
 
 
+@pytest.mark.real_clock
 class TestMqttBroker(InProcess):
     @pytest.fixture(autouse=True)
     def _broker(self, broker: Mosquitto) -> None:

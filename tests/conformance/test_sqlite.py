@@ -10,6 +10,8 @@ from wraft.core.interfaces import Storage
 from wraft.storage.sqlite import SqliteStorage
 from wraft.testing.conformance import StorageConformance
 
+pytestmark = pytest.mark.real_clock
+
 NO_LIMIT = 0xFFFFFFFE
 
 

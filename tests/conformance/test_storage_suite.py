@@ -81,7 +81,14 @@ def suite_of(storage: type[MemoryStorage], *, seconds: float = 30.0) -> type[Sto
 
 
 @pytest.mark.parametrize(
-    "test, storage", [(test, storage) for test, storages in BROKEN.items() for storage in storages]
+    "test, storage",
+    [
+        pytest.param(
+            test, one, marks=[pytest.mark.real_clock] if one is broken.CallsDoneInThread else []
+        )
+        for test, storages in BROKEN.items()
+        for one in storages
+    ],
 )
 async def test_a_broken_storage_fails(test: str, storage: type[MemoryStorage]) -> None:
     assert await failure(suite_of(storage, seconds=0.1), test) is not None

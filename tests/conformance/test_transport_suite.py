@@ -231,7 +231,11 @@ def suite_of(
 
 @pytest.mark.parametrize(
     "test, transport",
-    [(test, transport) for test, transports in BROKEN.items() for transport in transports],
+    [
+        pytest.param(test, one, marks=[pytest.mark.real_clock] if one is DeliversInThread else [])
+        for test, transports in BROKEN.items()
+        for one in transports
+    ],
 )
 async def test_a_broken_transport_fails(test: str, transport: type[MemoryTransport]) -> None:
     assert await failure(suite_of(transport, seconds=0.3), test) is not None

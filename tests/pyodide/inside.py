@@ -1,9 +1,7 @@
 """Runs pytest under Pyodide, in Node.js or in a page."""
 
 import asyncio
-import time
 from collections.abc import Sequence
-from typing import Any
 from unittest.mock import patch
 
 import pytest
@@ -42,26 +40,15 @@ AUTHENTICATION = "tests/unit/transport/webrtc/signalling/test_authentication.py"
 NESTING = "tests/unit/test_nesting.py"
 
 
-class TimerLoop(asyncio.BaseEventLoop):
-    """An event loop with timers only.
+def new_event_loop() -> asyncio.AbstractEventLoop:
+    """Return a loop for the tests that do not run in virtual time.
 
-    Pyodide's own loop returns to JavaScript between two turns, which is impossible within a call of
-    ``pytest.main``.
+    Pyodide's own loop returns to JavaScript between two iterations, which is impossible within a
+    call of ``pytest.main``.
     """
+    from tests.virtual_time import TimerLoop  # This imports anyio, which pytest must import first.
 
-    def __init__(self) -> None:
-        super().__init__()
-        self._selector = self
-
-    def select(self, timeout: float | None) -> list[Any]:
-        """Wait for the next timer, as a selector without files."""
-        if timeout is None:
-            raise RuntimeError("a task waits for something that cannot happen")
-        time.sleep(timeout)
-        return []
-
-    def _process_events(self, events: list[Any]) -> None:
-        """Do nothing: ``select`` returns no events."""
+    return TimerLoop()
 
 
 class FewExamples:
@@ -81,7 +68,7 @@ def main(arguments: Sequence[str]) -> int:
     running = asyncio.get_event_loop()
     asyncio._set_running_loop(None)
     try:
-        with patch("asyncio.events.new_event_loop", TimerLoop):
+        with patch("asyncio.events.new_event_loop", new_event_loop):
             return pytest.main([*arguments], plugins=[FewExamples()])
     finally:
         asyncio._set_running_loop(running)

@@ -27,6 +27,8 @@ from wraft.core.errors import (
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 
+pytestmark = pytest.mark.real_clock
+
 THREADS = 16
 
 

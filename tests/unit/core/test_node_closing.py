@@ -37,6 +37,7 @@ CALLS: list[tuple[Callable[[Member], Coroutine[Any, Any, Any]], type[RaftError]]
 """Calls that wait for a leader, and how they end if the node is closed meanwhile."""
 
 
+@pytest.mark.real_clock
 async def test_a_closed_node_ends_its_pending_calls() -> None:
     async with member() as node:  # It has no leader.
         calls = [asyncio.ensure_future(call(node)) for call, _ in CALLS]

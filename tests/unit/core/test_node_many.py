@@ -24,6 +24,7 @@ async def test_a_command_that_fails_does_not_stop_the_others() -> None:
 
 
 @pytest.mark.skipif(sys.platform == "emscripten", reason="a page has no threads")
+@pytest.mark.real_clock
 async def test_another_thread_can_propose_many() -> None:
     async with summing() as node:
         assert await asyncio.to_thread(node.blocking().propose_many, [1, 2]) == [1, 3]

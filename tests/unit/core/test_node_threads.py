@@ -14,6 +14,8 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 
+pytestmark = pytest.mark.real_clock
+
 
 def alone() -> Member:
     transport = MemoryNetwork().transport()

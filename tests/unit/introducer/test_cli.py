@@ -23,6 +23,8 @@ from tests.unit.introducer.simulated_server import ANN, join
 from wraft.introducer.cli import main
 from wraft.introducer.ice_servers import turn_password
 
+pytestmark = pytest.mark.real_clock
+
 COMMAND = (sys.executable, "-W", "error", "-m", "wraft", "introducer")
 
 

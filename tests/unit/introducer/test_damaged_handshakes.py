@@ -3,10 +3,13 @@
 import random
 from unittest.mock import Mock
 
+import pytest
 from websockets.http11 import Request
 from websockets.server import ServerProtocol
 
 from wraft import introducer
+
+pytestmark = pytest.mark.real_clock
 
 FIREFOX = (
     b"GET /v1?room=0123456789abcdef HTTP/1.1\r\n"

@@ -12,6 +12,8 @@ from tests.unit.introducer.simulated_server import BOB, left
 from wraft import introducer
 from wraft.introducer.limits import Limits
 
+pytestmark = pytest.mark.real_clock
+
 REQUEST = (
     b"GET /v1 HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
     b"Sec-WebSocket-Key: MDEyMzQ1Njc4OWFiY2RlZg==\r\nSec-WebSocket-Version: 13\r\n\r\n"

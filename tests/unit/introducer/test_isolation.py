@@ -16,7 +16,7 @@ from tests.waiting import eventually
 from wraft import introducer
 from wraft.introducer.metrics import Counts
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 ATTEMPTS = 5
 

@@ -14,6 +14,8 @@ from tests.unit.introducer.simulated_server import ANN, BOB
 from wraft import introducer
 from wraft.introducer.limits import Limits
 
+pytestmark = pytest.mark.real_clock
+
 
 async def test_stop_closes_all_connections_and_leaves_no_task() -> None:
     before = asyncio.all_tasks()

@@ -13,7 +13,7 @@ from wraft import introducer
 from wraft.introducer.limits import Limits
 from wraft.introducer.room_rules import Introducer
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 PONG = b"\x8a\x80\0\0\0\0"
 

@@ -16,6 +16,8 @@ from wraft.introducer.limits import Limits
 from wraft.introducer.network.websocket import WebSocket
 from wraft.introducer.room_rules import Introducer
 
+pytestmark = pytest.mark.real_clock
+
 SHORT = 5.0
 """Seconds that a test waits out. The handshake and the pongs of others have the same limit, so it
 must be longer than a pause of this process."""

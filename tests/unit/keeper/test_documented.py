@@ -15,6 +15,8 @@ from tools.harness.repository import ROOT
 from wraft.introducer.metrics import prometheus_text
 from wraft.introducer.settings import Keeping
 
+pytestmark = pytest.mark.real_clock
+
 HOW_TO = (ROOT / "docs/how_to/run_a_keeper.md").read_text()
 
 

@@ -23,6 +23,8 @@ from wraft.keeper.copies import StoredCopy
 from wraft.keeper.group_commit import open_database
 from wraft.transport.keeper.frames import Refused
 
+pytestmark = pytest.mark.real_clock
+
 ROOMS = 12
 
 

@@ -13,7 +13,7 @@ from wraft.core import Config, Node
 from wraft.core.memory import MemoryStorage
 from wraft.transport.keeper.native import NativeKeeperTransport
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 KEY = "0123456789abcdef" * 2
 CONFIG = Config(

@@ -28,6 +28,8 @@ from wraft.introducer.options import parse
 from wraft.keeper import group_commit
 from wraft.transport.keeper.frames import SEAL_BYTES, Copy, Create, Delete, Ping, Raft, Refused
 
+pytestmark = pytest.mark.real_clock
+
 
 def from_address(port: int, address: str, room: int) -> KeeperClient:
     return KeeperClient(port, room, additional_headers={"X-Forwarded-For": address})

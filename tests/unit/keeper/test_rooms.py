@@ -19,6 +19,8 @@ from wraft.introducer.network.handshake import KEEPER_PATH
 from wraft.transport.keeper import frames
 from wraft.transport.keeper.frames import Copy, Create, Delete, Peers, Ping, Relay
 
+pytestmark = pytest.mark.real_clock
+
 
 async def test_a_copy_outlasts_its_members_and_the_server(tmp_path: Path) -> None:
     assert KEEPER_PATH == frames.PATH

@@ -30,6 +30,8 @@ from wraft.transport.keeper.frames import (
     encode_frame,
 )
 
+pytestmark = pytest.mark.real_clock
+
 
 @contextlib.asynccontextmanager
 async def guarded(

@@ -27,6 +27,8 @@ from wraft.core.wire.messages import (
 from wraft.keeper import group_commit, viewers
 from wraft.transport.keeper import frames
 
+pytestmark = pytest.mark.real_clock
+
 Attempt = Callable[[KeeperClient], frames.MemberFrame]
 
 

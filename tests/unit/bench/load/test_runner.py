@@ -14,6 +14,9 @@ from tests.waiting import eventually
 from wraft.core.errors import Stopped
 from wraft.core.memory import MemoryNetwork
 
+# The load never lets the loop rest, so a virtual second would take many real ones.
+pytestmark = pytest.mark.real_clock
+
 
 @pytest.mark.parametrize("place", [0, 1], ids=["leader", "follower"])
 @pytest.mark.parametrize("outstanding", [1, 64])

@@ -9,6 +9,9 @@ from bench.measurement.result import COLUMNS, Result
 from bench.plan import Plan
 from tests.unit.bench.members import alone
 
+# A member that is alone answers immediately, so the load would run until a virtual clock moved.
+pytestmark = pytest.mark.real_clock
+
 
 @pytest.fixture
 async def result() -> Result:

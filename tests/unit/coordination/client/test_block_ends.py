@@ -148,6 +148,7 @@ async def test_two_tasks_cannot_share_a_block(kind: str, *, is_entered: bool) ->
         await use()
 
 
+@pytest.mark.real_clock  # In virtual time, a write by a single member is instantaneous.
 async def test_a_ttl_that_is_shorter_than_a_write_is_an_error() -> None:
     async with member() as node:
         with pytest.raises(NoLeader, match="Give a longer ttl"):

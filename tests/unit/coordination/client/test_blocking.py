@@ -14,6 +14,8 @@ from wraft.coordination import BlockingCluster, Check, Cluster, Delete, Entry, P
 from wraft.coordination.client.connection import NodeConnection
 from wraft.core import Node
 
+pytestmark = pytest.mark.real_clock
+
 T = TypeVar("T")
 
 

@@ -117,6 +117,7 @@ async def test_a_loop_over_it_sees_one_revision() -> None:
             assert next(items) == ("b", "1")
 
 
+@pytest.mark.real_clock
 async def test_threads_can_read_it() -> None:
     def program(cluster: BlockingCluster) -> None:
         cluster.put("a", "1")

@@ -125,6 +125,7 @@ class WithoutLeaderOnce(NodeConnection):
         return answer
 
 
+@pytest.mark.real_clock
 async def test_the_watch_of_a_thread_goes_on_after_an_error() -> None:
     """A generator would end, and a loop over it as well, without an error."""
     async with member() as node:

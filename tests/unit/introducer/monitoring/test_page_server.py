@@ -8,6 +8,8 @@ from tests.unit.introducer.clients import request
 from tools.harness.ports import free_ports
 from wraft import introducer
 
+pytestmark = pytest.mark.real_clock
+
 
 def get(port: int, path: str) -> tuple[int, str, str]:
     with urllib.request.urlopen(f"http://127.0.0.1:{port}{path}") as response:

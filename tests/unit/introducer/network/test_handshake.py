@@ -16,6 +16,8 @@ from wraft.introducer.room_rules import Introducer
 from wraft.introducer.settings import Settings
 from wraft.introducer.status_pages import Page, StatusPages
 
+pytestmark = pytest.mark.real_clock
+
 UPGRADE = (
     "Connection: Upgrade",
     "Upgrade: websocket",

@@ -9,6 +9,8 @@ import pytest
 from tests.unit.introducer.clients import TIMEOUT
 from wraft.introducer.workers.first_lines import FirstLines
 
+pytestmark = pytest.mark.real_clock
+
 Pair = tuple[socket.socket, socket.socket]
 
 

@@ -26,6 +26,7 @@ ROOMS = [str(number) * 64 for number in range(8)]
 pytestmark = [
     pytest.mark.skipif(sys.platform == "win32", reason="Windows has no workers"),
     pytest.mark.slow,
+    pytest.mark.real_clock,
 ]
 
 

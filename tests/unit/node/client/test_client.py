@@ -39,6 +39,8 @@ from wraft.node import ALL_RIGHTS, Client, ClientRefused, Member, NotConnected
 from wraft.node.service import client_server
 from wraft.transport.common.client_token import new_token
 
+pytestmark = pytest.mark.real_clock
+
 
 async def test_a_client_has_the_calls_of_a_member() -> None:
     async with cluster() as members, members.client(owner="me") as client:

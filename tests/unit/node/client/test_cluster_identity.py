@@ -20,6 +20,8 @@ from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.memory import MemoryStorage
 from wraft.node import ALL_RIGHTS, Client, Member
 
+pytestmark = pytest.mark.real_clock
+
 ID = "a" * 16
 
 

@@ -12,6 +12,8 @@ from wraft.node.client.command_connection import CommandConnection
 from wraft.node.errors import ExitCode, RequestFailed
 from wraft.node.service.requests import GetStatus, Request
 
+pytestmark = pytest.mark.real_clock
+
 
 async def ask(address: str) -> None:
     async with CommandConnection(connector(address, KEY, None)) as member:

@@ -24,6 +24,7 @@ TEXT = "\N{EURO SIGN}" * 50_000
 
 
 @pytest.mark.slow
+@pytest.mark.real_clock
 async def test_entries_watches_and_mirrors_take_more_than_a_message_holds() -> None:
     async with cluster() as members, members.client() as client:
         outside = Cluster(client)
@@ -40,6 +41,7 @@ async def test_entries_watches_and_mirrors_take_more_than_a_message_holds() -> N
         assert [change, *[await anext(watch) for _ in range(39)]] == list(first.entries)
 
 
+@pytest.mark.real_clock
 async def test_a_command_gets_a_large_result_over_the_network() -> None:
     result = TEXT.encode() * 40
 

@@ -29,6 +29,8 @@ from wraft.transport.common import LinkSettings
 from wraft.transport.common.client_token import ClientToken
 from wraft.transport.tcp import NoMemberFound, TcpClient, TcpSettings
 
+pytestmark = pytest.mark.real_clock
+
 Servers = testing.Cluster[Any, Any]
 
 

@@ -14,6 +14,8 @@ from wraft.node.doctor.addresses import (
 )
 from wraft.transport.common import AddressReport
 
+pytestmark = pytest.mark.real_clock
+
 
 def test_a_member_is_reached_if_one_of_its_addresses_works() -> None:
     reports = [

@@ -27,7 +27,7 @@ from wraft.transport.common.cluster_key import cluster_name
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.transport.tcp import ConnectSettings, TcpSettings, TcpTransport
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 NEW, NEWER = "7" * 32, "6" * 32
 EAGER = TcpSettings(connect=ConnectSettings(patience=0.01))

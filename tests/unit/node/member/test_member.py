@@ -67,6 +67,7 @@ async def test_the_same_storage_and_id_are_the_same_member() -> None:
         assert member.node_id == "a" * 16
 
 
+@pytest.mark.real_clock
 async def test_a_data_directory_keeps_the_member_and_its_data(tmp_path: Path) -> None:
     async with make_member(data_directory=tmp_path) as first:
         await first.init(alone=True)
@@ -80,6 +81,7 @@ async def test_a_data_directory_keeps_the_member_and_its_data(tmp_path: Path) ->
         assert await again.node.read(lambda state: state.items) == {"k": "v"}
 
 
+@pytest.mark.real_clock
 async def test_an_empty_data_directory_gives_a_new_member_of_the_same_name(tmp_path: Path) -> None:
     async with make_member(data_directory=tmp_path / "a") as first:
         pass

@@ -11,6 +11,8 @@ from wraft.node.member.stored_keys import Keys, adopt_key, load_keys, save_keys
 from wraft.transport.common.cluster_key import cluster_name
 from wraft.transport.tcp import TcpTransport
 
+pytestmark = pytest.mark.real_clock
+
 FIRST, SECOND, THIRD, OTHER = (digit * 32 for digit in "1234")
 
 

@@ -11,6 +11,8 @@ from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.node.errors import NodeError
 from wraft.node.process.metrics_server import MetricsServer
 
+pytestmark = pytest.mark.real_clock
+
 
 async def fetch(port: int, request_line: bytes) -> tuple[str, str]:
     """Return the status line and the body."""

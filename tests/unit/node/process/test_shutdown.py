@@ -69,6 +69,7 @@ async def test_the_process_goes_on_if_the_disk_refused_a_write() -> None:
     assert shutdown.restart() is None
 
 
+@pytest.mark.real_clock
 async def test_a_signal_ends_a_process_whose_cluster_was_replaced() -> None:
     shutdown = Shutdown()
     interrupt = signal.getsignal(signal.SIGINT)

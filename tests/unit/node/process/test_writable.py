@@ -9,6 +9,8 @@ from tests.unit.storage.sqlite.small_disk import occupy, small_disk
 from wraft.node.doctor.diagnosis import examine_running
 from wraft.node.process import writable
 
+pytestmark = pytest.mark.real_clock
+
 
 async def test_it_waits_until_there_is_space(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

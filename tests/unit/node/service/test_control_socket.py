@@ -34,6 +34,8 @@ from wraft.node.service.requests import (
     Transfer,
 )
 
+pytestmark = pytest.mark.real_clock
+
 
 def make_server(directory: Path, handle: Handle) -> ControlServer:
     return ControlServer(directory, ClientServer(handle))

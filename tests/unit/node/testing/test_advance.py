@@ -6,6 +6,8 @@ from msgspec import Struct
 from wraft.core import Context, InvalidConfig, command
 from wraft.node.testing import MakeCluster
 
+pytestmark = pytest.mark.real_clock
+
 
 class Alarm(Struct):
     has_rung: bool = False

@@ -9,6 +9,8 @@ from tests.unit.core.test_keepers import Items
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.node.testing import Cluster
 
+pytestmark = pytest.mark.real_clock
+
 
 @pytest.mark.slow
 async def test_the_last_member_of_a_kept_cluster_writes_alone(tmp_path: Path) -> None:

@@ -13,7 +13,7 @@ import pytest
 from tests.unit.storage.sqlite.support import loaded, names
 from tests.unit.storage.sqlite.victim import check
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 VICTIM = Path(__file__).with_name("victim.py")
 KILLED = {-signal.SIGKILL, -signal.SIGXFSZ}

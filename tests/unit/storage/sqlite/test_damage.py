@@ -10,6 +10,8 @@ from tests.unit.storage.sqlite.support import files, flip, killed, loaded, size,
 from wraft.core import Journal, JournalDamaged, StorageError, WrongJournal
 from wraft.storage.sqlite import journal
 
+pytestmark = pytest.mark.real_clock
+
 RECORDS = [f"record {number} ".encode() * (1 + number * 3) for number in range(30)]
 """The largest do not fit into one page."""
 CHECKPOINT = bytes(range(256)) * 60

@@ -10,6 +10,8 @@ from tests.unit.storage.sqlite.support import CLUSTER, files, killed, loaded
 from wraft.core import JournalDamaged, StorageInUse, WrongJournal
 from wraft.storage.sqlite.database import Database
 
+pytestmark = pytest.mark.real_clock
+
 
 @pytest.fixture
 def path(tmp_path: Path) -> Path:

@@ -10,6 +10,8 @@ from tests.unit.storage.sqlite.support import CLUSTER, append, checkpoint, loade
 from wraft.core import StorageError, StorageFull
 from wraft.storage.sqlite import SqliteStorage
 
+pytestmark = pytest.mark.real_clock
+
 SIZE = 1024 * 1024
 
 

@@ -27,6 +27,8 @@ from tests.waiting import eventually
 from wraft.core import InvalidConfig, JournalDamaged, StorageInUse
 from wraft.storage.sqlite import SqliteStorage
 
+pytestmark = pytest.mark.real_clock
+
 
 @pytest.fixture
 def path(tmp_path: Path) -> Path:

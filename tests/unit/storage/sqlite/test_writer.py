@@ -21,6 +21,8 @@ from wraft.core import StorageError, StorageFull
 from wraft.storage.sqlite import SqliteStorage, database
 from wraft.storage.sqlite.writer import Writer
 
+pytestmark = pytest.mark.real_clock
+
 LOOP, THREAD = "loop", "thread"
 
 

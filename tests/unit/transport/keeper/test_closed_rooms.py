@@ -11,6 +11,8 @@ from wraft.core import OperationRefused, SourceStatus, Viewer
 from wraft.transport.keeper import follow, frames, view_key_of
 from wraft.transport.keeper.native import NativePlatform
 
+pytestmark = pytest.mark.real_clock
+
 
 async def test_a_mark_replaces_the_copy_and_nobody_starts_another_one(room: Room) -> None:
     await room.begin("milk")

@@ -118,6 +118,7 @@ def swap_entries(message: Message) -> Message:
 
 
 @pytest.mark.parametrize("lie", [swap_entries, lambda _: Removal(99, 99)], ids=["swap", "remove"])
+@pytest.mark.real_clock
 async def test_a_member_reports_a_lie_and_takes_nothing_from_it(
     room: Room, lie: Callable[[Message], Message]
 ) -> None:
@@ -138,6 +139,7 @@ async def test_a_member_reports_a_lie_and_takes_nothing_from_it(
         assert await bob.node.propose("tea") == ["milk", "eggs", "tea"]
 
 
+@pytest.mark.real_clock
 async def test_two_keepers_cannot_share_one_id(room: Room) -> None:
     honest, liar = await room.add_keeper(), await room.add_keeper()
     await room.begin()
@@ -161,6 +163,7 @@ def is_large(frame: frames.KeeperFrame) -> bool:
 
 
 @pytest.mark.parametrize("attack", ["repeat", "reflect", "change", "redirect"])
+@pytest.mark.real_clock
 async def test_a_relayed_message_arrives_once_and_only_where_it_was_sent(
     room: Room, attack: str
 ) -> None:
@@ -194,6 +197,7 @@ async def test_a_relayed_message_arrives_once_and_only_where_it_was_sent(
         assert (ann.received, bob.received) == ([], [(ann.id, bytes(1000))])
 
 
+@pytest.mark.real_clock
 async def test_a_whole_recorded_conversation_cannot_be_played_again(room: Room) -> None:
     await room.begin()
     [keeper] = room.keepers

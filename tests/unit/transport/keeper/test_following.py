@@ -18,6 +18,8 @@ from wraft.core.wire.messages import FetchReply
 from wraft.transport.keeper import follow, frames, view_key_of
 from wraft.transport.keeper.native import NativePlatform
 
+pytestmark = pytest.mark.real_clock
+
 
 class Watcher:
     def __init__(self) -> None:

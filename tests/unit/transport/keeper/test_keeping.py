@@ -15,6 +15,8 @@ from wraft.core.wire.messages import FetchLog
 from wraft.transport.keeper import KeeperChanged, KeeperInfo, OtherCopy, frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 
+pytestmark = pytest.mark.real_clock
+
 
 @pytest.mark.parametrize("keepers", [1, 3])
 async def test_members_that_never_meet_share_a_list(room: Room, keepers: int) -> None:

@@ -15,6 +15,8 @@ from wraft.transport.keeper import frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.transport.tcp import TcpTransport
 
+pytestmark = pytest.mark.real_clock
+
 
 class OnlyMembers(NativeKeeperTransport):
     """The suite knows no keepers among the peers."""

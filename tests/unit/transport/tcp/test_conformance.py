@@ -10,6 +10,8 @@ from wraft.core.interfaces import Transport
 from wraft.testing.conformance import TransportConformance
 from wraft.transport.tcp import TcpTransport
 
+pytestmark = pytest.mark.real_clock
+
 
 class TestTcpTransport(TransportConformance):
     @pytest.fixture(autouse=True, params=["127.0.0.1", "[::1]"])

@@ -12,7 +12,7 @@ from wraft.transport.common.framing import MAX_FRAME
 from wraft.transport.tcp import ConnectSettings, TcpSettings
 from wraft.transport.tcp.control_frames import LENGTH
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 
 async def test_a_silent_stranger_is_disconnected(start: StartMember) -> None:

@@ -13,6 +13,8 @@ from wraft.transport.tcp import dialer as module
 from wraft.transport.tcp.addresses import Address
 from wraft.transport.tcp.dialer import Dialer, Turn
 
+pytestmark = pytest.mark.real_clock
+
 
 class Dialed:
     """A dialer whose attempts fail, and the addresses that it has tried."""

@@ -14,6 +14,8 @@ from wraft.transport.common.cluster_key import cluster_name
 from wraft.transport.tcp import CertificateFiles, ClientLink, NoMemberFound, TcpClient
 from wraft.transport.tcp.control_frames import Prover
 
+pytestmark = pytest.mark.real_clock
+
 NEW = "7" * 32
 BOTH = (KEY, NEW)
 RETIRED = (cluster_name(KEY),)

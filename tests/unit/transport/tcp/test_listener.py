@@ -10,6 +10,8 @@ from wraft.transport.tcp import Listener
 from wraft.transport.tcp.addresses import Address
 from wraft.transport.tcp.listener import is_any
 
+pytestmark = pytest.mark.real_clock
+
 
 @pytest.mark.parametrize("host", ["", "0.0.0.0", "127.0.0.1", "::1", "localhost"])
 async def test_connections_are_accepted_until_it_is_closed(host: str) -> None:

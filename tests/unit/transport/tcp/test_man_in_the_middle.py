@@ -19,6 +19,8 @@ from wraft.transport.common import AddressFailed
 from wraft.transport.tcp import CertificateFiles, NoMemberFound, TcpClient
 from wraft.transport.tcp.certificates import Certificates
 
+pytestmark = pytest.mark.real_clock
+
 Handle = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
 

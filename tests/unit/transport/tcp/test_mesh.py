@@ -10,7 +10,7 @@ from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.tcp import dialer
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 
 class Store:

@@ -17,6 +17,8 @@ from wraft.node import Member
 from wraft.transport.common import LinkSettings
 from wraft.transport.tcp import CertificateFiles, TcpClient, TcpSettings, certificates
 
+pytestmark = pytest.mark.real_clock
+
 OFTEN = TcpSettings(link=LinkSettings(ping_interval=0.02, dead_after=3600))
 """Certificates are checked in each round of pings."""
 

@@ -9,6 +9,8 @@ import pytest
 from wraft.transport.tcp.addresses import Address
 from wraft.transport.tcp.dialer import Resolver
 
+pytestmark = pytest.mark.real_clock
+
 NAME = Address("db1.example", 7400)
 
 

@@ -13,7 +13,7 @@ from tools.harness.ports import free_ports
 from wraft.transport.common import AddressFailed, OlderIncarnationSeen, SupersededBy
 from wraft.transport.tcp import CertificateFiles, TcpTransport
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 OTHER_KEY = "f" * 32
 

@@ -152,7 +152,9 @@ async def test_of_two_who_make_a_link_at_once_one_wins(devices: Devices) -> None
     assert ann.key == bob.key
     await bob.app.member.propose(Add(1))
     await has_total(ann, 8)
-    await ann.until(lambda: "Yours came too late" in "".join(ann.messages + bob.messages))
+    for one in ann, bob:
+        one.runner.poll()
+    assert "".join(ann.messages + bob.messages).count("Yours came too late") == 1
 
 
 @pytest.mark.slow
@@ -229,6 +231,7 @@ async def test_without_a_majority_nothing_changes_and_the_dialog_says_what_to_do
 
 @pytest.mark.slow
 @pytest.mark.parametrize("links", [1, 2])
+@pytest.mark.real_clock
 async def test_the_keeper_follows_also_if_it_is_away_at_first(
     devices: Devices, tmp_path: Path, links: int
 ) -> None:
@@ -263,6 +266,7 @@ def has_message(browser: Browser, text: str) -> bool:
 
 
 @pytest.mark.slow
+@pytest.mark.real_clock
 async def test_a_device_that_moves_has_the_old_copy_deleted_if_the_founder_leaves_at_once(
     devices: Devices, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -7,6 +7,8 @@ from tests.unit.transport.tcp.members import KEY, connected
 from tools.harness.ports import free_ports
 from wraft.transport.tcp import TcpTransport
 
+pytestmark = pytest.mark.real_clock
+
 
 async def test_one_member_leads_to_all_addresses(
     start: StartMember, monkeypatch: pytest.MonkeyPatch

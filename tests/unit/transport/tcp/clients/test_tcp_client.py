@@ -21,7 +21,7 @@ from wraft.transport.tcp import (
     connection,
 )
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 
 class Echo:

@@ -31,7 +31,7 @@ from wraft.transport.tcp.token_frames import (
     verifier_of,
 )
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 TOKEN = ClientToken(new_token())
 VERIFIER = verifier_of(TOKEN)

@@ -12,6 +12,8 @@ from tests.waiting import eventually
 from wraft.transport.webrtc.native.corrections import ice
 from wraft.transport.webrtc.native.corrections.ice import IceChecks
 
+pytestmark = pytest.mark.real_clock
+
 
 class Pair:
     """Two ends of ICE in one process, on a network that can lose everything."""

@@ -17,7 +17,7 @@ from tools.harness.ports import free_ports
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
 from wraft.transport.webrtc.native.mqtt import NativeCipher, NativePlatform
 
-pytestmark = pytest.mark.slow
+pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 
 class Member(Client):

@@ -64,6 +64,7 @@ async def test_a_malformed_id_or_incarnation_is_rejected() -> None:
             transport.set_incarnation(number, nonces, lambda: None, lambda: None)
 
 
+@pytest.mark.real_clock
 async def test_it_can_be_started_only_once() -> None:
     transport = NativeTransport(URL, KEY)
     await transport.start("1" * 16, lambda *_: None, lambda *_: None)

@@ -11,6 +11,8 @@ from wraft.transport.common.loopback import loopback_address
 from wraft.transport.webrtc.native import websocket
 from wraft.transport.webrtc.native.websocket import NativeSocket
 
+pytestmark = pytest.mark.real_clock
+
 
 class Client:
     """A `NativeSocket` and its reports."""
