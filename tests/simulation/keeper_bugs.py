@@ -59,6 +59,14 @@ KEEPER_BUGS = (
         shown_by="test_a_keeper_takes_and_commits_only_what_follows_a_common_entry",
     ),
     Bug(
+        "a keeper keeps a log that conflicts with a snapshot",
+        "_install",
+        "== snapshot.term",
+        "is not None",
+        ("log matching",),
+        "stranded-keepers",
+    ),
+    Bug(
         "a member fetches from a log that is not ahead",
         "on_fetch_reply",
         "_is_ahead(raft, reply) and current.source",

@@ -6,7 +6,7 @@ from wraft.core.consensus.effects import Checkpoint, Output, Write
 from wraft.core.consensus.log import Snapshot
 from wraft.core.types import Index, NodeId, Role, Term, generation_of
 from wraft.core.wire.entries import Entry
-from wraft.core.wire.messages import AppendReply, Message
+from wraft.core.wire.messages import AppendReply, Message, SnapshotReply
 from wraft.testing.invariants.base import Invariant, Members, MemberView
 from wraft.testing.invariants.durable import Durable
 
@@ -80,7 +80,7 @@ class LogMatching(Invariant):
         self._check_end(member)
 
     def answered(self, durable: Durable, commit_index: Index, to: NodeId, reply: Message) -> None:
-        if isinstance(reply, AppendReply) and reply.accepted:
+        if isinstance(reply, SnapshotReply) or (isinstance(reply, AppendReply) and reply.accepted):
             self._compare_all(durable)  # Snapshots keep the log of a keeper short.
 
     def _compare_all(self, durable: Durable) -> Term:

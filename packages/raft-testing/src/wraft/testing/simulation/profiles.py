@@ -183,6 +183,9 @@ class Profile(Struct, frozen=True, kw_only=True):
     """A keeper crashes, writes slowly, or loses its disk while the others are a quorum."""
     duel_every: float = 0.0
     """Members reach only keepers, and these forget who leads. So all members fight for the lead."""
+    strand_keeper_every: float = 0.0
+    """A leader reaches only one of its keepers, which stores many entries that never commit. So the
+    snapshot of a later leader can conflict with that keeper's log."""
 
     # Clients and operators
     few_sessions: float = 0.4
@@ -704,6 +707,17 @@ _BY_NAME: Final = (
         write_every=0.2,
         read_every=0.4,
         config=replace(CONFIG, election_timeout_max=0.45, read_lease=0.27),
+    ),
+    # A keeper gets a snapshot while it has a deposed leader's entries. More faults would prevent
+    # that: the next leader needs time to commit and to compact its log.
+    Profile(
+        name="stranded-keepers",
+        kept=1.0,
+        strand_keeper_every=0.5,
+        notice_delay=0.05,
+        snapshot_every=0.1,
+        write_every=0.1,
+        config=replace(CONFIG, trailing_entries=0),
     ),
 )
 """They run only by name: adding one to the others would give each seed another history."""

@@ -58,7 +58,7 @@ class SimulatedWorld:
         self.clones = Clones(cluster, self.partitions)
         self.corruptions = Corruptions(cluster)
         self.updates = Updates(cluster)
-        self.keepers = Keepers(cluster, self.partitions)
+        self.keepers = Keepers(cluster, self.partitions, self.writers)
 
     def run(self, steps: int) -> None:
         """Take this many steps with faults. Then end all faults, and require progress.

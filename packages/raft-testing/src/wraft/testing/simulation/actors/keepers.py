@@ -8,26 +8,30 @@ from wraft.core.errors import RaftError
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import MembersChange
 from wraft.testing.simulation.actors.base import Actor
-from wraft.testing.simulation.actors.faults import Partitions
+from wraft.testing.simulation.actors.clients import Writers
+from wraft.testing.simulation.actors.faults import Partitions, links_between
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.random_events import random_delay
 
 _MAX_KEEPERS = 12
 """In a history, including those that lost their disks or were removed."""
+_STRANDED_WRITES = 30
 
 
 class Keepers(Actor):
     """See the description of this module."""
 
-    def __init__(self, cluster: SimulatedCluster, partitions: Partitions) -> None:
+    def __init__(self, cluster: SimulatedCluster, partitions: Partitions, writers: Writers) -> None:
         super().__init__(cluster)
         self._partitions = partitions
+        self._writers = writers
 
     def start(self) -> None:
         profile = self._profile
         self._repeat_at_member("set-keepers", profile.set_keepers_every, self._set_keepers)
         self._events.repeat("keeper-fault", profile.keeper_fault_every, self._fail)
         self._events.repeat("duel", profile.duel_every, self._duel)
+        self._events.repeat("strand-keeper", profile.strand_keeper_every, self._strand)
 
     def heal(self) -> None:
         """Start all keepers that have their disks."""
@@ -66,6 +70,21 @@ class Keepers(Actor):
         for keeper in cluster.keepers.values():
             keeper.forgetful = True
             cluster.schedule.after(seconds, setattr, keeper, "forgetful", False)
+
+    def _strand(self, rng: Random) -> None:
+        cluster = self._cluster
+        if not cluster.leaders:
+            return
+        leader = rng.choice(cluster.leaders)
+        raft = cluster.members[leader].raft
+        if raft is None or len(raft.connected_keepers) < 3:
+            return
+        keeper = rng.choice(sorted(raft.connected_keepers))
+        cluster.record("stranded keeper", keeper, leader)
+        self._partitions.replace(links_between({leader, keeper}, cluster.names))
+        self._partitions.end_later(rng)
+        for number in range(_STRANDED_WRITES):
+            cluster.schedule.after(number * 0.003, self._writers.call, leader)
 
     def _fail(self, rng: Random) -> None:
         cluster, intact = self._cluster, self._intact()

@@ -1,0 +1,30 @@
+"""Histories of the profiles that no seed selects by default: keepers, and States with timers."""
+
+import pytest
+from msgspec.structs import replace
+
+from wraft.testing import PROFILES, simulate
+
+pytestmark = pytest.mark.slow
+
+SEEDS = range(15)
+
+
+@pytest.mark.parametrize(
+    "name, event",
+    [
+        ("stranded-keepers", "stranded keeper"),
+        ("keepers", "clones that lead"),
+        ("keeper-changes", "keeping off: done"),
+    ],
+)
+def test_a_kept_cluster_breaks_no_invariant(name: str, event: str) -> None:
+    assert sum(simulate(seed, profile=PROFILES[name]).counts[event] for seed in SEEDS)
+
+
+def test_all_members_give_a_command_the_same_context_and_run_each_timer_once() -> None:
+    """Without trailing entries, running members often get a snapshot that replaces their timers."""
+    profile = PROFILES["context"]
+    config = replace(profile.config, trailing_entries=0)
+    profile = replace(profile, config=config, snapshot_every=0.1)
+    assert sum(simulate(seed, profile=profile).counts["state timers"] for seed in SEEDS)
