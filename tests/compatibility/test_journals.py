@@ -14,6 +14,7 @@ from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.journal.records import restore
 from wraft.core.memory import MemoryNetwork
 from wraft.core.state_machine.keyvalue import KeyValue, Put
+from wraft.core.state_machine.state_machine import StateMachine
 from wraft.node.member.member import Member
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeUint8Array, StoredDatabase, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
@@ -93,6 +94,12 @@ async def test_a_member_goes_on(place: str, tmp_path: Path) -> None:
     await storage.close()
     assert (found.term, found.voted_for, found.commit_index) == (4, member, 16)
     assert not found.incarnation.recovering
+    assert found.snapshot is not None
+    machine = StateMachine(KeyValue())
+    machine.restore(found.snapshot.data)
+    # msgspec silently skips a renamed field, and a session without it would apply a command twice.
+    sessions = msgspec.msgpack.decode(machine.snapshot())[0]
+    assert sessions == msgspec.msgpack.decode(found.snapshot.data)[0]
     for items in (ITEMS, {**ITEMS, "new": "value"}):
         member, storage = await opened()
         network = MemoryNetwork()

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+from base64 import b64decode
 from pathlib import Path
 
+import msgspec
 import pytest
 
 from tests.headless.conftest import only_tcp
@@ -63,6 +65,7 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
     for member in followers:
         kept = json.loads((member.directory / "corrupt-first.json").read_text())
         assert 0 < kept["state"]["luck"] != float(luck)
+        assert msgspec.msgpack.decode(b64decode(kept["snapshot"]))["luck"] == kept["state"]["luck"]
 
     restarted = followers[0]
     restarted.kill()

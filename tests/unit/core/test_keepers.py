@@ -228,16 +228,24 @@ async def test_keepers_and_members_do_not_vote_together() -> None:
         await people.add("@ann", "third")
 
 
-async def test_a_member_that_has_seen_more_repairs_a_keeper_that_was_rolled_back() -> None:
+@pytest.mark.parametrize("within_term", [False, True])
+async def test_a_member_that_has_seen_more_repairs_a_keeper_that_was_rolled_back(
+    within_term: bool,
+) -> None:
     people = People()
     await people.begin()
     backup = deepcopy(people.keepers[0].storage)
-    await people.add("ann", "second")
+    async with people.visit("ann") as ann:
+        await ann.propose("second")
+        if within_term:
+            backup = deepcopy(people.keepers[0].storage)
+        await ann.propose("third")
     people.keepers[0].storage = backup
     async with people.visit("ann") as ann:
-        await ann.propose("third")
+        await ann.propose("fourth")
         assert "lost committed entries" in ann.status().incompatible["@0"]
-    assert await people.add("bob", "last") == ["first", "second", "third", "last"]
+    assert list(backup.entries) == list(range(1, backup.state.last_index + 1))
+    assert await people.add("bob", "last") == ["first", "second", "third", "fourth", "last"]
 
 
 @pytest.mark.parametrize("writes", [(1, 1), (1, 5), (5, 1)], ids=str)

@@ -93,10 +93,11 @@ async def test_a_client_that_is_no_member_cannot_be_a_member_or_a_timer() -> Non
     async with member() as node:
         await node.read(lambda _: None)
         port = node.serve_client("script", Mock())
-        with pytest.raises(MalformedMessage, match="cannot name a sender"):
-            port.propose(*batch(A))
+        for sender in A, B, "client:other":
+            with pytest.raises(MalformedMessage, match="cannot name a sender"):
+                port.propose(*batch(sender))
         port.propose(*batch(""))
-        await eventually(lambda: list(node.state.players) == ["client:script"])
+        assert await eventually(lambda: list(node.state.players)) == ["client:script"]
 
 
 async def test_a_member_whose_clock_is_behind_takes_the_time_from_the_log() -> None:

@@ -6,6 +6,7 @@ import resource
 import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from unittest.mock import Mock
 
 import psycopg
 import pytest
@@ -19,7 +20,7 @@ from tools.harness.postgresql import Postgresql
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import AppendReply, FetchLog, RequestVote, VoteReply
 from wraft.keeper import DatabaseError
-from wraft.keeper.copies import StoredCopy
+from wraft.keeper.copies import StoredCopy, Transaction
 from wraft.keeper.group_commit import open_database
 from wraft.transport.keeper.frames import Refused
 
@@ -90,6 +91,27 @@ async def test_a_keeper_that_is_killed_under_load_loses_nothing(
 
     restart()
     await Writers(process.port).survive(restart, restart, restart)
+
+
+async def test_a_write_whose_commit_fails_is_not_acknowledged(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A kill would only rarely hit the moment between an early reply and its commit."""
+    async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
+        await ann.enter()
+        await ann.append(b"milk")
+        with monkeypatch.context() as patch:
+            patch.setattr(Transaction, "commit", Mock(side_effect=DatabaseError("I/O error")))
+            with pytest.raises(AssertionError, match="reason='unavailable'"):
+                await ann.append(b"eggs")
+        assert await ann.read() == [b"milk"]
+
+
+def test_sqlite_syncs_each_commit(tmp_path: Path) -> None:
+    """A kill cannot show a missing sync, because the operating system still has the data."""
+    with contextlib.closing(open_database(str(tmp_path))) as database:
+        assert database.execute("PRAGMA synchronous") == [(2,)], "only FULL syncs a WAL commit"
+        assert database.execute("PRAGMA fullfsync") == [(1,)], "macOS needs it to reach the disk"
 
 
 @pytest.mark.slow

@@ -10,6 +10,7 @@ from random import Random
 import jwt
 import msgspec
 import pytest
+from msgspec import Struct
 from msgspec.structs import replace
 from websockets.exceptions import ConnectionClosed
 
@@ -27,6 +28,7 @@ from wraft.transport.keeper.frames import (
     Delete,
     Hello,
     Raft,
+    Refused,
     encode_frame,
 )
 
@@ -72,8 +74,10 @@ async def test_a_stranger_gets_only_a_refusal(
         await eve.socket.send(FIRST_FRAMES[kind](eve, ann))
         with contextlib.suppress(ConnectionClosed):
             await eve.send(Delete(ann.keeper_id))
-        assert (await last_refusal(eve)).reason == "invalid"
-        assert not eve.passed
+        first = await eve.expect(Struct)
+        assert isinstance(first, Refused)
+        assert first.reason == "invalid"
+        await close_code(eve)
 
 
 async def test_the_id_of_a_copy_is_of_no_use_in_another_room(

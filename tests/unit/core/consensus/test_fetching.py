@@ -120,6 +120,24 @@ def test_a_keeper_refuses_a_stale_log_and_keeps_its_term() -> None:
     assert keeper.ask(RequestVote(3, 3, 2, pre=False)) == VoteReply(3, granted=True, pre=False)
 
 
+@pytest.mark.parametrize("stale_entries", [1, 2, 5])
+def test_a_keeper_drops_a_log_that_conflicts_with_a_snapshot(stale_entries: int) -> None:
+    """Its log ends before, at or after the snapshot. Its last term would be too low for votes."""
+    keeper = StoredKeeper(entries([2] * stale_entries, 2), term=3)
+    keeper.compact(Snapshot(3, 3, 1, ONE, b"state"))
+    assert keeper.ask(RequestVote(4, 9, 2, pre=False)) == VoteReply(4, granted=False, pre=False)
+    assert keeper.ask(RequestVote(4, 3, 3, pre=False)) == VoteReply(4, granted=True, pre=False)
+    assert not keeper.storage.entries
+
+
+def test_a_keeper_keeps_the_entries_after_a_snapshot_of_its_own_log() -> None:
+    """It has acknowledged them, so they may be committed."""
+    keeper = StoredKeeper(entries([2, 2, 2], 2))
+    keeper.compact(Snapshot(3, 2, 1, ONE, b"state"))
+    assert keeper.ask(RequestVote(3, 3, 2, pre=False)) == VoteReply(3, granted=False, pre=False)
+    assert list(keeper.storage.entries) == [4]
+
+
 def test_a_keeper_refuses_the_leader_of_an_older_term() -> None:
     keeper = StoredKeeper(term=3)
     assert keeper.ask(append(2, 1, 1, [2])) == AppendReply(3, False, 0)

@@ -9,12 +9,13 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Applied,
+    OperationRequested,
     PeersChanged,
     Proposed,
     Resolved,
     SnapshotTaken,
 )
-from wraft.core.types import Role
+from wraft.core.types import CLOSED, Role
 from wraft.core.wire.messages import (
     APPLIED,
     NOT_LEADER,
@@ -22,8 +23,10 @@ from wraft.core.wire.messages import (
     Answer,
     AppendReply,
     Forward,
+    ForwardedChange,
     ForwardedProposal,
     ForwardReply,
+    MembersChange,
     Removal,
 )
 
@@ -184,6 +187,16 @@ def test_a_proposal_above_the_leaders_own_limit_is_refused(size: int, last_index
     member = leader(Config(max_proposal_bytes=1000))
     member.receive("b", Forward((ForwardedProposal(70, bytes(size)),)))
     assert member.raft.log.last_index == last_index
+
+
+def test_proposals_are_refused_as_soon_as_the_closing_is_in_the_log() -> None:
+    """A command after it would be acknowledged, but missing from the cluster that follows."""
+    member, closing = leader(), MembersChange(metadata=((CLOSED, b""),))
+    member.step(OperationRequested(ForwardedChange("me.1", 1, closing, "", 0)))
+    assert (member.raft.commit_index, member.raft.log.last_index) == (4, 5)
+    assert member.step(Proposed(7, b"x")).answers == [Answer(7, NOT_LEADER)]
+    assert member.settle().step(Proposed(8, b"x")).answers == [Answer(8, NOT_LEADER)]
+    assert member.raft.log.last_index == 5
 
 
 def test_only_a_leader_takes_forwarded_proposals() -> None:

@@ -195,9 +195,10 @@ async def test_a_member_keeps_a_snapshot_that_it_cannot_read_until_it_can_migrat
         def apply(self, command: Old) -> None:
             self.things.append(command.title)
 
-    class Migrated(Renamed):
+    class NewVersion(Renamed):
         state_version: ClassVar[int] = 1
 
+    class Migrated(NewVersion):
         @staticmethod
         def migrate(data: dict[str, Any], version: int) -> dict[str, Any]:
             return {"things": data["items"]}
@@ -205,8 +206,9 @@ async def test_a_member_keeps_a_snapshot_that_it_cannot_read_until_it_can_migrat
     storage = MemoryStorage()
     await prepare_bootstrap(storage, "a", Notes(["milk"]))
     network = MemoryNetwork()
-    async with Node(Renamed(), node_id="a", storage=storage, transport=network.transport()) as node:
-        with pytest.raises(StateFailed, match="Renamed has no field `items`"):
-            await node.read(repr)
+    for state in Renamed(), NewVersion():
+        async with Node(state, node_id="a", storage=storage, transport=network.transport()) as node:
+            with pytest.raises(StateFailed, match="has no field `items`"):
+                await node.read(repr)
     async with Node(Migrated(), node_id="a", storage=storage, transport=network.transport()) as new:
         assert await new.read(lambda notes: notes.things) == ["milk"]

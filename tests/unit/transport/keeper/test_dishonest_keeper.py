@@ -174,7 +174,8 @@ async def test_a_relayed_message_arrives_once_and_only_where_it_was_sent(
     def record(frame: frames.KeeperFrame) -> list[frames.KeeperFrame]:
         if isinstance(frame, frames.Relay):
             seen.append(frame)
-        return [frame]
+        # The first repetition comes before any other frame has advanced the receiver's counter.
+        return [frame, frame] if attack == "repeat" and is_large(frame) else [frame]
 
     keeper.tamper = record
     async with Endpoint("ann", room.transport()) as ann, Endpoint("bob", room.transport()) as bob:

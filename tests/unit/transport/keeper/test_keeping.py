@@ -2,6 +2,8 @@
 
 import asyncio
 import shutil
+import sqlite3
+from contextlib import closing
 from copy import deepcopy
 
 import pytest
@@ -12,6 +14,7 @@ from tests.waiting import eventually
 from wraft.core import OperationRefused, RaftError, Stopped
 from wraft.core.wire.codec import encode_message
 from wraft.core.wire.messages import FetchLog
+from wraft.keeper.sqlite import FILE_NAME
 from wraft.transport.keeper import KeeperChanged, KeeperInfo, OtherCopy, frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 
@@ -33,8 +36,9 @@ async def test_no_item_is_in_the_files_or_the_traffic_of_a_keeper(room: Room) ->
     async with room.visit("ann") as ann, room.visit("bob") as bob:
         for number in range(12):
             await (ann, bob)[number % 2].node.propose(f"a secret {number}")
-    assert len(await room.add("eve", "a secret at last")) == 14
     [keeper] = room.keepers
+    assert b"secret" not in b"".join(keeper.traffic)  # Plaintext would make the next visit hang.
+    assert len(await room.add("eve", "a secret at last")) == 14
     stored = b"".join(file.read_bytes() for file in keeper.folder.iterdir())
     assert any(frame[1] == frames.Relay.__struct_config__.tag for frame in keeper.traffic)
     assert id_of("eve").encode() in b"".join(keeper.traffic)  # So a search can find something.
@@ -152,6 +156,9 @@ async def test_a_copy_that_is_left_over_is_deleted_later(room: Room) -> None:
         await eventually(
             lambda: all(one.connected and not one.keeper_id for one in ann.transport.keepers)
         )
+        for keeper in room.keepers:
+            with closing(sqlite3.connect(keeper.folder / FILE_NAME)) as database:
+                assert database.execute("SELECT * FROM keeper_entries").fetchall() == []
         await ann.keep()
     assert await room.add("bob", "eggs") == ["milk", "eggs"]
 
