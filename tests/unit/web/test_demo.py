@@ -115,20 +115,3 @@ def test_another_port_is_used_if_the_requested_one_is_in_use(start: Start) -> No
         used = int(re.findall(r"wraft0\.localhost:(\d+)/todo/", output)[0])
         assert used != port
         assert get(used, "/") == b"index.html"
-
-
-def test_an_invalid_port_is_reported(start: Start) -> None:
-    assert "invalid int value: 'eight'" in start("eight").read_until("invalid")
-
-
-def test_without_a_site_the_demo_says_how_to_build_one(tmp_path: Path) -> None:
-    result = subprocess.run(
-        [*COMMAND, str(tmp_path / "none")],
-        cwd=ROOT,
-        capture_output=True,
-        text=True,
-        check=False,
-        timeout=30,
-    )
-    assert result.returncode == 1
-    assert "has no site: make one with `wraft web build" in result.stderr

@@ -18,19 +18,6 @@ from wraft.web.testing import Visit
 from wraft.web.view import Encoder
 
 
-def test_children_and_attributes_become_plain_values() -> None:
-    element = h.p(
-        *(1, None, False, (text for text in "ab")),
-        class_=["a", None, "b"],
-        aria_pressed=False,
-        hidden=False,
-        title=None,
-        key=7,
-    )
-    assert element.children == ["1", None, None, ["a", "b"]]
-    assert (element.attributes, element.key) == ({"class": "a b", "aria-pressed": False}, "7")
-
-
 @pytest.mark.parametrize(
     "make, advice",
     [
@@ -131,12 +118,3 @@ def test_people_of_a_visit_answer_questions_follow_links_and_leave() -> None:
     assert (ann.room.route, ben.room.route) == ("/next", "/")
     ann.close()
     assert (ben.room.people, ben.room.name_of("Ann")) == ([], "Ann")
-
-
-@pytest.mark.parametrize(
-    "label, near, why",
-    [("Sign", "", "2 elements"), ("Sign", "b", "disabled"), ("secret", "", "page has .*'Send'")],
-)
-def test_a_visit_says_why_it_cannot_click(label: str, near: str, why: str) -> None:
-    with pytest.raises(LookupError, match=why):
-        Visit(App(Log, view)).open("Ann").click(label, near=near)

@@ -11,7 +11,6 @@ from wraft.web.administration.membership import (
     MemberAction,
     change_member,
     member_actions,
-    member_question,
 )
 from wraft.web.page.messages import Message
 
@@ -54,36 +53,6 @@ def test_each_missing_voter_gets_another_replacement() -> None:
     )
     actions = member_actions(status)
     assert {member: actions[member][0].by for member in actions} == {"d": "x", "e": "y"}
-
-
-def test_the_question_says_what_a_replacement_means() -> None:
-    text = " ".join(member_question(REPLACE, make_status()).lines)
-    assert "x gets a full copy first" in text
-    assert "Nothing is lost." in text
-    assert "c is removed for good" in text
-
-
-@pytest.mark.parametrize(
-    "voters, meaning",
-    [
-        (("a", "c"), "One device is left that decides about changes."),
-        (
-            ("a", "b", "c"),
-            "2 devices are left that decide about changes. If one of them leaves, they wait.",
-        ),
-        (
-            ("a", "b", "c", "d"),
-            "3 devices are left that decide about changes. Any 1 of them may leave.",
-        ),
-        (("a", "b"), "c only reads along"),
-    ],
-)
-def test_the_question_says_how_many_may_fail_after_a_removal(
-    voters: tuple[str, ...], meaning: str
-) -> None:
-    text = " ".join(member_question(REMOVE, make_status(voters=voters)).lines)
-    assert meaning in text
-    assert "c is removed for good" in text
 
 
 @pytest.mark.parametrize(

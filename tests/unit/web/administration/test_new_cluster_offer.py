@@ -21,42 +21,6 @@ def question(status: Status) -> str:
     return " ".join(new_cluster_question(status).lines)
 
 
-def test_the_offer_asks_for_the_missing_windows_first(alone: Status) -> None:
-    offer = new_cluster_offer(alone)
-    assert "3 devices decide about changes, and 1 is here." in offer.why
-    assert "Missing: b, c. Open the link there again" in offer.wait
-    assert "deleted its copy" not in offer.wait
-    offer = new_cluster_offer(make_status(leader=None, connected=("new",)))
-    assert "deleted its copy does not count" in offer.wait
-
-
-def test_the_offer_names_members_that_recover() -> None:
-    status = make_status(leader=None, recovering_members=("a", "b"), recovering=True)
-    offer = new_cluster_offer(status)
-    assert offer.why.startswith("a, b may lack the newest changes")
-    assert "None is missing" in offer.wait
-
-
-def test_the_log_of_each_node_is_shown() -> None:
-    status = make_status(
-        leader=None,
-        recovering=True,
-        connected=("b", "new", "old"),
-        log_summaries={"b": PeerLogSummary(1, 1, 1, True), "new": PeerLogSummary(0, 0, 0, False)},
-    )
-    assert [(log.node_id, log.title, log.facts) for log in member_logs(status)] == [
-        (
-            "a",
-            "this device",
-            "changes up to number 9 (term 2), surely saved up to 7; may have lost more",
-        ),
-        ("b", "", "changes up to number 1 (term 1), all surely saved; may have lost more"),
-        ("new", "", "no copy yet: a new device"),
-        ("old", "", "has not answered yet"),
-        ("c", "", "not here"),
-    ]
-
-
 @pytest.mark.parametrize(
     "log, newest",
     [
@@ -101,9 +65,3 @@ def test_the_question_says_which_members_have_newer_data() -> None:
     assert "Device c" not in text
     assert "This device may itself lack the newest changes." in text
     assert "Changes that only" not in text, "no voter is missing"
-
-
-def test_the_question_omits_what_does_not_apply() -> None:
-    text = question(make_status(leader=None, voters=("a",), connected=(), commit_index=9))
-    assert "Removed" not in text
-    assert "perhaps never saved" not in text

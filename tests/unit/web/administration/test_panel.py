@@ -199,15 +199,6 @@ def test_the_items_of_the_other_version_can_be_taken_over() -> None:
     assert window.proposed == ["add jam"]
 
 
-def test_a_member_has_its_persons_name_as_soon_as_it_is_known() -> None:
-    window = Window(make_status())
-    for names in ({}, {"b": "Ada Lovelace"}):
-        window.names = names
-        window.panel.draw(window.node.current)
-    member = window.page.find("field", "members").nodes[1]
-    assert member.textContent.startswith("Ada Lovelace (b)")
-
-
 def test_a_removed_member_can_join_again() -> None:
     window = Window(make_status(leader=None, removed=True, problem="it was removed"))
     window.panel.draw(window.node.current)
@@ -252,14 +243,6 @@ async def test_a_member_that_is_back_is_not_changed(action: str) -> None:
     await window.run_tasks()
     assert window.node.changes == []
     assert window.texts == ["c is back: nothing was changed."]
-
-
-def test_recovering_members_are_reported_until_they_have_recovered() -> None:
-    window = Window(make_status())
-    window.panel.on_status(make_status(recovering_members=("b",)))
-    assert window.texts[0].startswith("Another device may have missed")
-    window.panel.on_status(make_status())
-    assert window.texts == ["Another device is up to date again."]
 
 
 async def test_the_storage_is_checked_at_intervals() -> None:

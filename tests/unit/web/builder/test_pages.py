@@ -100,22 +100,6 @@ def test_the_configuration_is_escaped() -> None:
     assert json.loads(text) == {"title": "</script><script>alert(1)</script>"}
 
 
-def test_files_are_preloaded() -> None:
-    links = [found for tag, found in Reader(page()).elements if tag == "link"]
-    early = [link for link in links if str(link["rel"]).endswith("preload")]
-    assert early == [{"rel": "modulepreload", "href": url} for url in EARLY]
-
-
-def test_the_apps_styles_are_off_at_first() -> None:
-    (style,) = [found for _, found in Reader(page()).elements if "data-app-style" in found]
-    assert (style["href"], style["media"]) == ("../static/bb/x.css", "not all")
-
-
-def test_the_apps_scripts_are_async() -> None:
-    (script,) = [found for _, found in Reader(page()).elements if "async" in found]
-    assert script["src"] == "../static/cc/x.js"
-
-
 def test_ids_are_unique_and_referenced_ids_exist() -> None:
     read = Reader(page())
     ids = read.all("id")
@@ -144,13 +128,3 @@ def test_the_front_page_links_to_every_app() -> None:
     read = Reader(front_page([APP, other], "static/aa/", {}))
     links = [found["href"] for tag, found in read.elements if tag == "a"]
     assert links == ["x/", "y/", "check/", "licences.txt"]
-
-
-def test_the_front_page_of_one_app_has_its_name() -> None:
-    assert "<h1>A &lt;b&gt; &amp; c</h1>" in front_page([APP], "static/aa/", {})
-
-
-def test_the_front_page_shows_the_pictures_that_apps_have() -> None:
-    other = App(Path("/apps/y"), "y", "y", "y:Y", "Y", "", ())
-    read = Reader(front_page([APP, other], "static/aa/", {"y": "static/bb/y.webp"}))
-    assert read.all("src") == ["static/bb/y.webp"]

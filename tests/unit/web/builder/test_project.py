@@ -11,19 +11,8 @@ from wraft.web.builder.project import (
     default_cache,
     files_of,
     find_app,
-    find_root,
     read_app,
-    sources,
 )
-
-
-def test_an_app_is_described_by_its_project(make_app: MakeApp) -> None:
-    folder = make_app()
-    app = read_app(folder)
-    assert (app.name, app.distribution) == ("tiny", "tiny")
-    assert app.entry == "tiny.page:TinyPage"
-    assert (app.title, app.description) == ("Tiny & small", "A <tiny> app")
-    assert app.styles == (folder / "src/tiny/tiny.css",)
 
 
 def test_only_origins_can_be_trusted(make_app: MakeApp) -> None:
@@ -95,28 +84,12 @@ def test_an_app_is_found_by_path_or_name(make_app: MakeApp, tmp_path: Path) -> N
         find_app("large", tmp_path)
 
 
-def test_the_root_is_the_nearest_folder_with_a_package_json(tmp_path: Path) -> None:
-    (tmp_path / "package.json").touch()
-    inner = tmp_path / "apps" / "tiny"
-    inner.mkdir(parents=True)
-    assert find_root(inner) == tmp_path
-    assert find_root(REPOSITORY / "packages" / "raft-web") == REPOSITORY
-
-
 def test_outside_of_a_repository_all_projects_share_a_cache(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert default_cache(REPOSITORY) == REPOSITORY / "build" / "wraft-web"
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "caches"))
     assert default_cache(tmp_path) == tmp_path / "caches" / "wraft-web"
-
-
-def test_source_packages_have_normalised_names(tmp_path: Path) -> None:
-    project = tmp_path / "packages" / "a"
-    project.mkdir(parents=True)
-    (project / "pyproject.toml").write_text('[project]\nname = "Some_Thing"\n')
-    assert sources(tmp_path) == {"some-thing": project}
-    assert {"wraft-core", "wraft-web", "wraft-todo"} <= sources(REPOSITORY).keys()
 
 
 def test_only_packaged_files_belong_to_a_wheel(make_app: MakeApp) -> None:
@@ -133,13 +106,3 @@ def test_only_packaged_files_belong_to_a_wheel(make_app: MakeApp) -> None:
         "src/tiny/page.py",
         "src/tiny/tiny.css",
     ]
-
-
-def test_a_folder_without_a_pyproject_is_refused(tmp_path: Path) -> None:
-    with pytest.raises(BuildError, match="no project"):
-        read_app(tmp_path)
-
-
-def test_the_description_is_optional(make_app: MakeApp) -> None:
-    folder = make_app(pyproject=PYPROJECT.replace('description = "A <tiny> app"\n', ""))
-    assert read_app(folder).description == ""

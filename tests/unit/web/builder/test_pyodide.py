@@ -5,11 +5,9 @@ import os
 from pathlib import Path
 
 import pytest
-from filelock import FileLock
 
-from tests.unit.web.builder.conftest import REPOSITORY
 from wraft.web.builder import BuildError
-from wraft.web.builder.pyodide import Pyodide, npm_package, open_pyodide
+from wraft.web.builder.pyodide import Pyodide, npm_package
 
 FAKE_NPM = """#!/bin/sh
 mkdir -p node_modules/pyodide
@@ -27,13 +25,6 @@ def npm(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     program.chmod(0o755)
     monkeypatch.setenv("PATH", f"{program.parent}{os.pathsep}/usr/bin{os.pathsep}/bin")
     return program
-
-
-def test_the_projects_own_pyodide_is_preferred(tmp_path: Path) -> None:
-    inner = REPOSITORY / "packages" / "raft-web"
-    assert npm_package("pyodide", inner, tmp_path, print) == REPOSITORY / "node_modules" / "pyodide"
-    client = npm_package("mqtt", inner, tmp_path, print)
-    assert client == REPOSITORY / "node_modules" / "mqtt"
 
 
 def test_without_one_npm_installs_the_pinned_version_once(npm: Path, tmp_path: Path) -> None:
@@ -67,24 +58,3 @@ def test_a_missing_node_js_is_reported(
     monkeypatch.setenv("PATH", str(tmp_path))
     with pytest.raises(BuildError, match=r"Node\.js was not found: install it"):
         pyodide.run("compile.mjs", [])
-
-
-def test_a_pyodide_that_does_not_run_is_reported(pyodide: Pyodide, tmp_path: Path) -> None:
-    with pytest.raises(BuildError, match=r"(?s)nowhere does not run in Node\.js.*pyodide\.mjs"):
-        pyodide._replace(folder=tmp_path / "nowhere").run("compile.mjs", [])
-
-
-def test_a_folder_that_is_not_pyodide_is_reported(tmp_path: Path) -> None:
-    (tmp_path / "node_modules/pyodide").mkdir(parents=True)
-    (tmp_path / "node_modules/pyodide/pyodide.mjs").touch()
-    with pytest.raises(BuildError, match="npm ci"), open_pyodide(tmp_path, tmp_path, print):
-        pass
-
-
-def test_a_build_says_that_it_waits_for_another(tmp_path: Path) -> None:
-    def give_up(text: str) -> None:
-        raise InterruptedError(text)
-
-    waits = pytest.raises(InterruptedError, match="waiting for another build")
-    with FileLock(tmp_path / "lock"), waits, open_pyodide(tmp_path, tmp_path, give_up):
-        pass

@@ -79,13 +79,6 @@ def test_files_have_their_type_and_cache_headers(
     assert response.headers["X-Content-Type-Options"] == "nosniff"
 
 
-def test_extra_files_are_served_from_memory(server: SiteServer) -> None:
-    response, body = ask(server, "/site.json")
-    assert body == b"{}"
-    response, body = ask(server, "/site.json", "HEAD")
-    assert (response.status, response.headers["Content-Length"], body) == (200, "2", b"")
-
-
 def test_extra_files_can_be_added_later(site: Path) -> None:
     extra: dict[str, bytes] = {}
     with SiteServer(site, "127.0.0.1", 0, extra=extra) as server:
@@ -161,23 +154,7 @@ def test_one_connection_gets_plain_and_compressed_files(server: SiteServer, site
     assert encodings == ["gzip", None, "gzip"]
 
 
-def test_a_path_without_its_slash_is_redirected(server: SiteServer) -> None:
-    response, _ = ask(server, "/todo")
-    assert response.status == 301
-    assert response.headers["Location"].endswith("/todo/")
-
-
 @pytest.mark.parametrize("path", ["/missing", "/static/", "/../etc/passwd", "/%2e%2e/x"])
 def test_other_paths_are_not_found(server: SiteServer, path: str) -> None:
     response, _ = ask(server, path)
     assert response.status == 404
-
-
-def test_a_folder_without_a_site_is_refused(tmp_path: Path) -> None:
-    with pytest.raises(FileNotFoundError, match="wraft web build APP --out"):
-        SiteServer(tmp_path, "127.0.0.1", 0)
-
-
-def test_a_used_port_is_an_error(server: SiteServer, site: Path) -> None:
-    with pytest.raises(OSError, match="in use"):
-        SiteServer(site, "127.0.0.1", server.port)

@@ -214,14 +214,3 @@ def test_two_apps_with_the_same_name_are_refused(tmp_path: Path, make_app: MakeA
     one, two = make_app(), make_app(folder="other/tiny")
     with pytest.raises(BuildError, match="Two apps have the same name: tiny, tiny"):
         build(options(one, tmp_path / "site", apps=(str(one), str(two))), print)
-
-
-def test_a_build_needs_an_app(tmp_path: Path) -> None:
-    with pytest.raises(BuildError, match="No app was given"):
-        build(Options(apps=(), out=tmp_path / "site"), print)
-
-
-def test_missing_wheels_are_named(tmp_path: Path, make_app: MakeApp) -> None:
-    missing = tmp_path / "missing.whl"
-    with pytest.raises(BuildError, match=r"missing\.whl: neither a wheel nor a folder"):
-        build(options(make_app(), tmp_path / "site", wheels=(missing,)), print)

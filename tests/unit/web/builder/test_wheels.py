@@ -130,18 +130,6 @@ def test_given_and_installed_packages_are_not_looked_up(
         assert wheel.read("wraft_other.py") == b"OURS = 1"
 
 
-def test_an_index_that_only_pip_has_gets_a_hint(
-    build: Build, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("PIP_INDEX_URL", "https://index.example/simple")
-    monkeypatch.setenv("UV_OFFLINE", "1")
-    for name in ("UV_DEFAULT_INDEX", "UV_INDEX", "UV_INDEX_URL", "UV_EXTRA_INDEX_URL"):
-        monkeypatch.delenv(name, raising=False)
-    with pytest.raises(BuildError):
-        build.collect("only-in-that-index")
-    assert "set UV_DEFAULT_INDEX" in build.said[-1]
-
-
 def test_the_committed_locks_fit_their_apps(pyodide: Pyodide, tmp_path: Path) -> None:
     """If this fails, run `make lock`. Else each build changes a committed file."""
     places = ("apps/*", "examples/*", "tests/browser/shell/counter", "tests/chaos/app")

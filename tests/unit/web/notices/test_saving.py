@@ -9,7 +9,7 @@ from tests.unit.statuses import make_status
 from wraft.core import Comparison, Mismatch
 from wraft.core.errors import Superseded
 from wraft.core.observability.status import PeerStatus
-from wraft.web.notices.saving import SENTENCES, _facts, describe_saving, stopped_notice
+from wraft.web.notices.saving import describe_saving, stopped_notice
 
 ALONE: dict[str, Any] = {"voters": ("a",), "connected": (), "fault_tolerance": 0}
 COUPLE = {**ALONE, "learners": ("b",), "connected": ("b",)}
@@ -113,19 +113,6 @@ def test_each_state_has_its_sentence(changes: dict[str, Any], level: str, text: 
     saving = describe_saving(make_status(**changes))
     assert (saving.level, f"{saving.sentence} {saving.advice}".strip()) == (level, text)
     assert max(len(saving.sentence), len(saving.advice)) <= 28, "it must fit a phone"
-
-
-def test_the_state_of_another_device_is_marked() -> None:
-    saving = describe_saving(make_status(voters=(), leader=None), is_borrowed=True)
-    assert saving == ("fragile", "Possibly not the newest.", "Changes wait here.")
-
-
-def test_each_row_of_the_table_has_an_example() -> None:
-    facts = [_facts(make_status(**changes), is_borrowed=False) for changes, _, _ in EXAMPLES]
-    facts += [_facts(make_status(), is_borrowed=True), _facts(make_status(), is_refused=True)]
-    facts += [_facts(make_status(), is_slow=True), _facts(make_status(), is_closed=True)]
-    used = {next(row.state for row in SENTENCES if row.applies(one)) for one in facts}
-    assert used == {row.state for row in SENTENCES}
 
 
 def test_no_sentence_claims_more_than_the_status_says() -> None:

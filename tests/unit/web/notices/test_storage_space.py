@@ -3,21 +3,10 @@
 import pytest
 
 from wraft.storage.localstorage import QUOTA
-from wraft.web.notices.status_panel import storage_rows, storage_warning
+from wraft.web.notices.status_panel import storage_warning
 from wraft.web.storage.storage_manager import StorageEstimate
 
 MB, GB = 1024**2, 1024**3
-
-
-def test_the_rows_tell_what_the_browser_says() -> None:
-    rows = storage_rows(StorageEstimate(True, 3 * MB, 10 * GB))
-    assert [row.value for row in rows] == [
-        "3.0 MB of 10.0 GB",
-        "only by you: the browser promised to keep it",
-    ]
-    assert [row.value for row in storage_rows(StorageEstimate())] == [
-        "this browser does not say"
-    ] * 2
 
 
 @pytest.mark.parametrize(

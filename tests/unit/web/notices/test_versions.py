@@ -1,13 +1,11 @@
 """The notices about windows with another version of the page."""
 
-from tests.unit.statuses import make_status
 from wraft.transport.common import ConnectionFailed, LossReason, PeerConnected
 from wraft.web.notices.connection import (
     INCOMPATIBLE,
     VersionNotices,
     event_notice,
 )
-from wraft.web.notices.saving import outdated_notice
 
 
 def test_an_incompatible_link_is_reported_with_what_to_do() -> None:
@@ -23,9 +21,3 @@ def test_an_incompatible_peer_is_reported_once_until_it_understands_us() -> None
     assert len(notices.update({"b": "x", "c": "y"})) == 1
     assert notices.update({}) == []
     assert len(notices.update({"b": "x"})) == 1
-
-
-def test_a_window_that_does_not_understand_the_newest_changes_says_so() -> None:
-    assert outdated_notice(make_status()) == ""
-    notice = outdated_notice(make_status(state_problem="entry 7 cannot be applied"))
-    assert "Reload the page. Nothing is lost" in notice

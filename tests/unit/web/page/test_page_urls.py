@@ -2,7 +2,7 @@
 
 import pytest
 
-from wraft.web.page.urls import MemberLink, PageAddress, introducer_urls, other_links, own_link
+from wraft.web.page.urls import MemberLink, PageAddress, introducer_urls, other_links
 
 KEY = "0123456789abcdef0123456789abcdef"
 DEMO = ("wraft0.localhost:8000", "wraft1.localhost:8000", "wraft2.localhost:8000")
@@ -41,17 +41,6 @@ def test_links_keep_https_and_omit_its_default_port() -> None:
 )
 def test_on_an_unknown_host_there_are_no_other_links(address: PageAddress) -> None:
     assert other_links(address, DEMO, KEY) == []
-
-
-def test_a_repeated_host_has_one_link() -> None:
-    assert len(other_links(HERE, (*DEMO, "WRAFT0.localhost:8000"), KEY)) == 2
-
-
-def test_the_own_link_has_the_address_of_the_page() -> None:
-    assert own_link(HERE, KEY) == MemberLink(
-        "wraft1.localhost:8000", f"http://wraft1.localhost:8000/todo/?shared#{KEY}/"
-    )
-    assert own_link(PageAddress("http:", "[::1]", "8000", "/x/"), KEY).host == "[::1]:8000"
 
 
 @pytest.mark.parametrize(

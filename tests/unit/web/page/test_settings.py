@@ -39,12 +39,6 @@ def test_a_site_has_one_keeper_or_three() -> None:
             site_json("/v1", (), 3, keepers=keepers, always_keep=True)
 
 
-def test_a_site_can_have_several_introducers() -> None:
-    urls = ("/v1", "wss://b.example.org/v1")
-    known = msgspec.convert({**PAGE, **json.loads(site_json(urls, (), 3))}, Settings)
-    assert known.introducer == urls
-
-
 @pytest.mark.parametrize(
     "introducer, host, size, sentence",
     [

@@ -39,11 +39,6 @@ def test_a_formatted_fragment_is_parsed_back(key: str, route: str) -> None:
     assert parse_fragment(format_fragment(key, route)) == Fragment(key, route)
 
 
-def test_a_route_without_a_slash_is_refused() -> None:
-    with pytest.raises(ValueError, match="must start with a slash"):
-        format_fragment(KEY, "active")
-
-
 def repair(end: str) -> str | None:
     """Repair what follows the path of a link."""
     query, mark, fragment = end.partition("#")

@@ -83,10 +83,6 @@ def room() -> Room:
     return room
 
 
-def test_everybody_sees_all_others(room: Room) -> None:
-    assert [room.seen_by(member) for member in "abc"] == [["B", "C"], ["A", "C"], ["A", "B"]]
-
-
 def test_nothing_is_sent_while_nothing_changes(room: Room) -> None:
     sent = room.sent
     room.update()

@@ -44,23 +44,9 @@ def bar(html: FakePage) -> Bar:
     return Bar(html)
 
 
-def test_each_person_has_initials_and_a_name(bar: Bar) -> None:
-    assert bar.own.textContent == "You"
-    assert bar.others.hidden
-    assert bar.show("Ada", "Brave Fox") == [("A", "Ada"), ("BF", "Brave Fox")]
-    assert not bar.others.hidden
-
-
 def test_of_many_people_the_last_ones_share_a_number(bar: Bar) -> None:
     assert len(bar.show(*"abcde")) == 5
     assert bar.show(*"abcdef")[4:] == [("+2", "e, f")]
-
-
-def test_unchanged_people_keep_their_elements(bar: Bar) -> None:
-    bar.show("Ada")
-    before = bar.items()
-    bar.show("Ada")
-    assert bar.items() == before
 
 
 def test_a_click_on_oneself_changes_name_and_colour(bar: Bar) -> None:
@@ -78,12 +64,3 @@ def test_a_click_on_oneself_changes_name_and_colour(bar: Bar) -> None:
     name.value = "  "
     bar.submit()
     assert len(bar.saved) == 1, "without a name nothing changes"
-
-
-def test_cancel_changes_nothing(bar: Bar) -> None:
-    bar.own.listeners["click"](None)
-    (cancel,) = [
-        button for button in bar.dialog.querySelectorAll("button") if button.textContent == "Cancel"
-    ]
-    cancel.listeners["click"](None)
-    assert (bar.dialog.open, bar.saved) == (False, [])

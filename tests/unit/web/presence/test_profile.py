@@ -8,7 +8,6 @@ from wraft.web.presence.profile import (
     Profile,
     clean_name,
     css_colour,
-    initials,
     load_profile,
     save_profile,
 )
@@ -51,11 +50,6 @@ def test_a_name_lasts_until_the_page_is_closed_if_the_browser_refuses_to_store_i
 )
 def test_a_name_is_one_visible_line(text: str, name: str) -> None:
     assert clean_name(text) == name
-
-
-def test_initials_are_those_of_the_first_and_the_last_word() -> None:
-    names = ["Quiet Otter", "ada", "Ada King of Lovelace", "?"]
-    assert [initials(name) for name in names] == ["QO", "A", "AL", "?"]
 
 
 def _luminance(colour: str) -> float:

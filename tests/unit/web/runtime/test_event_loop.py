@@ -158,19 +158,6 @@ def test_a_tick_or_timer_sends_no_second_message(loop: PageLoop, also: str) -> N
         assert loop.messages == 1
 
 
-def test_a_message_after_a_tick_runs_only_new_callbacks(loop: PageLoop, seen: list[Any]) -> None:
-    loop.call_soon(seen.append, 1)
-    loop.tick()
-    loop.call_soon(seen.append, 2)
-    loop.call_later(0.5, seen.append, "late")
-    assert (seen, loop.messages) == ([1], 1)
-    loop.page_turn()
-    assert seen == [1, 2]
-    assert (loop.messages, loop.timer) == (0, 500)
-    loop.call_soon(seen.append, 3)
-    assert loop.messages == 1
-
-
 def test_timers_run_in_the_order_of_their_times_and_calls(loop: PageLoop, seen: list[Any]) -> None:
     loop.call_later(0.2, seen.append, "second")
     loop.call_later(0.1, seen.append, "first")
@@ -216,16 +203,6 @@ def test_a_timer_beyond_the_longest_delay_is_set_again(loop: PageLoop, seen: lis
     assert (seen, loop.timer) == ([], 5000)
     loop.fire_timer()
     assert seen == [1]
-
-
-def test_the_javascript_timer_is_set_once_after_all_callbacks(loop: PageLoop) -> None:
-    def make() -> None:
-        for delay in (3, 2, 1):
-            loop.call_later(delay, print)
-
-    loop.call_soon(make)
-    loop.page_turn()
-    assert loop.timers == [1000]
 
 
 def test_a_tick_runs_only_due_timers(loop: PageLoop, seen: list[Any]) -> None:

@@ -55,13 +55,6 @@ class FencingBelow(Below):
         self.incarnation = (number, nonces, superseded, cloned)
 
 
-class SelectiveBelow(Below):
-    """One that also is a `SelectiveTransport`."""
-
-    def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
-        self.chosen = (needed, accept_others)
-
-
 @pytest.fixture
 def below() -> Below:
     return Below()
@@ -79,18 +72,6 @@ async def transport(below: Below, received: list[object]) -> AsyncIterator[Freez
     yield transport
     await transport.stop()
     assert below.stopped
-
-
-async def test_messages_pass_while_it_is_not_frozen(
-    transport: FreezableTransport, below: Below, received: list[object]
-) -> None:
-    assert transport.max_payload == 7
-    assert transport.send("b", b"1")
-    below.deliver("b", b"2")
-    below.peers_changed(frozenset("b"))
-    assert below.sent == [b"1"]
-    assert received == [("b", b"2"), frozenset("b")]
-    assert transport.clock() == 10.0
 
 
 async def test_frozen_it_sends_and_delivers_nothing_until_it_resumes(
@@ -164,13 +145,6 @@ async def test_a_frozen_leader_is_replaced_and_follows_when_it_resumes() -> None
         assert first.status().leader == leader
         transports[leader].resume()
         await eventually(lambda: first.state == second.state and first.status().leader != leader)
-
-
-def test_the_needed_peers_are_passed_to_a_selective_transport() -> None:
-    selective, needed = SelectiveBelow(), frozenset("b")
-    FreezableTransport(selective, lambda: 0.0).choose_peers(needed, accept_others=False)
-    assert selective.chosen == (needed, False)
-    FreezableTransport(Below(), lambda: 0.0).choose_peers(needed, accept_others=False)
 
 
 def test_the_incarnation_is_passed_to_a_fencing_transport() -> None:

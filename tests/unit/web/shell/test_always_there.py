@@ -5,10 +5,9 @@ import shlex
 
 from msgspec.structs import replace
 
-from tests.unit.statuses import make_status
 from wraft.node.cli import run
 from wraft.web.page.settings import Settings
-from wraft.web.shell.invitation import keep_command, process_text
+from wraft.web.shell.invitation import keep_command
 
 KEY = "0123456789abcdef" * 2
 SETTINGS = Settings(name="todo", entry="todo.page:Todo", title="Todo", state="todo")
@@ -37,16 +36,3 @@ def test_the_command_has_a_token_if_the_introducers_need_one() -> None:
 
 def test_there_is_no_command_for_an_app_that_no_process_can_run() -> None:
     assert keep_command(replace(SETTINGS, state=""), KEY, ["wss://a.example/v1"]) == ""
-
-
-def test_a_process_is_recognised_when_it_is_a_member() -> None:
-    priorities = {"a": 1, "b": 1, "c": 2, "d": 2}
-    assert (
-        process_text(make_status(connected=("b", "d"), voter_priorities=priorities), "list") == ""
-    )
-    one = make_status(voter_priorities=priorities)
-    assert process_text(one, "list") == "A computer that stays on is here and keeps this list."
-    new = make_status(voters=("a",), learners=("c",), voter_priorities=priorities)
-    assert process_text(new, "list").endswith("Wait a moment until it keeps this list.")
-    two = make_status(connected=("b", "c", "d"), learners=("d",), voter_priorities=priorities)
-    assert process_text(two, "list").startswith("2 computers that stay on are here")

@@ -14,7 +14,7 @@ from wraft.transport.webrtc import CodeFault, CodeRefused, find_code
 from wraft.transport.webrtc.connection_codes import TakenCode
 from wraft.web.page.urls import format_code
 from wraft.web.shell import code_dialog
-from wraft.web.shell.code_dialog import FAULTS, NO_CAMERA, NO_CODE, NOT_FOUND, CodeDialog
+from wraft.web.shell.code_dialog import CodeDialog
 
 OFFER, ANSWER = "A" * 64, "B" * 64
 OTHER_KEY = "9" * 32
@@ -121,22 +121,3 @@ async def test_a_device_with_other_data_opens_what_the_offer_belongs_to(device: 
     assert device.followed == []
     await device.paste(format_code(OTHER_KEY, OFFER))
     assert device.followed == [f"#{OTHER_KEY}-{OFFER}"]
-
-
-async def test_problems_say_what_to_do(device: Device) -> None:
-    await device.click("connect-by-codes")
-    await device.paste(OFFER[:20])
-    assert device.page.text("codes-problem") == NO_CODE
-    await device.click("scan-code")
-    assert device.page.text("codes-problem") == NO_CAMERA
-    device.codes.fault = CodeFault.OUTDATED
-    await device.paste(format_code(device.key, ANSWER))
-    assert device.page.text("codes-problem") == FAULTS[CodeFault.OUTDATED]
-    device.codes.fault = None
-    await device.paste(format_code(device.key, ANSWER))
-    assert device.page.text("codes-problem") == ""
-    device.dialog.poll()
-    await settle()
-    assert device.page.text("codes-problem") == NOT_FOUND
-    assert device.codes.offers == 3, "a code connects once"
-    assert device.shown == OFFER

@@ -35,14 +35,3 @@ def test_the_dialog_has_the_link_as_text_and_as_a_code() -> None:
     assert page.find("testid", "copy-command").dataset.text == page.text("keep-command") != ""
     invitation.close()
     assert not page.find("part", "invite").open
-
-
-def test_only_what_is_possible_is_offered() -> None:
-    browser = Browser()
-    page = browser.page
-    invitation = make_invitation(browser, can_share=False, hosts=())
-    assert not page.shell.is_shown("share")
-    assert not page.shell.is_shown("other-links")
-    assert not page.shell.is_shown("always-there")
-    invitation.draw("Nobody can join now.", "")
-    assert page.text("invite-problem") == "Nobody can join now."

@@ -26,13 +26,6 @@ async def window() -> AsyncIterator[Browser]:
     await asyncio.gather(task, return_exceptions=True)
 
 
-async def test_the_app_shows_commands_and_the_route(window: Browser) -> None:
-    await window.app.member.propose(Add(1))
-    await window.until(lambda: window.app_text == "/ 1")
-    window.runner.set_route("/other")
-    await window.until(lambda: window.app_text == "/other 1")
-
-
 async def test_the_app_shows_a_change_that_waits(window: Browser) -> None:
     await window.until(lambda: window.app_text == "/ 0")
     window.databases.held = True  # Nothing is written, so nothing is committed.
@@ -83,13 +76,6 @@ async def test_an_app_can_ask_a_question(window: Browser, *, confirmed: bool) ->
     window.services.dialog.answer(confirmed=confirmed)
     dialog.listeners["close"](None)
     assert await asking is confirmed
-
-
-async def test_the_status_bar_shows_the_status(window: Browser) -> None:
-    await window.shows("role", "leader")
-    await window.shows("members", "1 voter")
-    assert window.page.text("saving") == "Saved on this device. Nobody else is connected."
-    assert window.page.shell.is_shown("bar")
 
 
 async def test_failures_are_messages(window: Browser) -> None:

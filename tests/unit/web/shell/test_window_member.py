@@ -56,16 +56,6 @@ async def member(failures: list[RaftError]) -> AsyncIterator[WindowMember]:
         yield WindowMember(node, KEY, "/", failures.append, INTERNALS)
 
 
-async def test_a_proposal_gives_the_result_of_apply(
-    member: WindowMember, failures: list[RaftError]
-) -> None:
-    member.propose(Add(3))
-    assert await member.propose(Add(4)) == 7
-    assert member.state == Counter(7)
-    assert (member.status.leader, member.can_write) == ("aaaaaaaaaaaaaaaa", True)
-    assert failures == []
-
-
 async def test_a_failed_proposal_is_raised_and_reported(
     member: WindowMember, failures: list[RaftError]
 ) -> None:

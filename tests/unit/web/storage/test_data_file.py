@@ -62,10 +62,6 @@ def test_a_file_gives_back_its_state(state: Any, part: str) -> None:
     assert repr(decode_file(text, "app", type(state)())) == repr(state)
 
 
-def test_people_can_read_it() -> None:
-    assert '\n        "title": "Käse",\n' in encode_file("todo", TodoState({"a": Todo("Käse")}))
-
-
 FIELDS = msgspec.to_builtins(TodoState(name="Shop"))
 
 

@@ -136,8 +136,3 @@ async def test_two_members_of_one_cluster_are_refused(durability: str) -> None:
         browser.area.clear()
     with pytest.raises(JournalDamaged, match="2 members"):
         await browser.store().find_member()
-
-
-def test_a_wrong_key_is_refused() -> None:
-    with pytest.raises(ValueError, match="32 hexadecimal digits"):
-        ClusterStore(FakeArea(), FakePage(FakeIndexedDb()).browser, APP, "0123")

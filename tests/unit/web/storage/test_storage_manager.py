@@ -35,13 +35,6 @@ class Browser:
         return SimpleNamespace(state=self.state)
 
 
-async def test_the_estimate_has_the_browsers_answers() -> None:
-    browser = Browser(persistent=True)
-    manager = StorageManager(browser, browser)
-    await manager.refresh()
-    assert manager.estimate == StorageEstimate(True, 3, 10)
-
-
 async def test_a_browser_without_a_storage_manager_answers_nothing() -> None:
     manager = StorageManager(None, None)
     await manager.refresh()

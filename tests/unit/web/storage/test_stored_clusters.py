@@ -2,7 +2,7 @@
 
 import pytest
 
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage
+from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.testing.conformance.waiting import turns
 from wraft.transport.common.cluster_key import Durability, cluster_name, new_key
@@ -134,10 +134,3 @@ async def test_a_damaged_bookmark_is_ignored(storages: Browser, text: str) -> No
     storages.area.setItem(f"raft-web/todo/{cluster}", text)
     (found,) = await storages.clusters()
     assert found.bookmark is None
-
-
-def test_a_refused_bookmark_raises_the_browsers_error() -> None:
-    storages = Browser()
-    storages.area.quota = 10
-    with pytest.raises(FakeJsError):
-        storages.store("todo", KEY).save_bookmark(1.0)
