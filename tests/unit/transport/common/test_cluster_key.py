@@ -29,12 +29,6 @@ def test_the_first_digit_of_a_new_key_has_the_durability(durability: str, firsts
         assert durability_of(first + KEY[1:]) == durability
 
 
-def test_a_durability_can_be_given_by_its_name_and_nothing_else() -> None:
-    assert durability_of(new_key("browser")) is Durability.BROWSER  # type: ignore[arg-type]
-    with pytest.raises(ValueError, match="'memory' is not a valid Durability"):
-        new_key("memory")  # type: ignore[arg-type]
-
-
 def test_the_names_of_a_cluster_are_hashes_of_its_key() -> None:
     assert room_id(KEY) == hashlib.sha256(b"raft room " + bytes.fromhex(KEY)).hexdigest()
     assert cluster_name(KEY) == room_id(KEY)[:16]

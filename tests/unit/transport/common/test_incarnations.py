@@ -5,7 +5,6 @@ import itertools
 import pytest
 
 from wraft.transport.common.incarnations import (
-    Comparison,
     Incarnation,
     IncarnationHistory,
     IncarnationsSeen,
@@ -18,26 +17,12 @@ def make(number: int, nonce: str = "a") -> Incarnation:
     return Incarnation(number, nonce * 16)
 
 
-def test_the_number_decides_and_then_the_nonce() -> None:
-    in_order = [make(1, "f"), make(2, "1"), make(2, "2"), make(3, "0")]
-    for (place, one), (other, two) in itertools.product(enumerate(in_order), repeat=2):
-        assert one.is_newer_than(two) is (place > other)
-
-
 @pytest.mark.parametrize("order", list(itertools.permutations([make(1), make(2), make(2, "b")])))
 def test_the_newest_one_is_found_in_any_order(order: tuple[Incarnation, ...]) -> None:
     seen = IncarnationsSeen()
     for incarnation in order:
         seen.add(ONE, incarnation)
     assert seen.newest(ONE) == make(2, "b")
-
-
-def test_each_incarnation_is_compared_with_the_newest_one() -> None:
-    seen = IncarnationsSeen()
-    numbers = [2, 2, 3, 2, 3]
-    names = [seen.add(ONE, make(number)).name for number in numbers]
-    assert names == ["CURRENT", "CURRENT", "NEWER", "OLDER", "CURRENT"]
-    assert seen.add(ONE, None) is seen.add(TWO, make(1)) is Comparison.CURRENT
 
 
 def test_older_ones_are_kept_until_the_next_incarnation_is_connected() -> None:

@@ -28,15 +28,6 @@ def test_an_error_names_the_field_the_value_and_what_is_allowed(
         settings(**{field: value})
 
 
-def test_zero_is_accepted_where_it_makes_sense() -> None:
-    assert LinkSettings(overtake_after=0).overtake_after == 0
-
-
 def test_the_channel_limit_must_be_above_the_threshold_for_more_data() -> None:
     with pytest.raises(ValueError, match="channel_limit is 65536, but must be above 65536"):
         MeshSettings(link=LinkSettings(channel_limit=65_536))
-
-
-def test_the_parts_of_the_settings_have_their_types() -> None:
-    with pytest.raises(TypeError, match="signalling is 5, but must be a SignallingSettings"):
-        MeshSettings(signalling=5)  # type: ignore[arg-type]

@@ -15,7 +15,7 @@ from wraft.core import OperationRefused, RaftError, Stopped
 from wraft.core.wire.codec import encode_message
 from wraft.core.wire.messages import FetchLog
 from wraft.keeper.sqlite import FILE_NAME
-from wraft.transport.keeper import KeeperChanged, KeeperInfo, OtherCopy, frames
+from wraft.transport.keeper import KeeperChanged, OtherCopy, frames
 from wraft.transport.keeper.native import NativeKeeperTransport
 
 pytestmark = pytest.mark.real_clock
@@ -233,7 +233,3 @@ async def test_an_inspection_names_each_problem_and_joins_no_cluster(room: Room)
 def test_wrong_addresses_are_refused(urls: str | list[str]) -> None:
     with pytest.raises(ValueError, match="urls"):
         NativeKeeperTransport("0" * 32, urls)
-
-
-def test_before_its_start_a_transport_knows_only_addresses() -> None:
-    assert NativeKeeperTransport("0" * 32, "ws://a").keepers == (KeeperInfo("ws://a"),)

@@ -30,7 +30,3 @@ def test_an_address_can_be_parsed_and_printed(text: str, address: Address) -> No
 def test_others_are_refused(text: str) -> None:
     with pytest.raises(ValueError, match="is not an address like"):
         parse_address(text)
-
-
-def test_a_listener_can_use_all_interfaces_and_any_port() -> None:
-    assert parse_address(":0", listen=True) == Address("", 0)

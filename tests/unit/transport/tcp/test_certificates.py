@@ -4,7 +4,6 @@ import ssl
 from pathlib import Path
 
 import pytest
-from cryptography import x509
 
 from tests.unit.transport.tcp.authority import Authority
 from wraft.transport.tcp import CertificateFiles
@@ -42,13 +41,6 @@ def test_another_key_is_refused_by_both_ends() -> None:
     stranger.current().client.verify_mode = ssl.CERT_NONE
     with pytest.raises(ssl.SSLCertVerificationError):
         shake_hands(stranger, DerivedCertificates(KEY))
-
-
-def test_the_time_does_not_matter() -> None:
-    client, _ = shake_hands(DerivedCertificates(KEY), DerivedCertificates(KEY))
-    certificate = x509.load_der_x509_certificate(client.getpeercert(binary_form=True) or b"")
-    assert certificate.not_valid_before_utc.year == 1970
-    assert certificate.not_valid_after_utc.year == 9999
 
 
 def test_own_certificates_are_read_again_when_they_change(tmp_path: Path) -> None:

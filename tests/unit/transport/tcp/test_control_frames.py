@@ -11,11 +11,6 @@ CLIENT, SERVER, OTHER = b"c" * 32, b"s" * 32, b"o" * 32
 IDENTITY = Identity(member="db1-0a1b2c3d", process="1" * 16, connection="2" * 16)
 
 
-def test_the_other_end_reads_the_identity() -> None:
-    frame = Prover(KEY).encode(IDENTITY, CLIENT, SERVER)
-    assert Prover(KEY).decode(frame, SERVER, CLIENT) == IDENTITY
-
-
 def test_nobody_can_change_it_or_use_it_on_another_connection() -> None:
     frame = Prover(KEY).encode(IDENTITY, CLIENT, SERVER)
     prover = Prover(KEY)

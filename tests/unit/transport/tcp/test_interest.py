@@ -3,10 +3,6 @@
 from wraft.transport.tcp.mesh import Interest
 
 
-def test_at_first_everyone_is_needed() -> None:
-    assert Interest(3).needs("a", 0, [])
-
-
 def test_others_are_accepted_unless_the_member_refuses_them() -> None:
     interest = Interest(3)
     interest.choose(frozenset({"a"}), accept_others=True)

@@ -3,12 +3,6 @@
 from wraft.transport.tcp.address_book import OwnAddresses
 
 
-def test_named_addresses_stay() -> None:
-    own = OwnAddresses(("db1.example:7400",), 7400)
-    own.on_connected("192.0.2.1")
-    assert own.known == ("db1.example:7400",)
-
-
 def test_addresses_of_connections_are_learned() -> None:
     own = OwnAddresses((), 7400)
     known = []

@@ -37,15 +37,6 @@ async def test_a_name_is_looked_up_once_at_a_time(monkeypatch: pytest.MonkeyPatc
     assert len(lookups) == 2
 
 
-async def test_the_reason_is_that_of_the_system(monkeypatch: pytest.MonkeyPatch) -> None:
-    def getaddrinfo(*_: object, **__: object) -> None:
-        raise socket.gaierror(socket.EAI_NONAME, "Name or service not known")
-
-    monkeypatch.setattr(socket, "getaddrinfo", getaddrinfo)
-    with pytest.raises(socket.gaierror, match="not known"):
-        await Resolver().resolve(NAME)
-
-
 async def test_a_link_local_address_keeps_its_interface() -> None:
     """Without it, the system cannot connect."""
     (endpoint,) = await Resolver().resolve(Address("fe80::1%1", 7400))

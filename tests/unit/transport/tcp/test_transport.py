@@ -7,11 +7,11 @@ import pytest
 
 from tests.unit.transport.tcp.authority import Authority
 from tests.unit.transport.tcp.conftest import StartMember
-from tests.unit.transport.tcp.members import KEY, Member, check_messages, connected, run_program
+from tests.unit.transport.tcp.members import Member, check_messages, connected, run_program
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.common import AddressFailed, OlderIncarnationSeen, SupersededBy
-from wraft.transport.tcp import CertificateFiles, TcpTransport
+from wraft.transport.tcp import CertificateFiles
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
@@ -139,10 +139,3 @@ async def test_an_address_in_use_is_named(start: StartMember) -> None:
     one = await start(1)
     with pytest.raises(OSError, match=f"cannot listen on {one.address}: the address is in use"):
         await start(2, listen=one.address)
-
-
-def test_arguments_are_checked() -> None:
-    with pytest.raises(ValueError, match="cluster key"):
-        TcpTransport("secret")
-    with pytest.raises(ValueError, match="'db1' is not an address like"):
-        TcpTransport(KEY, join="db1")

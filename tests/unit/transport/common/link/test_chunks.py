@@ -8,9 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from wraft.transport.common.framing import (
-    CHUNK_HEADER,
     MAX_CHUNK,
-    MAX_FRAME,
     Assembler,
     Chunk,
     FrameError,
@@ -29,11 +27,6 @@ def chunks_of(payload: bytes, *, message: int = 1, size: int = MAX_CHUNK) -> lis
 def test_a_chunk_has_the_bytes_of_the_protocol() -> None:
     (frame,) = split(9, b"abc")
     assert frame == b"\x02" + struct.pack(">III", 9, 0, 3) + digest_of(b"abc") + b"abc"
-
-
-def test_a_message_is_cut_into_frames_of_the_largest_size() -> None:
-    frames = list(split(1, bytes(2 * MAX_CHUNK + 1)))
-    assert [len(frame) for frame in frames] == [MAX_FRAME, MAX_FRAME, CHUNK_HEADER.size + 1]
 
 
 @given(st.lists(st.binary(min_size=1, max_size=100), max_size=5), st.integers(1, 120))

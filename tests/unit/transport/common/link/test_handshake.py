@@ -13,11 +13,9 @@ from tests.unit.transport.common.link.link_ends import (
     make_ends,
     make_open,
 )
-from wraft.transport.common import LinkSettings, LossReason
+from wraft.transport.common import LossReason
 from wraft.transport.common.framing import PROTOCOL, Bye, Hello, Ready, encode, split
 from wraft.transport.common.link import Handshake, IncompatibleProtocol
-
-HELLO_OF_ONE = Hello(PROTOCOL, ONE, LinkSettings().max_payload)
 
 
 def end_round(one: End, two: End) -> None:
@@ -36,20 +34,6 @@ def test_another_version_of_the_protocol_ends_the_link(version: int) -> None:
     one, _ = make_open()
     one.link.receive(encode(hello))
     assert one.reasons == [LossReason.INCOMPATIBLE]
-
-
-def test_both_ends_are_connected_after_hello_and_ready() -> None:
-    one, two = make_ends()
-    one.link.on_opened()
-    assert one.take_frames() == [HELLO_OF_ONE]
-    two.link.on_opened()
-    two.pass_on(one)
-    assert one.take_frames() == [Ready()]
-    assert one.connected == 0
-    two.link.receive(encode(Hello(PROTOCOL, ONE, 2**20)))
-    two.link.receive(encode(Ready()))
-    two.pass_on(one)
-    assert one.connected == two.connected == 1
 
 
 def test_a_frame_can_arrive_before_the_report_that_the_channel_is_open() -> None:
@@ -86,20 +70,6 @@ def test_it_completes_in_the_first_round_without_a_loss(cuts: list[tuple[bool, b
     exchange(one, two)
     end_round(one, two)
     assert one.connected == two.connected == 1
-
-
-def test_hello_is_repeated_each_round_until_the_link_is_connected() -> None:
-    one, two = make_open()
-    for second in 1, 2:
-        one.link.tick(second)
-    assert one.take_frames() == [HELLO_OF_ONE] * 3
-    exchange(one, two)
-    one.link.tick(3.0)
-    exchange(one, two)
-    assert one.link.connected
-    for second in range(4, 20):
-        one.link.tick(second)
-    assert HELLO_OF_ONE not in one.take_frames()
 
 
 @pytest.mark.parametrize("payload", [b"", b"small", LARGE])

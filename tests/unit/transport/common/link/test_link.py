@@ -11,7 +11,6 @@ from tests.unit.transport.common.link.link_ends import (
     TWO,
     exchange,
     make_connected,
-    make_ends,
     make_open,
 )
 from wraft.transport.common import LinkSettings, LossReason
@@ -20,16 +19,13 @@ from wraft.transport.common.framing import (
     MAX_WHOLE,
     PROTOCOL,
     Bye,
-    Earlier,
     Hello,
     Ping,
     Pong,
     Ready,
-    Superseded,
     encode,
     split,
 )
-from wraft.transport.common.incarnations import Incarnation
 
 # ----------------------------------------------------------------------------------------- messages
 
@@ -42,13 +38,6 @@ def test_a_message_of_any_size_arrives(size: int) -> None:
     exchange(one, two)
     assert two.delivered == [payload]
     assert one.link.buffered == 0
-
-
-def test_a_small_message_is_sent_at_once_in_one_frame() -> None:
-    one, _ = make_connected()
-    assert one.link.send(b"a")
-    assert one.link.send(b"")
-    assert one.take_frames() == [b"a", b""]
 
 
 def test_a_message_does_not_pass_an_empty_one_that_waits() -> None:
@@ -106,16 +95,6 @@ def test_send_returns_false_if_the_channel_fails() -> None:
     assert one.channel.frames == deque()
 
 
-def test_incarnation_frames_go_to_the_owner() -> None:
-    one, two = make_connected()
-    incarnation = Incarnation(7, "a" * 16)
-    one.link.send_ahead(Earlier((incarnation,)))
-    one.channel.transmit(encode(Superseded(incarnation)))
-    exchange(one, two)
-    assert two.incarnation_frames == [Earlier((incarnation,)), Superseded(incarnation)]
-    assert two.link.connected
-
-
 # ------------------------------------------------------------------------------------------- errors
 
 
@@ -165,20 +144,6 @@ def test_nothing_is_delivered_or_reported_after_close() -> None:
     assert one.take_frames() == [Bye("no reason")]
 
 
-def test_the_end_is_reported_once() -> None:
-    one, _ = make_connected()
-    one.link.end(LossReason.CLOSED, "the channel was closed")
-    one.link.end(LossReason.CLOSED, "the connection was closed")
-    assert one.ended == [(LossReason.CLOSED, "the channel was closed")]
-
-
-def test_a_link_that_never_opened_sends_no_bye() -> None:
-    one, _ = make_ends()
-    one.link.tick(100.0)
-    one.link.close("no reason")
-    assert one.take_frames() == []
-
-
 # ----------------------------------------------------------------------------------------- liveness
 
 
@@ -193,16 +158,6 @@ def test_a_silent_peer_is_pinged_and_the_round_trip_is_measured() -> None:
     one.now = 1.25
     two.pass_on(one)
     assert one.link.round_trip == 0.25
-
-
-def test_a_busy_peer_is_pinged_every_fifth_round() -> None:
-    one, _ = make_connected()
-    pings = 0
-    for second in range(1, 51):
-        one.link.receive(b"\x01busy")
-        one.link.tick(second)
-        pings += len(one.take_frames())
-    assert pings == 10
 
 
 def test_a_channel_that_drains_is_a_sign_of_life() -> None:

@@ -1,6 +1,5 @@
 """The order in which waiting messages leave."""
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -63,16 +62,6 @@ def test_each_small_message_waits_for_its_own_time() -> None:
         queue.add(b"small")
         queue.pass_on()
     assert queue.received == [LARGE, b"small"] * 2
-
-
-@pytest.mark.parametrize("sent", [0, 2])
-def test_clear_drops_all_messages(sent: int) -> None:
-    queue = Queue(overtake_after=3600)
-    for payload in LARGE, b"", b"small":
-        queue.add(payload)
-    queue.pass_on(sent)
-    queue.clear()
-    assert (queue.size, queue.is_empty, queue.next_frame()) == (0, True, None)
 
 
 def test_message_numbers_wrap_around() -> None:

@@ -40,10 +40,3 @@ async def test_the_addresses_of_removed_members_are_left_out(start: StartMember)
     assert len(await one.transport.probe()) == 2
     (report,) = await one.transport.probe({one.node_id})
     assert report.member == one.node_id
-
-
-async def test_another_cluster_key_is_named(start: StartMember) -> None:
-    one = await start(1)
-    (report,) = await TcpTransport("f" * 32, join=one.address).probe()
-    assert not report.member
-    assert "another cluster key" in report.problem

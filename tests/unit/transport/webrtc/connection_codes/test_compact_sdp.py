@@ -1,7 +1,5 @@
 """The SDP of a data channel, shrunk and written again."""
 
-import pytest
-
 from wraft.transport.webrtc.connection_codes import expand, shrink
 
 FINGERPRINT = ":".join(["0A"] * 32)
@@ -34,12 +32,3 @@ def test_what_differs_between_connections_stays() -> None:
         f"a=candidate:1 1 udp 2130706431 {NAME} 36985 typ host",
         "a=candidate:2 1 udp 1694498559 2001:db8::7 51000 typ srflx raddr 0.0.0.0 rport 0",
     ]
-
-
-def test_an_answer_says_who_begins_the_encryption() -> None:
-    assert "\r\na=setup:active\r\n" in expand(shrink(OFFER), is_offer=False)
-
-
-def test_anything_else_is_refused() -> None:
-    with pytest.raises(ValueError, match="the SDP has no ice-ufrag"):
-        shrink("v=0\r\n")

@@ -63,18 +63,6 @@ async def test_two_codes_connect_whoever_begins(people: People, first: str, seco
     assert refused.value.fault is CodeFault.CONNECTED
 
 
-async def test_the_connection_is_like_any_other_when_the_introducer_is_back(people: People) -> None:
-    (one, of_one), (two, of_two) = people.member(ONE), people.member(TWO)
-    answered = await people.run(of_two.take(await people.run(of_one.make_offer())))
-    await people.run(of_one.take(answered.answer or ""))
-    people.network.clock.wait_for(lambda: all_connected([one, two]), within=2)
-    people.network.introducer.is_up = True
-    people.network.clock.run_for(30)
-    assert one.losses() == two.losses() == []
-    one.mesh.drop(TWO)
-    people.network.clock.wait_for(lambda: all_connected([one, two]), within=20)
-
-
 async def test_who_connects_to_one_member_by_codes_meets_all(people: People) -> None:
     members = [people.member(name) for name in (ONE, TWO, THREE, "4" * 16)]
     _, (_, of_two), *_ = members

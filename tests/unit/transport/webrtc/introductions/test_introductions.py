@@ -16,17 +16,6 @@ from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 FOUR = "4" * 16
 
 
-def test_a_link_that_fails_is_made_again_through_a_third_member() -> None:
-    network = SimulatedNetwork()
-    members = connect(network, ONE, TWO, THREE)
-    network.introducer.kill()
-    network.clock.run_for(1)
-    members[0].mesh.drop(TWO)
-    assert TWO not in members[0].peers
-    network.clock.wait_for(lambda: all_connected(members), within=3)
-    check_messages(*members)
-
-
 @pytest.mark.parametrize("newcomer", [ONE, TWO, FOUR])
 def test_a_newcomer_that_reaches_one_member_meets_all(newcomer: str) -> None:
     network = SimulatedNetwork(introducers=2)

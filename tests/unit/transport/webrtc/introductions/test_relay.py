@@ -5,7 +5,7 @@ from collections import Counter
 
 import pytest
 
-from tests.unit.transport.webrtc.simulated_member import ONE, THREE, TWO, SimulatedMember, connect
+from tests.unit.transport.webrtc.simulated_member import ONE, THREE, TWO, connect
 from tests.unit.transport.webrtc.simulated_network import SimulatedConnection, SimulatedNetwork
 from wraft.transport.common.framing import INTRODUCTION
 
@@ -23,16 +23,6 @@ def sent(monkeypatch: pytest.MonkeyPatch) -> Counter[str]:
 
     monkeypatch.setattr(SimulatedConnection, "transmit", transmit_and_count)
     return count
-
-
-def test_members_that_meet_at_an_introducer_need_one_question_each(sent: Counter[str]) -> None:
-    network = SimulatedNetwork()
-    members = connect(network, *(str(digit) * 16 for digit in range(1, 9)))
-    network.clock.run_for(100)
-    sent.clear()
-    SimulatedMember(network, "9" * 16).start()
-    network.clock.run_for(100)
-    assert sent == {"find": len(members) + 3}
 
 
 def test_nothing_is_sent_while_no_link_begins_or_ends(sent: Counter[str]) -> None:

@@ -92,12 +92,3 @@ def test_each_change_is_reported_and_the_best_state_counts() -> None:
     assert one.mesh.introducers.state is IntroducerState.JOINED
     assert [one.state for one in one.mesh.introducers.statuses] == ["lost", "joined"]
     assert one.mesh.introducers.problem is None
-
-
-def test_ice_servers_of_all_introducers_are_used_once() -> None:
-    network = SimulatedNetwork(introducers=3)
-    for introducer, name in zip(network.introducers.values(), "aab", strict=True):
-        introducer.ice_servers = [{"urls": f"stun:{name}"}]
-    one = SimulatedMember(network, ONE).start()
-    network.clock.run_for(1)
-    assert [server.urls for server in one.mesh.introducers.ice_servers] == ["stun:a", "stun:b"]

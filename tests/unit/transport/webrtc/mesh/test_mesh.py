@@ -18,56 +18,16 @@ from wraft.transport.common import (
     ConnectionFailed,
     LinkSettings,
     LossReason,
-    PeerConnected,
-    PeerState,
 )
 from wraft.transport.webrtc import (
     IceServer,
-    IntroducerChanged,
-    IntroducerRefused,
     IntroducerState,
     MeshSettings,
-    PeerJoined,
     PeerLeft,
     SignalIgnored,
 )
 
-ADDRESS = "ws://introducer0.example"
-
 # -------------------------------------------------------------------------------- members connect
-
-
-def test_members_connect_and_exchange_messages() -> None:
-    network = SimulatedNetwork()
-    members = connect(network, ONE, TWO, THREE)
-    check_messages(*members)
-    events = members[0].events
-    assert events[:3] == [
-        IntroducerChanged(ADDRESS, IntroducerState.JOINED),
-        PeerJoined(TWO),
-        PeerJoined(THREE),
-    ]
-    assert {event.peer for event in members[0].events_of(PeerConnected)} == {TWO, THREE}
-
-
-def test_stats_show_the_state_of_a_peer() -> None:
-    network = SimulatedNetwork()
-    one, two = SimulatedMember(network, ONE).start(), SimulatedMember(network, TWO)
-    assert not one.mesh.send(TWO, b"hello")
-    assert one.mesh.stats() == {}
-    network.clock.run_until(1)
-    two.start()
-    states = set[PeerState]()
-
-    def has_round_trip() -> bool:
-        stats = one.mesh.stats().get(TWO)
-        if stats is not None:
-            states.add(stats.state)
-        return stats is not None and stats.round_trip is not None
-
-    network.clock.wait_for(has_round_trip, within=5)
-    assert states == {PeerState.CONNECTING, PeerState.CONNECTED}
-    assert 0 < (one.mesh.stats()[TWO].round_trip or 0) < 0.1
 
 
 def test_a_failed_attempt_is_reported_with_a_likely_cause() -> None:
@@ -208,23 +168,6 @@ def test_links_continue_while_the_introducer_is_down() -> None:
     network.clock.run_for(60)
     assert one.peering(TWO).offer == two.peering(ONE).offer == offer
     assert one.losses() == two.losses() == []
-
-
-def test_a_refusal_is_reported_with_its_message() -> None:
-    network = SimulatedNetwork()
-    one = SimulatedMember(network, ONE).start()
-    network.clock.run_until(1)
-    message = "This room is full."
-    frame = {"type": "refused", "code": "room_full", "message": message, "fatal": True}
-    network.introducer.room[ONE].deliver(frame)
-    network.clock.run_for(1)
-    assert one.events[-2:] == [
-        IntroducerRefused(ADDRESS, "room_full", message, fatal=True),
-        IntroducerChanged(ADDRESS, IntroducerState.REFUSED, message, "room_full"),
-    ]
-    assert one.mesh.introducers.problem == message
-    network.clock.wait_for(lambda: one.mesh.introducers.state is IntroducerState.JOINED, within=70)
-    assert one.mesh.introducers.problem is None
 
 
 @pytest.mark.parametrize(

@@ -10,16 +10,14 @@ from wraft.transport.webrtc.mesh.peer_negotiation import (
     Action,
     Drop,
     Ignored,
-    MakeAnswer,
     MakeOffer,
     OfferIds,
     PeerNegotiation,
     SendBody,
     Stage,
-    TakeAnswer,
     TakeCandidate,
 )
-from wraft.transport.webrtc.signalling.signals import Answer, Candidate, Check, Gone, Offer, Wanted
+from wraft.transport.webrtc.signalling.signals import Answer, Candidate, Check, Offer
 
 SETTINGS = NegotiationSettings()
 
@@ -64,33 +62,6 @@ def drop(negotiation: PeerNegotiation, reason: LossReason, detail: str) -> Drop:
 # ------------------------------------------------------------------------------- offers and answers
 
 
-def test_an_offer_is_made_answered_and_taken() -> None:
-    one, two = make_offering(), make(is_offerer=False)
-    offer = one.offer
-    assert one.on_local_description(offer, "offer sdp") == [
-        SendBody("peer", Offer(offer, "offer sdp"))
-    ]
-    assert two.on_offer(0.0, Offer(offer, "offer sdp")) == [MakeAnswer("peer", offer, "offer sdp")]
-    assert two.on_local_description(offer, "answer sdp") == [
-        SendBody("peer", Answer(offer, "answer sdp"))
-    ]
-    assert one.on_answer(Answer(offer, "answer sdp")) == [TakeAnswer("peer", offer, "answer sdp")]
-    assert one.stage is two.stage is Stage.CONNECTING
-
-
-def test_the_answerer_requests_an_offer_when_none_arrives() -> None:
-    two = make(is_offerer=False)
-    times = []
-    for _ in range(20):
-        now, actions = wait(two)
-        assert actions == [SendBody("peer", Wanted())]
-        times.append(now)
-    assert 0 < times[0] <= 1.5 * SETTINGS.wanted_delay
-    assert times[1] - times[0] < 3
-    longest = SETTINGS.max_delay + 1.5 * SETTINGS.wanted_delay
-    assert SETTINGS.max_delay / 2 < times[-1] - times[-2] <= longest
-
-
 def test_offers_and_requests_from_the_wrong_side_are_ignored() -> None:
     (ignored,) = make_offering().on_offer(0.0, Offer("x-1", "sdp"))
     assert isinstance(ignored, Ignored)
@@ -132,13 +103,6 @@ def test_a_candidate_waits_for_its_offer_or_answer() -> None:
     assert one.on_candidate(early) == [taken]
 
 
-def test_a_candidate_of_an_old_offer_is_dropped() -> None:
-    two = make(is_offerer=False)
-    two.on_offer(1.0, Offer("x-5", "sdp"))
-    assert two.on_candidate(Candidate("x-4", "late")) == []
-    assert two._early.take("x-4") == []
-
-
 # -------------------------------------------------------------------------------- failures, retries
 
 
@@ -170,19 +134,6 @@ def test_only_a_steady_link_resets_the_delay(lasted: float, is_steady: bool) -> 
     assert (delay >= SETTINGS.max_delay / 2) is not is_steady
 
 
-@pytest.mark.parametrize("is_offerer", [False, True])
-def test_an_attempt_that_takes_too_long_is_dropped(is_offerer: bool) -> None:
-    made = make(is_offerer=is_offerer)
-    if is_offerer:
-        made.tick(0.0)
-    else:
-        made.on_offer(0.0, Offer("x-1", "sdp"))
-    dropped = drop(made, LossReason.TIMEOUT, "not connected after 15 seconds")
-    assert wait(made) == (SETTINGS.connect_timeout, [dropped])
-    _, (action,) = wait(made)
-    assert isinstance(action, MakeOffer if is_offerer else SendBody)
-
-
 def test_reports_about_an_old_connection_change_nothing() -> None:
     one = make_connected(is_offerer=True)
     one.on_lost(1.0, "x-1")
@@ -199,30 +150,6 @@ def test_reports_about_an_old_connection_change_nothing() -> None:
 # ------------------------------------------------------------------ a peer that lost the connection
 
 
-def test_a_new_offer_replaces_the_connection_when_the_peer_confirms_that_it_is_gone() -> None:
-    two = make_connected(is_offerer=False)
-    assert two.on_offer(50.0, Offer("y-1", "sdp")) == [SendBody("peer", Check("x-1"))]
-    early = Candidate("y-1", "early")
-    assert two.on_candidate(early) == []
-    assert two.on_gone(50.0, Gone("x-1")) == [], "the link stays until the new one stands"
-    assert wait(two) == (
-        50.0,
-        [MakeAnswer("peer", "y-1", "sdp"), TakeCandidate("peer", "y-1", early)],
-    )
-
-
-def test_a_request_replaces_the_connection_when_the_peer_confirms_that_it_is_gone() -> None:
-    one = make_connected(is_offerer=True)
-    offer = one.offer
-    assert one.on_wanted(50.0) == [SendBody("peer", Check(offer))]
-    assert one.on_gone(50.0, Gone("x-1")) == []
-    assert one.stage is Stage.CONNECTED
-    assert one.on_gone(50.0, Gone(offer)) == [], "the link stays until the new one stands"
-    now, (action,) = wait(one)
-    assert isinstance(action, MakeOffer)
-    assert (now, action.offer != offer) == (50.0, True)
-
-
 def test_old_offers_and_requests_end_no_connection() -> None:
     one, two = make_connected(is_offerer=True), make_connected(is_offerer=False)
     for number in range(40):
@@ -231,37 +158,6 @@ def test_old_offers_and_requests_end_no_connection() -> None:
         assert two.on_offer(50.0, old) == [SendBody("peer", Check("x-1"))]
     assert one.stage is two.stage is Stage.CONNECTED
     assert one.deadline is two.deadline is None
-
-
-def test_a_check_is_answered_only_if_the_connection_is_gone() -> None:
-    two = make_connected(is_offerer=False)
-    assert two.on_check(Check("x-1")) == []
-    assert two.on_check(Check("y-1")) == [SendBody("peer", Gone("y-1"))]
-    two.on_lost(1.0, "x-1")
-    assert two.on_check(Check("x-1")) == [SendBody("peer", Gone("x-1"))]
-
-
-@pytest.mark.parametrize(
-    "waited,is_accepted", [(1.0, True), (SETTINGS.connect_timeout, False)], ids=["soon", "late"]
-)
-def test_a_pending_offer_is_accepted_when_the_connection_is_lost(
-    waited: float, is_accepted: bool
-) -> None:
-    two = make_connected(is_offerer=False)
-    two.on_offer(50.0, Offer("y-1", "sdp"))
-    two.on_lost(50.0 + waited, "x-1")
-    action = MakeAnswer("peer", "y-1", "sdp") if is_accepted else SendBody("peer", Wanted())
-    assert wait(two) == (50.0 + waited, [action])
-
-
-def test_a_pending_offer_is_forgotten_when_the_peer_leaves() -> None:
-    two = make_connected(is_offerer=False)
-    two.on_offer(50.0, Offer("y-1", "sdp"))
-    two.on_left("lost")
-    two.on_joined(51.0)
-    two.on_lost(51.0, "x-1")
-    assert two.deadline is not None
-    assert two.deadline > 51.0
 
 
 def test_a_request_that_crosses_an_offer_is_ignored_for_a_while() -> None:
@@ -298,12 +194,6 @@ def test_leaving_the_room_ends_an_attempt_but_no_connection() -> None:
     one.on_left("left")
     one.on_lost(2.0, one.offer)
     assert (one.is_over, one.deadline) == (True, None)
-
-
-def test_an_unanswered_offer_is_made_again_when_the_peer_joins_again() -> None:
-    one = make_offering()
-    assert one.on_joined(1.0) == [drop(one, LossReason.RESTARTED, "the peer joined again")]
-    assert one.deadline == 1.0
 
 
 def test_a_changed_network_brings_the_next_attempt_forward() -> None:

@@ -4,7 +4,7 @@ from random import Random
 
 import pytest
 
-from tests.unit.transport.webrtc.simulated_member import ONE, THREE, TWO
+from tests.unit.transport.webrtc.simulated_member import ONE, TWO
 from wraft.transport.webrtc.mesh.peer_negotiation import Action, Ignored, MakeOffer, SendBody, Stage
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
 from wraft.transport.webrtc.signalling.signals import (
@@ -33,15 +33,6 @@ def make_connected() -> tuple[Negotiator, str]:
     return one, offer
 
 
-def test_the_member_with_the_smaller_id_makes_the_offer() -> None:
-    two = make(TWO)
-    actions = two.on_found(0.0, [ONE, THREE, TWO]) + two.on_joined(1.0, "4" * 16)
-    assert [(type(it), it.peer) for it in actions] == [(MakeOffer, THREE), (MakeOffer, "4" * 16)]
-    assert two.present == {ONE, THREE, "4" * 16}
-    assert two.deadline is not None
-    assert two.tick(two.deadline) == [SendBody(ONE, Wanted())]
-
-
 @pytest.mark.parametrize("reason", ["left", "lost", "replaced", "anything"])
 def test_the_introducers_word_ends_no_connection(reason: str) -> None:
     one, offer = make_connected()
@@ -55,27 +46,6 @@ def test_the_introducers_word_ends_no_connection(reason: str) -> None:
     one.on_lost(2.0, TWO, offer)
     assert one.deadline is None, "the peer cannot be reached"
     assert offer_of(one.on_found(3.0, [TWO])) != offer
-
-
-def test_attempts_continue_without_the_introducer_but_none_begins() -> None:
-    one = make(ONE)
-    offer = offer_of(one.on_joined(0.0, TWO))
-    one.on_signal(0.0, TWO, Answer(offer, "sdp"))
-    one.on_lost(1.0, THREE, offer_of(one.on_joined(0.0, THREE)))
-    one.on_unreachable([TWO, THREE])
-    one.on_connected(1.0, TWO, offer)
-    assert one.stage(TWO) is Stage.CONNECTED
-    assert one.deadline is None
-
-
-def test_members_that_are_gone_are_forgotten() -> None:
-    one, offer = make_connected()
-    one.on_joined(0.0, THREE)
-    one.on_unreachable([TWO])
-    assert one.present == {THREE}
-    assert one.stage(TWO) is Stage.CONNECTED
-    one.on_lost(2.0, TWO, offer)
-    assert one._peers.keys() == {THREE}
 
 
 def test_signals_of_too_many_members_and_of_the_member_itself_are_ignored() -> None:

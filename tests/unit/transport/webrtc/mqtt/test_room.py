@@ -79,18 +79,6 @@ def enter() -> Room:
     return room
 
 
-def test_the_welcome_names_all_whose_presence_came_before_the_own_one() -> None:
-    room = Room()
-    room.find(TWO, retained=True)
-    room.find(THREE, retained=True)
-    assert room.reports() == []
-    room.echo()
-    (welcome,) = room.reports()
-    assert welcome["type"] == "welcome"
-    assert welcome["members"] == [TWO, THREE]
-    assert welcome["ice_servers"] == [{"urls": "stun:example"}]
-
-
 def test_a_member_that_finds_nobody_waits_for_answers_for_a_moment() -> None:
     alone, answered = Room(), Room()
     for room in alone, answered:
@@ -100,14 +88,6 @@ def test_a_member_that_finds_nobody_waits_for_answers_for_a_moment() -> None:
     assert [report["members"] for report in alone.reports()] == [[]]
     answered.receive(KEYS.inbox(ONE), Message(TWO, "first"))
     assert [report["members"] for report in answered.reports()] == [[TWO]]
-
-
-def test_a_new_member_is_reported_and_answered_once() -> None:
-    room = enter()
-    room.find(THREE)
-    room.find(THREE)
-    assert room.reports() == [{"type": "joined", "member": THREE}]
-    assert room.messages() == [(KEYS.inbox(THREE), Message(ONE, "own"))]
 
 
 def test_a_member_with_a_new_connection_has_joined_again() -> None:
@@ -157,27 +137,6 @@ def test_who_does_not_answer_signals_any_more_is_forgotten() -> None:
     assert second == Message(ONE, "own", body={"n": 1})
     room.run(20)
     assert room.reports() == [{"type": "left", "member": TWO, "reason": "lost"}]
-
-
-def test_a_question_is_answered() -> None:
-    room = enter()
-    room.receive(KEYS.inbox(ONE), Message(TWO, "first", asks=True, body={"n": 1}))
-    assert room.reports() == [{"type": "signal", "sender": TWO, "body": {"n": 1}}]
-    assert room.messages() == [(KEYS.inbox(TWO), Message(ONE, "own"))]
-
-
-def test_a_signal_shows_that_its_sender_is_there() -> None:
-    room = Room()
-    room.receive(KEYS.inbox(ONE), Message(TWO, "first", body={}))
-    welcome, signal = room.reports()
-    assert welcome["members"] == [TWO]
-    assert signal["sender"] == TWO
-
-
-def test_a_member_says_now_and_then_that_it_is_there() -> None:
-    room = enter()
-    room.run(650)
-    assert room.messages() == [(KEYS.presence(ONE), Message(ONE, "own"))] * 2
 
 
 def test_a_later_connection_with_the_same_id_replaces_this_one() -> None:

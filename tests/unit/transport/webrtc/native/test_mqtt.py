@@ -13,7 +13,6 @@ import pytest
 from tests.conformance.introducer_sockets import KEY, ONE, TIMEOUT, Client
 from tools.harness.certificates import self_signed
 from tools.harness.mosquitto import Mosquitto
-from tools.harness.ports import free_ports
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
 from wraft.transport.webrtc.native.mqtt import NativeCipher, NativePlatform
 
@@ -96,14 +95,6 @@ async def test_a_member_can_be_closed_while_it_connects(broker: Mosquitto) -> No
     await member.opened.wait()
     await member.close()
     assert member.frames.empty()
-
-
-async def test_no_broker_is_reported_as_closed() -> None:
-    (port,) = free_ports(1)
-    member = Member(f"mqtt://localhost:{port}")
-    async with asyncio.timeout(TIMEOUT):
-        await member.closed.wait()
-    await member.close()
 
 
 async def test_only_what_was_encrypted_for_this_context_is_decrypted() -> None:

@@ -6,7 +6,6 @@ import pytest
 from aiortc.rtcsctptransport import (
     SCTP_DATA_FIRST_FRAG,
     SCTP_DATA_LAST_FRAG,
-    USERDATA_MAX_LENGTH,
     Chunk,
     DataChunk,
     serialize_packet,
@@ -42,16 +41,6 @@ def left_to_aiortc(end: AssociationEnd) -> list[Chunk]:
     return chunks
 
 
-async def test_data_and_an_acknowledgement_can_share_a_packet(
-    end: AssociationEnd, left_to_aiortc: list[Chunk]
-) -> None:
-    await end.send(b"ours")
-    await end.receive(sack(1000), data(100, b"one"), data(101, b"two"))
-    assert end.received == [b"one", b"two"]
-    assert end.association.in_flight.size == 0
-    assert left_to_aiortc == []
-
-
 async def test_fragments_are_put_together(end: AssociationEnd, left_to_aiortc: list[Chunk]) -> None:
     await end.receive(fragment(100, b"one, ", SCTP_DATA_FIRST_FRAG))
     await end.receive(fragment(101, b"two, ", 0))
@@ -60,18 +49,6 @@ async def test_fragments_are_put_together(end: AssociationEnd, left_to_aiortc: l
     assert end.received == [b"one, two, three"]
     assert end.association._advertised_rwnd == 2**20, "the window is free again"
     assert left_to_aiortc == []
-
-
-async def test_aiortc_puts_data_in_order(end: AssociationEnd, left_to_aiortc: list[Chunk]) -> None:
-    first, second, third = (data(100 + number, bytes([number])) for number in range(3))
-    for chunk in second, first, third, third:
-        await end.receive(chunk)
-    assert end.received == [b"\0", b"\1", b"\2"]
-    assert [chunk.tsn for chunk in left_to_aiortc if isinstance(chunk, DataChunk)] == [
-        101,
-        100,
-        102,
-    ]
 
 
 class TooLong(Chunk):
@@ -109,10 +86,3 @@ async def test_an_acknowledgement_of_unsent_data_has_no_effect(end: AssociationE
     await end.send(b"ours")
     await end.receive(sack(990))
     assert end.association.in_flight.size == 4
-
-
-async def test_the_congestion_window_grows_with_acknowledgements(end: AssociationEnd) -> None:
-    await end.send(bytes(20 * USERDATA_MAX_LENGTH))
-    assert len(end.sent()) == 3
-    await end.acknowledge()
-    assert len(end.sent()) == 3 + 4

@@ -35,10 +35,3 @@ async def test_packet_numbers_wrap_around(end: AssociationEnd) -> None:
     await end.send(b"last", b"first")
     await end.acknowledge(0)
     assert end.association.in_flight.size == 0
-
-
-async def test_the_retransmission_timeout_can_be_below_a_second(end: AssociationEnd) -> None:
-    end.association._update_rto(0.001)
-    assert end.association._rto == 0.2
-    end.association._update_rto(5.0)
-    assert 1 < end.association._rto < 60

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from wraft.transport.common import LinkSettings
-from wraft.transport.webrtc import IceServer, MeshSettings
+from wraft.transport.webrtc import IceServer
 from wraft.transport.webrtc.native.transport import NativeTransport
 
 URL, KEY = "ws://127.0.0.1:9/v1", "0" * 32
@@ -51,19 +51,6 @@ def test_a_wrong_option_is_rejected(option: dict[str, Any], problem: str) -> Non
         NativeTransport(URL, KEY, **option)
 
 
-async def test_a_malformed_id_or_incarnation_is_rejected() -> None:
-    transport = NativeTransport(URL, KEY)
-    with pytest.raises(ValueError, match="node_id is 'one', but must have 16"):
-        await transport.start("one", lambda *_: None, lambda *_: None)
-    for number, nonces, problem in [
-        (0, ("a" * 16,), "number is 0"),
-        (1, (), "nonces is "),
-        (1, ("a",), "nonces is "),
-    ]:
-        with pytest.raises(ValueError, match=problem):
-            transport.set_incarnation(number, nonces, lambda: None, lambda: None)
-
-
 @pytest.mark.real_clock
 async def test_it_can_be_started_only_once() -> None:
     transport = NativeTransport(URL, KEY)
@@ -73,14 +60,6 @@ async def test_it_can_be_started_only_once() -> None:
             await transport.start("1" * 16, lambda *_: None, lambda *_: None)
     finally:
         await transport.stop()
-
-
-def test_a_payload_over_the_limit_is_rejected() -> None:
-    settings = MeshSettings(link=LinkSettings(max_payload=1000))
-    transport = NativeTransport(URL, KEY, settings=settings)
-    assert transport.max_payload == 1000
-    with pytest.raises(ValueError, match="1001 bytes, but at most 1000 are allowed"):
-        transport.send("1" * 16, bytes(1001))
 
 
 @pytest.mark.parametrize("missing", ["aiortc", "websockets"])

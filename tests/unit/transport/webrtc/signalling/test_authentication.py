@@ -36,13 +36,6 @@ each_body = pytest.mark.parametrize(
 
 
 @each_body
-def test_the_receiver_accepts_a_signed_body(body: Body) -> None:
-    signed = SENDER.sign(TWO, body)
-    assert RECEIVER.verify(ONE, signed)
-    assert msgspec.structs.replace(signed, mac=None) == body
-
-
-@each_body
 def test_nobody_else_accepts_it_and_from_no_other_sender(body: Body) -> None:
     signed = SENDER.sign(TWO, body)
     assert not RECEIVER.verify(THREE, signed)

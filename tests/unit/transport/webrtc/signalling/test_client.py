@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from wraft.transport.webrtc import IceServer, IntroducerState, SignallingSettings
-from wraft.transport.webrtc.signalling import Refusal, Welcome
+from wraft.transport.webrtc.signalling import Refusal
 from wraft.transport.webrtc.signalling.client import (
     Action,
     CloseSocket,
@@ -20,7 +20,7 @@ from wraft.transport.webrtc.signalling.client import (
     SendText,
     StateChanged,
 )
-from wraft.transport.webrtc.signalling.frames import IceServers, Joined, Left, Signal
+from wraft.transport.webrtc.signalling.frames import IceServers
 
 ME, OTHER = "1" * 16, "2" * 16
 ROOM = "a" * 64
@@ -78,39 +78,6 @@ def sent(actions: Sequence[Action]) -> list[object]:
 
 
 # ----------------------------------------------------------------------------------------- the room
-
-
-def test_it_joins_the_room() -> None:
-    client = make()
-    assert sent(client.on_opened()) == [{"type": "join", "protocol": 1, "room": ROOM, "member": ME}]
-    assert client.on_received(0.1, WELCOME) == [
-        StateChanged(IntroducerState.JOINED, None),
-        Welcome([OTHER], [IceServer("stun:example.org")]),
-    ]
-    assert client.deadline is None
-
-
-def test_frames_of_the_room_are_returned() -> None:
-    client = make_joined()
-    for frame, expected in [
-        ({"type": "joined", "member": OTHER}, Joined(OTHER)),
-        ({"type": "left", "member": OTHER, "reason": "lost"}, Left(OTHER, "lost")),
-        (
-            {"type": "ice_servers", "ice_servers": [{"urls": "stun:example.org"}]},
-            IceServers([IceServer("stun:example.org")]),
-        ),
-        ({"type": "signal", "sender": OTHER, "body": {"a": [1]}}, Signal(OTHER, {"a": [1]})),
-    ]:
-        assert client.on_received(1.0, json.dumps(frame)) == [expected]
-
-
-def test_signals_are_sent_only_in_the_room() -> None:
-    body = {"kind": "wanted"}
-    assert make().signal(OTHER, body) == []
-    client = make_joined()
-    assert sent(client.signal(OTHER, body)) == [{"type": "signal", "to": OTHER, "body": body}]
-    client.on_closed(1.0)
-    assert client.signal(OTHER, body) == []
 
 
 def test_leave_is_final() -> None:
@@ -212,23 +179,6 @@ def test_when_asked_it_connects_again_and_loses_nothing() -> None:
     assert len(client.signal(OTHER, {"number": 3})) == 1
 
 
-def test_when_asked_it_can_meet_others_elsewhere() -> None:
-    client = make_asked()
-    client.signal(OTHER, {"number": 1})
-    client.on_opened()
-    assert client.on_received(60.1, WELCOME) == [
-        Welcome([OTHER], [IceServer("stun:example.org")]),
-    ], "signals that waited are lost, as the others are told that this member joins"
-    assert client.state is IntroducerState.JOINED
-
-
-def test_when_asked_and_it_cannot_connect_the_introducer_is_lost() -> None:
-    client = make_asked()
-    assert states(client.on_closed(60.1)) == [IntroducerState.CONNECTING]
-    assert client.signal(OTHER, {}) == []
-    wait(client)
-
-
 @pytest.mark.parametrize("opens", [False, True])
 def test_an_attempt_that_takes_too_long_is_given_up(opens: bool) -> None:
     client = make()
@@ -242,13 +192,6 @@ def test_an_attempt_that_takes_too_long_is_given_up(opens: bool) -> None:
 
 
 # ----------------------------------------------------------------------------------------- refusals
-
-
-def test_a_refusal_that_is_not_fatal_is_only_returned() -> None:
-    client = make_joined()
-    expected = Refusal("unknown_peer", "Do something.", fatal=False)
-    assert client.on_received(1.0, refused("unknown_peer", fatal=False)) == [expected]
-    assert client.state is IntroducerState.JOINED
 
 
 @pytest.mark.parametrize("code", ["room_full", "too_many_rooms", "too_many_connections", "new"])

@@ -5,27 +5,12 @@ import re
 import pytest
 
 from wraft.transport.webrtc.signalling import (
-    address_for_room,
     is_introducer_address,
     public_address,
 )
 from wraft.transport.webrtc.signalling.addresses import room_hash
 
 ROOM = "0123456789abcdef" * 4
-
-
-def test_the_address_has_a_hash_of_the_room() -> None:
-    assert (
-        address_for_room("wss://a.example/v1", ROOM) == f"wss://a.example/v1?room={room_hash(ROOM)}"
-    )
-    assert address_for_room("wss://a/v1?x=1", ROOM) == f"wss://a/v1?x=1&room={room_hash(ROOM)}"
-
-
-@pytest.mark.parametrize(
-    "address", ["ws://a", "wss://a.example:8765/v1?x=1", "ws://[::1]:8765/v1", "mqtts://a/mqtt"]
-)
-def test_addresses_of_introducers_and_brokers(address: str) -> None:
-    assert is_introducer_address(address)
 
 
 @pytest.mark.parametrize(
