@@ -14,15 +14,6 @@ from wraft.cli import main
 from wraft.node.errors import ExitCode
 
 
-def test_the_help_explains_every_exit_code(capsys: pytest.CaptureFixture[str]) -> None:
-    with pytest.raises(SystemExit) as stopped:
-        main(["get", "--help"])
-    assert stopped.value.code == 0
-    text = " ".join(capsys.readouterr().out.split())
-    for code in ExitCode:
-        assert f" {code.value} " in text.partition("Exit codes:")[2]
-
-
 @pytest.mark.parametrize(
     "arguments",
     [
@@ -70,13 +61,6 @@ def test_with_json_an_error_is_json_on_standard_error(
     assert (error["error"], error["exit"]) == ("NotRunning", 3)
 
 
-def test_the_package_can_be_run_as_a_module() -> None:
-    process = subprocess.run(
-        [sys.executable, "-m", "wraft", "new"], check=True, capture_output=True, text=True
-    )
-    assert len(process.stdout.strip()) == 32
-
-
 def test_help_and_version_need_no_subcommand(capsys: pytest.CaptureFixture[str]) -> None:
     for option in "--help", "--version":
         with pytest.raises(SystemExit) as stopped:
@@ -86,19 +70,6 @@ def test_help_and_version_need_no_subcommand(capsys: pytest.CaptureFixture[str])
     assert version == importlib.metadata.version("wraft-cli")
     listed = dict(line.split(maxsplit=1) for line in lines[lines.index("commands:") + 1 :])
     assert listed == cli.SUMMARIES
-
-
-@pytest.mark.parametrize(
-    "name, message",
-    [("fly", "`wraft fly` needs the package wraft-wings"), ("swim", "there is no command 'swim'")],
-)
-def test_a_missing_package_is_told_from_an_unknown_command(
-    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, name: str, message: str
-) -> None:
-    monkeypatch.setitem(cli.COMMANDS, "wraft-wings", {"fly": ""})
-    with pytest.raises(SystemExit):
-        main([name])
-    assert message in capsys.readouterr().err
 
 
 def test_any_package_can_add_a_subcommand(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

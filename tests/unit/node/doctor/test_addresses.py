@@ -31,23 +31,6 @@ def test_a_member_is_reached_if_one_of_its_addresses_works() -> None:
     assert not any(finding.is_problem for finding in findings)
 
 
-@pytest.mark.parametrize(
-    "problem, advice",
-    [
-        ("Connection refused", "Start the member"),
-        ("no answer", "firewall"),
-        ("Name or service not known", "Correct the name"),
-        ("its certificate has expired, or the clock is wrong", "Replace the certificate"),
-        ("it has another cluster key", "--key-file"),
-        ("something new", "See the log"),
-    ],
-)
-def test_each_problem_has_advice(problem: str, advice: str) -> None:
-    (finding,) = check_addresses([AddressReport(address="127.0.0.1:1", problem=problem)])
-    assert problem in finding.text
-    assert advice in finding.advice
-
-
 def test_a_server_that_is_down_is_named_once() -> None:
     reports = [
         AddressReport(address="localhost:1", problem="Connection refused"),

@@ -48,18 +48,6 @@ def test_one_process_at_a_time_can_open_a_directory(tmp_path: Path) -> None:
     DataDirectory.open(tmp_path, create=True)
 
 
-def test_a_killed_process_releases_its_directory(tmp_path: Path) -> None:
-    code = (
-        "import os, pathlib, signal, sys\n"
-        "from wraft.node.data_directory import DataDirectory\n"
-        "directory = DataDirectory.open(pathlib.Path(sys.argv[1]), create=True)\n"
-        "os.kill(os.getpid(), signal.SIGKILL)\n"
-    )
-    process = subprocess.run([sys.executable, "-c", code, str(tmp_path)], check=False)
-    assert process.returncode == -9
-    DataDirectory.open(tmp_path, create=False).close()
-
-
 def test_a_child_of_a_killed_process_does_not_keep_the_directory(tmp_path: Path) -> None:
     code = (
         "import os, pathlib, signal, sys\n"

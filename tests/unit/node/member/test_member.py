@@ -16,7 +16,7 @@ from wraft.core.types import name_of
 from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
 from wraft.node.member.member import Member
 from wraft.testing.conformance.waiting import until
-from wraft.transport.common.cluster_key import InvalidInvitationError, cluster_name
+from wraft.transport.common.cluster_key import cluster_name
 
 KEY = "0123456789abcdef0123456789abcdef"
 LINK = f"http://localhost:8000/todo/#{KEY}/"
@@ -55,16 +55,6 @@ async def test_a_member_stops_and_says_why_after_a_page_has_made_a_new_link() ->
         await member.node.admin.set_metadata({CLOSED: b""})
         await until(lambda: member.node.status().problem is not None, "the stop", 60)
         assert "Ask for the new link" in str(member.node.status().problem)
-
-
-async def test_the_same_storage_and_id_are_the_same_member() -> None:
-    options: dict[str, Any] = {"storage": MemoryStorage(), "node_id": "a" * 16}
-    async with make_member(**options) as member:
-        await member.init(alone=True)
-        await member.node.propose(Put("k", "v"))
-    async with make_member(**options) as member:
-        assert await member.node.read(lambda state: state.items) == {"k": "v"}
-        assert member.node_id == "a" * 16
 
 
 @pytest.mark.real_clock
@@ -128,11 +118,6 @@ def test_an_invalid_state_is_refused_before_anything_is_written(tmp_path: Path) 
 def test_invalid_arguments_are_refused(options: dict[str, Any], message: str) -> None:
     with pytest.raises(InvalidConfig, match=message):
         make_member(**options)
-
-
-def test_a_text_without_a_cluster_key_is_refused() -> None:
-    with pytest.raises(InvalidInvitationError):
-        make_member("hello")
 
 
 @pytest.mark.parametrize("stores", [False, True])

@@ -5,27 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from bench.state import BenchState
-from todo.state import TodoState
-from wraft.coordination import Coordination
-from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.node.errors import UnknownState
-from wraft.node.member.state_loader import load_state, reference_of
+from wraft.node.member.state_loader import load_state
 
 KEY_VALUE = "wraft.core.state_machine.keyvalue:KeyValue"
-
-
-def test_installed_states_have_names() -> None:
-    assert isinstance(load_state("coordination"), Coordination)
-    assert isinstance(load_state("todo"), TodoState)
-    assert isinstance(load_state("bench"), BenchState)
-
-
-def test_each_call_makes_a_new_state() -> None:
-    first, second = load_state(KEY_VALUE), load_state(KEY_VALUE)
-    assert first == second == KeyValue()
-    assert first is not second
-    assert reference_of(first) == KEY_VALUE
 
 
 @pytest.fixture

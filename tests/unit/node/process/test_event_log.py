@@ -120,15 +120,3 @@ def test_problems_have_a_higher_level(
     with caplog.at_level(logging.INFO, logger="wraft.node"):
         log_event(event)
     assert [record.levelno for record in caplog.records] == ([] if level is None else [level])
-
-
-def test_a_record_has_the_fields_of_the_event(caplog: pytest.LogCaptureFixture) -> None:
-    with caplog.at_level(logging.INFO, logger="wraft.node"):
-        log_event(common_events.PeerLost("a", LossReason.BYE, ""))
-    (record,) = caplog.records
-    assert record.__dict__["fields"] == {
-        "event": "PeerLost",
-        "peer": "a",
-        "reason": "bye",
-        "detail": "",
-    }

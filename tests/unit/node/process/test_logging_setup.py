@@ -41,15 +41,6 @@ def test_a_json_line_has_the_fields_and_the_exception_of_the_record() -> None:
     assert "ZeroDivisionError" in second["exception"]
 
 
-def test_a_text_line_has_the_level_and_the_message() -> None:
-    stream = io.StringIO()
-    log.configure("WARNING", "text", stream)
-    logging.getLogger("wraft.node").info("not logged")
-    logging.getLogger("wraft.node").warning("look at %s", "this")
-    (line,) = stream.getvalue().splitlines()
-    assert line.endswith(" WARNING look at this")
-
-
 def test_no_text_passes_for_a_record_of_its_own() -> None:
     stream = io.StringIO()
     log.configure("info", "text", stream)

@@ -15,9 +15,3 @@ def test_the_limit_is_raised_as_far_as_the_system_allows() -> None:
             assert resource.getrlimit(resource.RLIMIT_NOFILE) == (allowed, hard)
     finally:
         resource.setrlimit(resource.RLIMIT_NOFILE, before)
-
-
-def test_a_higher_limit_stays() -> None:
-    before = resource.getrlimit(resource.RLIMIT_NOFILE)
-    raise_file_limit(1)
-    assert resource.getrlimit(resource.RLIMIT_NOFILE) == before

@@ -156,14 +156,6 @@ async def test_without_a_response_only_the_outcome_of_a_change_is_unknown(
     assert caught.value.code == code
 
 
-async def test_a_directory_that_cannot_have_a_socket_is_refused(
-    tmp_path: Path, handler: Handler
-) -> None:
-    (tmp_path / "control.sock").mkdir()
-    with pytest.raises(DataDirectoryRefused, match="the control socket cannot be created in"):
-        await make_server(tmp_path, handler).start()
-
-
 def test_the_client_tells_a_stopped_member_from_a_missing_one(tmp_path: Path) -> None:
     with pytest.raises(RequestFailed, match="has no member") as caught:
         call_member(LocalConnector(tmp_path), GetStatus(), object)

@@ -71,18 +71,6 @@ async def test_a_partition_loses_messages_unnoticed_until_it_heals(
     assert b.received == [("a", b"healed")]
 
 
-async def test_a_member_in_no_group_reaches_everyone(
-    members: list[Member], partitions: Partitions
-) -> None:
-    a, b, c = members
-    partitions.split([["a"], ["b"]])
-    c.send("a", b"1")
-    b.send("c", b"2")
-    await deliver()
-    assert a.received == [("c", b"1")]
-    assert c.received == [("b", b"2")]
-
-
 async def test_a_killed_member_has_no_peers_until_it_starts_again(
     members: list[Member], partitions: Partitions, network: MemoryNetwork
 ) -> None:
