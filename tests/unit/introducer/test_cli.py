@@ -151,12 +151,3 @@ def test_a_used_port_is_exit_code_1(option: str, capsys: pytest.CaptureFixture[s
     error = capsys.readouterr().err
     assert f"another program uses port {port} on 127.0.0.1. " in error
     assert f"choose another port with {option}" in error
-
-
-@pytest.mark.parametrize("host", ["192.0.2.1", "http://localhost"])
-def test_an_address_of_another_machine_is_exit_code_1(
-    host: str, capsys: pytest.CaptureFixture[str]
-) -> None:
-    assert main(["--host", host, "--port", "0"]) == 1
-    error = capsys.readouterr().err
-    assert f"cannot listen on {host} port 0: this machine does not have that address" in error

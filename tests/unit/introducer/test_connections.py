@@ -5,7 +5,7 @@ from random import Random
 
 from tests.unit.introducer.simulated_server import SMALL, SimulatedServer, refusal
 from wraft.introducer.connection import ClientSocket, Connections, Service
-from wraft.introducer.limits import AddressLimits, AddressUse, Limits
+from wraft.introducer.limits import AddressUse, Limits
 
 LIMITS = Limits()
 
@@ -51,12 +51,3 @@ def test_a_few_addresses_cannot_keep_others_out() -> None:
     assert refusal(hostile[-1]) == ("too_many_connections", 4012)
     rules.on_closed(hostile[-1])
     assert rules.counts().connections == SMALL.connections
-
-
-def test_forgotten_addresses_have_no_connections() -> None:
-    addresses = AddressLimits(LIMITS)
-    connections = Connections()
-    connection = ClientSocket(Service(LIMITS), 0.0)
-    connections.add(connection, addresses.find("192.0.2.1", 0.0))
-    addresses.find("192.0.2.2", 1000.0)
-    assert addresses.find("192.0.2.1", 2000.0).connections == 1

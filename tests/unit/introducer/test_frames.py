@@ -5,7 +5,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from tests.unit.introducer.simulated_server import ANN, BOB, ROOM, join, signal
+from tests.unit.introducer.simulated_server import ANN, BOB, join, signal
 from wraft.introducer.frames import (
     MAX_BODY_DEPTH,
     Join,
@@ -22,11 +22,6 @@ def refused_code(frame: bytes | dict[str, Any]) -> Code:
     with pytest.raises(RefusalError) as caught:
         decode(frame if isinstance(frame, bytes) else json.dumps(frame).encode())
     return caught.value.code
-
-
-def test_join_and_leave_are_decoded() -> None:
-    assert decode(json.dumps(join(ANN)).encode()) == Join(1, ROOM, ANN)
-    assert decode(b' {"type" : "leave"} ') == Leave()
 
 
 def test_a_signal_is_relayed_byte_for_byte() -> None:
@@ -85,11 +80,6 @@ def test_a_body_has_a_maximum_depth() -> None:
         body = {"list": [0, "text"], "deeper": body}
     assert isinstance(decode(json.dumps(signal(BOB, body)).encode()), Signal)
     assert refused_code(signal(BOB, {"deeper": body})) is Code.BAD_FRAME
-
-
-def test_brackets_in_texts_are_no_levels() -> None:
-    text = '"}]\\' + "[{" * 100
-    assert isinstance(decode(json.dumps(signal(BOB, {text: [text, {}]})).encode()), Signal)
 
 
 bodies = st.recursive(

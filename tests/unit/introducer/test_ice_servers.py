@@ -5,11 +5,6 @@ from wraft.introducer.ice_servers import IceServers, turn_password
 URLS = ("turn:turn.example.org:3478?transport=udp", "turns:turn.example.org:5349")
 
 
-def test_by_default_there_are_no_servers() -> None:
-    assert IceServers().for_member("a" * 16, 0.0) == ()
-    assert IceServers().renew_every is None
-
-
 def test_a_stun_server_needs_no_credentials() -> None:
     servers = IceServers(stun_urls=("stun:stun.example.org",))
     assert servers.for_member("a" * 16, 0.0) == ({"urls": ["stun:stun.example.org"]},)

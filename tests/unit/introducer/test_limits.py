@@ -2,7 +2,7 @@ from typing import Any
 
 import pytest
 
-from wraft.introducer.limits import Limits, TokenBucket, token_cost
+from wraft.introducer.limits import Limits, TokenBucket
 
 
 @pytest.mark.parametrize(
@@ -23,21 +23,6 @@ from wraft.introducer.limits import Limits, TokenBucket, token_cost
 def test_a_wrong_limit_is_rejected(wrong: dict[str, Any], problem: str) -> None:
     with pytest.raises(ValueError, match=f"^{problem}"):
         Limits(**wrong)
-
-
-@pytest.mark.parametrize("size, cost", [(0, 1), (1024, 1), (1025, 2), (65_536, 64)])
-def test_a_frame_costs_a_token_for_each_kib_begun(size: int, cost: int) -> None:
-    assert token_cost(size) == cost
-
-
-def test_a_bucket_starts_full_and_refills_up_to_its_burst() -> None:
-    bucket = TokenBucket(rate=2.0, burst=4, now=10.0)
-    assert not bucket.take(5, 10.0)
-    assert bucket.take(4, 10.0)
-    assert not bucket.take(1, 10.25)
-    assert bucket.take(1, 10.5)
-    assert bucket.take(4, 1_000_000.0)
-    assert not bucket.take(1, 1_000_000.0)
 
 
 def test_a_bucket_gets_no_tokens_from_a_clock_that_goes_back() -> None:

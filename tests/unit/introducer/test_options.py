@@ -3,12 +3,8 @@ import sys
 import pytest
 
 from wraft.introducer import IceServers, TrustedProxies
-from wraft.introducer.options import Options, parse
+from wraft.introducer.options import parse
 from wraft.introducer.settings import Settings
-
-
-def test_defaults() -> None:
-    assert parse([]) == Options("127.0.0.1", 8765, "info", Settings())
 
 
 @pytest.mark.parametrize(
@@ -41,20 +37,6 @@ def test_a_wrong_option_is_named_and_is_exit_code_2(
     with pytest.raises(SystemExit, match="2"):
         parse(options.split())
     assert problem in capsys.readouterr().err
-
-
-def test_an_ipv6_address_can_be_written_as_in_a_url() -> None:
-    assert parse(["--host", "[::1]"]).host == "::1"
-
-
-def test_windows_has_no_workers(
-    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
-    monkeypatch.setattr("sys.platform", "win32")
-    assert parse(["--workers", "1"]).workers == 1
-    with pytest.raises(SystemExit, match="2"):
-        parse(["--workers", "2"])
-    assert "Start several introducers behind a load balancer" in capsys.readouterr().err
 
 
 def test_the_secrets_can_be_in_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:

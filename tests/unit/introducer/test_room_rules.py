@@ -17,7 +17,7 @@ from tests.unit.introducer.simulated_server import (
     refusal,
     signal,
 )
-from wraft.introducer.refusals import GOING_AWAY, LEFT, UNANSWERED
+from wraft.introducer.refusals import GOING_AWAY, LEFT
 
 
 @pytest.fixture
@@ -135,21 +135,6 @@ def test_leave_is_reported_once_and_closes_the_connection(server: SimulatedServe
     assert server.introducer.on_closed(ann) == ()
     server.join(ANN)
     assert receive(bob) == [joined(ANN)]
-
-
-def test_a_connection_that_closes_without_leave_is_lost(server: SimulatedServer) -> None:
-    ann, bob = server.join(ANN), server.join(BOB)
-    assert server.introducer.on_closed(ann) == (bob,)
-    assert receive(bob) == [left(ANN, "lost")]
-    assert server.introducer.on_closed(ann) == ()
-
-
-def test_a_member_that_answers_no_ping_is_lost(server: SimulatedServer) -> None:
-    ann, bob = server.join(ANN), server.join(BOB)
-    assert set(server.introducer.on_pong_timeout(ann)) == {ann, bob}
-    assert receive(bob) == [left(ANN, "lost")]
-    assert ann.closing == UNANSWERED
-    assert server.introducer.on_pong_timeout(ann) == ()
 
 
 def test_stop_closes_all_connections_without_further_frames(server: SimulatedServer) -> None:

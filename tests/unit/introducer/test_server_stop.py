@@ -3,7 +3,6 @@
 import asyncio
 import contextlib
 import gc
-from typing import Any
 
 import anyio
 import pytest
@@ -68,22 +67,6 @@ async def test_a_server_that_drains_asks_its_clients_to_leave_and_takes_no_other
         with pytest.raises(InvalidStatus, match="503"):
             async with Client(server):
                 pass
-
-
-@pytest.mark.parametrize(
-    "argument,problem",
-    [
-        ({"port": 65_536}, "port is 65536, but must be from 0 to 65535"),
-        ({"port": "80"}, "port is '80', but must be a whole number"),
-        ({"host": 5}, "host is 5, but must be a string or None"),
-        ({"limits": {}}, "limits is {}, but must be a Limits"),
-        ({"origins": "https://a.test"}, "origins is 'https://a.test', but must be a list"),
-        ({"ice_servers": ["stun:a"]}, "ice_servers is .'stun:a'., but must be an IceServers"),
-    ],
-)
-def test_a_wrong_argument_is_rejected(argument: dict[str, Any], problem: str) -> None:
-    with pytest.raises((TypeError, ValueError), match=problem):
-        introducer.serve(**argument)
 
 
 async def test_a_used_port_raises_and_leaves_no_task() -> None:

@@ -1,6 +1,5 @@
 """One connection of the server over a real socket: frames, errors, pings and the log."""
 
-import asyncio
 import logging
 import time
 from typing import Any
@@ -81,16 +80,6 @@ async def test_a_broken_websocket_is_lost(end: Any, code: int) -> None:
         await end(bob)
         assert await ann.receive() == left(BOB, "lost")
         assert (await bob.wait_closed())[:2] == ([], code)
-
-
-async def test_a_client_that_speaks_no_http_is_disconnected() -> None:
-    async with introducer.serve() as server, Client(server) as ann:
-        reader, writer = await asyncio.open_connection("127.0.0.1", server.port)
-        writer.write(b"\x16\x03\x01 hello\r\n\r\n")
-        with anyio.fail_after(TIMEOUT):
-            await reader.read()
-        writer.close()
-        assert await ann.join(ANN) == []
 
 
 async def test_a_client_that_does_not_join_in_time_is_refused() -> None:

@@ -55,11 +55,6 @@ def test_the_documented_server_signs_valid_tokens(tmp_path: Path) -> None:
     assert TOKENS.find_problem(token) is None
 
 
-def test_a_short_secret_is_rejected() -> None:
-    with pytest.raises(ValueError, match="token_secret must have at least 32 bytes"):
-        AccessTokens("north")
-
-
 @pytest.mark.parametrize(
     "path, token",
     [

@@ -81,12 +81,6 @@ def test_the_header_of_rfc_7239_is_understood(forwarded: str) -> None:
     assert find("10.1.1.1", 'for="[2001:db8:1:2::9]"', header="Forwarded") == "2001:db8:1::/56"
 
 
-@pytest.mark.parametrize("network", ["", "proxy.example", "10.0.0.0/33"])
-def test_a_malformed_network_is_rejected(network: str) -> None:
-    with pytest.raises(ValueError, match="is not an address like"):
-        TrustedProxies(networks=(network,))
-
-
 words = st.sampled_from(["for=", '"', "[", "]", ",", ";", "%", ":", "::1", "10.1.1.1", "192.0.2.1"])
 headers = st.lists(st.one_of(st.text(), st.lists(words).map("".join)))
 

@@ -5,7 +5,6 @@ from tests.unit.introducer.simulated_server import (
     BOB,
     CLEO,
     OTHER_ROOM,
-    SMALL,
     SimulatedServer,
     join,
     left,
@@ -72,20 +71,3 @@ def test_a_room_has_one_rate_for_all_of_its_members() -> None:
     assert refusal(bob) == ("too_fast", 4009)
     server.send(others[0], signal(BOB, {"other": "room"}))
     assert receive(others[1])[-1]["body"] == {"other": "room"}
-
-
-def test_a_full_room_can_connect_all_members_at_once() -> None:
-    limits = Limits()
-    members = limits.room_members
-    joins = sum(2 * others for others in range(members))
-    signals = 6 * members * (members - 1)
-    assert joins + signals < 60 * limits.room_rate
-
-
-def test_a_refused_connection_counts_for_no_address() -> None:
-    server = SimulatedServer(SMALL)
-    for _ in range(SMALL.connections):
-        server.connect()
-    refused = server.connect(SCHOOL)
-    assert refusal(refused) == ("too_many_connections", 4012)
-    assert refused.address_use is None

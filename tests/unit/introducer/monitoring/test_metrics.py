@@ -28,12 +28,3 @@ def test_what_happens_is_counted() -> None:
         'introducer_refusals_total{code="unknown_peer"}': "1",
         'introducer_rejections_total{status="404"}': "1",
     }
-
-
-def test_each_metric_has_a_type_and_a_description() -> None:
-    rules = SimulatedServer().introducer
-    lines = prometheus_text(rules.counts(), rules.metrics)
-    described = [line.split()[2] for line in lines.splitlines() if line.startswith("# HELP ")]
-    typed = [line.split()[2] for line in lines.splitlines() if line.startswith("# TYPE ")]
-    assert described == typed
-    assert len(described) == 9

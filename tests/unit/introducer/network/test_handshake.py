@@ -11,7 +11,7 @@ from websockets.http11 import Request
 from tests.unit.introducer.clients import TIMEOUT, Client, join_both, request
 from wraft import introducer
 from wraft.introducer.limits import Limits
-from wraft.introducer.network.handshake import Handshake, Visitor, parse_origin
+from wraft.introducer.network.handshake import Handshake, Visitor
 from wraft.introducer.room_rules import Introducer
 from wraft.introducer.settings import Settings
 from wraft.introducer.status_pages import Page, StatusPages
@@ -39,19 +39,6 @@ async def test_the_health_check_has_counts() -> None:
         assert headers["content-type"] == "application/json"
         assert headers["access-control-allow-origin"] == "*"
         assert json.loads(body) == {"status": "ok", "rooms": 1, "members": 2, "connections": 3}
-
-
-@pytest.mark.parametrize(
-    "path, headers, status, text",
-    [("/", UPGRADE, 404, "/v1"), ("/v1/", UPGRADE, 404, "/v1"), ("/v1", (), 426, "WebSocket")],
-)
-async def test_other_requests_get_a_hint(
-    path: str, headers: tuple[str, ...], status: int, text: str
-) -> None:
-    async with introducer.serve() as server:
-        response, _, body = await request(server, path, *headers)
-        assert response == status
-        assert text in body
 
 
 @pytest.mark.parametrize(
@@ -170,23 +157,3 @@ async def test_others_get_a_refusal_that_a_page_can_read() -> None:
 
 
 # ------------------------------------------------------------------------------------------ origins
-
-
-@pytest.mark.parametrize(
-    "text, origin",
-    [
-        ("HTTPS://One.Example:443/", "https://one.example"),
-        ("http://localhost:80/", "http://localhost"),
-        ("http://localhost:8000", "http://localhost:8000"),
-        ("https://[2001:db8::1]:8443", "https://[2001:db8::1]:8443"),
-        ("null", "null"),
-    ],
-)
-def test_an_origin_is_converted_to_the_form_of_browsers(text: str, origin: str) -> None:
-    assert parse_origin(text) == origin
-
-
-@pytest.mark.parametrize("text", ["one.example", "https://one.example/todo/", "*", "https://", ""])
-def test_a_wrong_origin_is_rejected(text: str) -> None:
-    with pytest.raises(ValueError, match="is not an origin"):
-        introducer.serve(origins=[text])

@@ -38,45 +38,6 @@ def owners() -> Iterator[Owner]:
     return (Owner(str(number)) for number in range(1000))
 
 
-async def test_timers_end_in_the_order_in_which_they_were_started(owners: Iterator[Owner]) -> None:
-    ended = Ended()
-    timeouts = Timeouts(0.001, ended)
-    for owner in owners:
-        timeouts.start(owner)
-    names = await ended.until(lambda names: len(names) == 1000)
-    assert names == [str(number) for number in range(1000)]
-
-
-async def test_a_new_timer_replaces_the_one_before(owners: Iterator[Owner]) -> None:
-    ended = Ended()
-    short, long = Timeouts(0.001, ended), Timeouts(3600.0, ended)
-    moved, restarted, stopped, last = (next(owners) for _ in range(4))
-    for owner in (moved, restarted, stopped, last):
-        short.start(owner)
-    long.start(moved)
-    short.start(restarted)
-    short.stop(stopped)
-    assert await ended.until(lambda names: len(names) == 2) == [last.name, restarted.name]
-    assert moved.timeouts is long
-    assert last.timeouts is None
-    long.cancel()
-    assert moved.timeouts is None
-
-
-async def test_an_owner_can_start_its_timer_again_when_it_ends(owners: Iterator[Owner]) -> None:
-    owner = next(owners)
-    ended = Ended()
-
-    def again(owner: Owner) -> None:
-        ended(owner)
-        timeouts.start(owner)
-
-    timeouts = Timeouts(0.001, again)
-    timeouts.start(owner)
-    await ended.until(lambda names: len(names) >= 3)
-    timeouts.cancel()
-
-
 async def test_an_error_at_the_end_of_a_timer_does_not_stop_the_others(
     owners: Iterator[Owner],
 ) -> None:

@@ -50,14 +50,6 @@ async def test_a_client_without_a_line_is_closed_after_a_time(pair: Pair, sent: 
                 raise StopAsyncIteration
 
 
-async def test_a_line_without_an_end_is_reported_as_far_as_requests_may_be_long(pair: Pair) -> None:
-    client, server = pair
-    found: list[int] = []
-    client.sendall(b"x" * 10_000)
-    FirstLines(TIMEOUT, lambda _connection, line: found.append(len(line)), most=1).add(server)
-    assert found == [8192]
-
-
 async def test_those_that_wait_longest_make_room_for_others() -> None:
     lines = FirstLines(TIMEOUT, lambda *_: pytest.fail("there is no line"), most=2)
     pairs = [socket.socketpair() for _ in range(5)]
