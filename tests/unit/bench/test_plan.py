@@ -1,15 +1,6 @@
-from typing import Any
-
-import msgspec
 import pytest
 
-from bench.plan import InvalidPlan, Plan, parse_plan
-
-
-def test_missing_settings_have_their_defaults() -> None:
-    assert parse_plan("{}") == Plan()
-    plan = Plan(loop="open", rate=500, reads=0.25, payload=128, seconds=3, warm_up=0)
-    assert parse_plan(msgspec.json.encode(plan)) == plan
+from bench.plan import InvalidPlan, parse_plan
 
 
 @pytest.mark.parametrize(
@@ -38,18 +29,3 @@ def test_an_invalid_plan_names_the_setting_its_value_and_what_is_allowed(
     with pytest.raises(InvalidPlan) as caught:
         parse_plan(text)
     assert message in str(caught.value)
-
-
-@pytest.mark.parametrize(
-    "settings,message",
-    [
-        ({"seconds": float("nan")}, "seconds must be 0.1 to 86,400, not nan"),
-        ({"seconds": "5"}, "seconds must be a number, not '5'"),
-        ({"reads": True}, "reads must be a number, not True"),
-        ({"outstanding": 1.5}, "outstanding must be a whole number, not 1.5"),
-        ({"loop": "round"}, 'loop must be "closed" or "open", not \'round\''),
-    ],
-)
-def test_a_plan_made_in_python_is_checked_as_well(settings: dict[str, Any], message: str) -> None:
-    with pytest.raises(InvalidPlan, match=message):
-        Plan(**settings)

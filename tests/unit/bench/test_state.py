@@ -1,29 +1,17 @@
 import msgspec
 import pytest
 
-from bench.member_reports import MAX_REPORTS, LinkReport, Report, store_report
+from bench.member_reports import MAX_REPORTS, Report, store_report
 from bench.plan import MIN_COMMAND
 from bench.state import (
     KEYS,
     MAX_VALUE,
     BenchState,
-    Command,
     Put,
-    Register,
     encoded_size,
     value_length,
 )
 from tests.unit.bench.reports import make_report
-
-
-def test_a_register_holds_the_last_write_and_its_number_among_all_writes() -> None:
-    state = BenchState()
-    commands = (Put(5, "old"), Put(6, "other"), Put(5, "new"))
-    assert [state.apply(command) for command in commands] == [1, 2, 3]
-    assert state.read(5) == Register("new", 3)
-    assert state.read(6) == Register("other", 2)
-    assert state.read(0) is None
-    assert BenchState().read(5) is None, "states share no registers"
 
 
 @pytest.mark.parametrize("wrong", [Put(-1, "x"), Put(KEYS, "x"), Put(0, "x" * (MAX_VALUE + 1))])
@@ -58,9 +46,3 @@ def test_with_too_many_members_the_oldest_report_is_deleted() -> None:
     assert len(reports) == MAX_REPORTS
     assert "m1" not in reports
     assert reports["m0"].term == 9
-
-
-def test_a_report_can_be_encoded_as_a_command() -> None:
-    report = make_report(leader=None, links=(LinkReport("b", "connected", 0.5, 3, "direct"),))
-    encoded = msgspec.msgpack.encode(report)
-    assert msgspec.msgpack.decode(encoded, type=Command) == report

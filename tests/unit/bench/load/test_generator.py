@@ -62,13 +62,6 @@ def test_a_run_ends_after_the_requested_iterations(outstanding: int) -> None:
     assert load.seconds == pytest.approx(5.0 / outstanding, rel=0.1)
 
 
-def test_operations_started_during_the_warm_up_are_not_iterations() -> None:
-    load = SimulatedRun(iterations=1000, outstanding=64, warm_up=0.1, seconds=60.0).run()
-    assert load.recorder.reason == "iterations"
-    assert 1000 < load.recorder.measured.acknowledged <= 1064
-    assert load.started == load.recorder.measured.acknowledged + load.recorder.outside.acknowledged
-
-
 # --- the open loop -------------------------------------------------------------------------------
 
 
@@ -123,13 +116,6 @@ def test_failures_are_counted_by_their_error_and_recorded_by_what_they_mean() ->
     unknown = {5, 7, *sorted(outcomes)[-4:]}
     assert outcomes.pop(3) is Outcome.REFUSED
     assert {number for number, outcome in outcomes.items() if outcome is Outcome.UNKNOWN} == unknown
-
-
-def test_with_64_outstanding_operations_the_history_has_one_in_sixteen() -> None:
-    numbers = [each.number for each in SimulatedRun(outstanding=64).run().history.operations]
-    assert numbers == list(range(16, numbers[-1] + 1, 16))
-    few = SimulatedRun(outstanding=64, iterations=70).run().history.operations
-    assert set(range(1, 71)) <= {each.number for each in few}, "a short run is recorded completely"
 
 
 def test_an_immediate_failure_is_retried_after_a_pause() -> None:

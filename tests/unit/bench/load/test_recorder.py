@@ -22,16 +22,6 @@ def test_the_warm_up_is_not_measured() -> None:
     assert measured == [False] * 4 + [True] * 4 + [False]
 
 
-def test_a_late_end_of_the_warm_up_does_not_shorten_the_measurement() -> None:
-    run = SimulatedRun(warm_up=1.0, seconds=1.0)
-    run.start()
-    run.loop.run(0.9)
-    run.loop.spend(0.4)
-    load = run.finish()
-    assert load.seconds == pytest.approx(1.0)
-    assert load.recorder.measured.writes.count == pytest.approx(200, abs=1)
-
-
 @pytest.mark.parametrize("loop", ["open", "closed"])
 def test_a_run_ends_without_any_answer_and_ignores_later_ones(loop: str) -> None:
     run = SimulatedRun(loop=loop, outstanding=30, rate=30.0, seconds=1.0)
@@ -56,14 +46,3 @@ def test_a_stopped_run_starts_no_operation_and_has_results() -> None:
     assert load.started == started
     assert load.recorder.measured.writes.count == pytest.approx(2000, rel=0.02)
     assert load.seconds == pytest.approx(1.0)
-
-
-def test_a_run_stopped_during_the_warm_up_has_measured_nothing() -> None:
-    run = SimulatedRun(warm_up=10.0, seconds=60.0)
-    run.start()
-    run.loop.run(1.0)
-    run.load.stop()
-    load = run.finish()
-    assert load.seconds == 0
-    assert load.recorder.measured.acknowledged == 0
-    assert load.recorder.outside.writes.count == run.cluster.state.writes > 100

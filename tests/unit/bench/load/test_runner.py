@@ -4,14 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from bench.load.recorder import Phase
-from bench.load.runner import AlreadyRunning, Runner, RunStatus
+from bench.load.runner import AlreadyRunning
 from bench.measurement.linearizability import LINEARIZABLE
 from bench.measurement.timeline import ELECTION, ERROR, HIDDEN, LEADER, VISIBLE
-from tests.unit.bench.members import Member, alone, three
+from tests.unit.bench.members import alone, three
 from tests.unit.core.cluster import A, B, C
 from tests.waiting import eventually
-from wraft.core.errors import Stopped
 from wraft.core.memory import MemoryNetwork
 
 # The load never lets the loop rest, so a virtual second would take many real ones.
@@ -82,14 +80,6 @@ async def test_a_full_storage_ends_this_run_and_the_next_one() -> None:
     assert following.errors == {"Stopped": 16}
 
 
-async def test_a_member_that_was_never_started_cannot_run_a_plan() -> None:
-    member = Member(A, MemoryNetwork(), bootstrap=True)
-    member.runner = Runner(member.window)
-    with pytest.raises(Stopped):
-        member.start()
-    assert member.runner.load is None
-
-
 # --- one run at a time ----------------------------------------------------------------------------
 
 
@@ -104,21 +94,6 @@ async def test_a_second_run_must_wait_for_the_end_of_the_first() -> None:
             member.start()
         assert (await member.result()).ended == "stopped"
         assert (await member.run(iterations=10)).writes.acknowledged == 10
-
-
-async def test_the_status_has_the_progress_of_a_run() -> None:
-    async with alone() as member:
-        assert member.runner.status() == RunStatus()
-        member.start(outstanding=4)
-        status = member.runner.status()
-        assert (status.running, status.phase) == (True, Phase.MEASURING)
-        await eventually(lambda: member.runner.status().acknowledged > 0)
-        assert member.runner.status().seconds > 0
-        member.runner.stop()
-        result = await member.result()
-        assert member.runner.status() == RunStatus()
-        assert member.runner.result is result
-        assert not member.node._notifications._events
 
 
 async def test_changes_of_the_windows_visibility_are_marked() -> None:

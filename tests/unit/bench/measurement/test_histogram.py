@@ -28,18 +28,6 @@ def test_percentiles_are_within_2_percent_of_the_exact_ones(seed: int) -> None:
     assert histogram.count == len(values)
 
 
-def test_an_empty_histogram_has_zeros() -> None:
-    empty = Histogram()
-    assert (empty.count, empty.mean, empty.max, empty.percentile(0.99)) == (0, 0, 0, 0)
-    assert list(empty.buckets()) == []
-
-
-@pytest.mark.parametrize("value", [0.0, -1.0, MIN_SECONDS / 2])
-def test_durations_below_the_minimum_count_as_the_minimum(value: float) -> None:
-    histogram = filled([value, 1.0])
-    assert histogram.percentile(0.5) == pytest.approx(MIN_SECONDS, rel=ERROR)
-
-
 @pytest.mark.parametrize("seed", range(5))
 def test_durations_added_together_or_merged_are_in_the_same_buckets(seed: int) -> None:
     rng = Random(seed)

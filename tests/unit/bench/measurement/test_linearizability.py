@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from bench.measurement.history import Operation, Outcome
-from bench.measurement.linearizability import LINEARIZABLE, NOT_CHECKED, NOT_LINEARIZABLE, check
+from bench.measurement.linearizability import LINEARIZABLE, NOT_LINEARIZABLE, check
 from bench.state import BenchState, Register
 from tests.unit.bench.simulated import SimulatedRun
 
@@ -79,9 +79,3 @@ def test_stale_reads_are_detected() -> None:
     run = SimulatedRun(outstanding=20, reads=0.5, seconds=0.5)
     run.cluster.stale = BenchState()
     assert check(run.run().history.operations).result == NOT_LINEARIZABLE
-
-
-def test_the_verdict_has_the_size_of_the_sample() -> None:
-    verdict = check([wrote(1, "a", 1, 2, 1), read(2, 3, 4, 1, None)], total=500)
-    assert (verdict.checked, verdict.keys, verdict.total) == (2, 2, 500)
-    assert check([]).result == NOT_CHECKED

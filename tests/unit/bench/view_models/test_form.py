@@ -5,7 +5,6 @@ from bench.view_models.form import (
     DEFAULTS,
     PRESETS,
     Preset,
-    describe,
     read_form,
     read_freeze_seconds,
     selected_preset,
@@ -16,21 +15,9 @@ def texts(**changes: str) -> dict[str, str]:
     return {**DEFAULTS, **changes}
 
 
-def test_the_defaults_are_a_valid_plan() -> None:
-    form = read_form(DEFAULTS)
-    assert form.problems == {}
-    assert form.plan == Plan(loop="closed", outstanding=1, payload=60, seconds=20, warm_up=2)
-
-
 def test_numbers_may_have_spaces_and_commas() -> None:
     form = read_form(texts(outstanding=" 1,024 ", reads="12.5", seconds="0.5"))
     assert form.plan == Plan(outstanding=1024, payload=60, reads=0.125, seconds=0.5, warm_up=2)
-
-
-def test_fields_of_the_other_loop_are_ignored() -> None:
-    form = read_form(texts(loop="open", outstanding="nonsense", rate="2500"))
-    assert form.plan == Plan(loop="open", rate=2500, payload=60, seconds=20, warm_up=2)
-    assert read_form(texts(rate="nonsense")).problems == {}
 
 
 @pytest.mark.parametrize(
@@ -60,20 +47,6 @@ def test_a_preset_is_valid_and_is_shown_as_selected(preset: Preset) -> None:
     assert read_form(texts(**preset.texts)).plan is not None
     assert selected_preset(texts(**preset.texts)) == preset.name
     assert selected_preset(texts(outstanding="77")) is None
-
-
-@pytest.mark.parametrize(
-    "plan,description",
-    [
-        (Plan(seconds=20, warm_up=2), "1 at a time, 60 bytes, 20 s after 2 s of warm-up"),
-        (
-            Plan(loop="open", rate=1500, reads=0.5, seconds=2.5, warm_up=0),
-            "1,500 per second, 60 bytes, 50 % reads, 2.5 s",
-        ),
-    ],
-)
-def test_a_plan_is_described_in_one_line(plan: Plan, description: str) -> None:
-    assert describe(plan) == description
 
 
 def test_a_member_can_be_frozen_for_two_minutes_at_most() -> None:

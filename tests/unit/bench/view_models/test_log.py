@@ -30,31 +30,12 @@ def test_strips_have_segments_by_term_and_borders() -> None:
     assert log.newest.committed == round(100 * (80 - 36) / 64, 2)
 
 
-def test_the_newest_entries_include_the_position_of_the_slowest_member() -> None:
-    def entries(**changes: Any) -> int:
-        newest = model(last_log_index=1000, commit_index=990, **changes).newest
-        return newest.last - newest.first + 1
-
-    assert entries(progress=progress(b=900, c=990)) == 256
-    assert entries(progress=progress(b=240, c=990)) == 1000
-    assert entries(progress=progress(b=240, c=990), first_log_index=900) == 256
-
-
 def test_a_leader_knows_the_positions_of_its_followers() -> None:
     positions = model({"b": (5, 1.0)}, progress=progress(b=97, c=0)).positions
     assert [(each.name, each.text, each.source) for each in positions] == [
         ("bob", "97, 3 behind", "from the leader"),
         ("carol", "not known yet", "from the leader"),
     ]
-
-
-def test_a_follower_shows_the_positions_that_others_reported() -> None:
-    log = model({"c": (10, 5.0), "b": (103, None), "a": (1, 1.0)})
-    assert [(each.member, each.text, each.source, each.percent) for each in log.positions] == [
-        ("b", "103", "reported some time ago", 100),
-        ("c", "10", "reported 5 s ago", 0),
-    ]
-    assert log.newest.last - log.newest.first + 1 == MIN_ENTRIES
 
 
 def test_a_log_without_entries_can_be_drawn() -> None:

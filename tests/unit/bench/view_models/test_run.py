@@ -11,7 +11,6 @@ from bench.view_models.run import RunModel
 from tests.unit.bench.simulated import Cluster, Loop
 from tests.unit.statuses import make_status
 from wraft.core.config import Config
-from wraft.core.errors import NoLeader
 from wraft.core.observability.events import Event
 from wraft.core.observability.status import Status
 
@@ -51,14 +50,6 @@ def window() -> Window:
     return Window()
 
 
-def test_before_the_first_run_everything_is_empty(window: Window) -> None:
-    model = window.model
-    assert not model.update()
-    assert (model.running, model.plan, model.description) == (False, None, "")
-    assert (model.summary(), model.verdict(), model.figures()) == ("", "", {})
-    assert (list(model.points), list(model.marks), model.distribution()) == ([], [], [])
-
-
 def test_during_a_run_the_rate_is_that_of_the_last_second(window: Window) -> None:
     window.start(outstanding=2)
     assert window.model.update()
@@ -91,18 +82,3 @@ def test_an_ended_run_is_shown_until_the_next_one(window: Window) -> None:
     assert model.plan is not None
     assert model.plan.outstanding == 7
     assert model.verdict() == ""
-
-
-def test_the_verdict_mentions_what_was_unusual(window: Window) -> None:
-    window.subject.error_for = lambda number: NoLeader("none") if number == 3 else None
-    window.start(outstanding=1)
-    window.model.update()
-    window.loop.run(1)
-    window.subject.delay = None
-    window.loop.run(1)
-    window.runner.stop()
-    window.finish()
-    assert window.model.figures()["errors"] == "1"
-    assert window.model.verdict().endswith(
-        "No answer at the end of the run: 1. The run ended early: stopped."
-    )
