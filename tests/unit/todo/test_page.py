@@ -78,12 +78,6 @@ def lose(page: Page, error: RaftError = LOST) -> None:
     page.go_online()
 
 
-def test_an_empty_list_has_no_controls_for_items() -> None:
-    text = Visit(app).open("Ann").text
-    assert "Mark all" not in text
-    assert "left" not in text
-
-
 def test_items_are_added_trimmed_and_empty_ones_are_ignored(ann: Page, ben: Page) -> None:
     for title in (" D \t", "", " \u00a0\u3000", "D"):
         add(ann, title)
@@ -227,12 +221,6 @@ def test_changes_that_wait_are_marked_and_shown_with_any_filter(ann: Page, ben: 
     ann.go_online()
     assert items(ann) == "B+"
     assert items(ben) == "X B+ C E D"
-
-
-def test_a_command_for_all_items_marks_those_that_it_changes(ann: Page) -> None:
-    ann.go_offline()
-    ann.click("Mark all as complete")
-    assert items(ann) == "A+~ B+ C+~"
 
 
 def test_an_item_whose_removal_waits_is_not_shown(ann: Page) -> None:

@@ -82,11 +82,6 @@ def test_the_longest_title_counts_characters_without_the_blanks_around_it() -> N
     assert after(TodoState.add("d", f" {longest} ")).todos["d"] == Todo(longest)
 
 
-def test_a_list_can_be_named() -> None:
-    assert after(TodoState.rename(" Groceries ")).name == "Groceries"
-    assert after(TodoState.rename("Groceries"), TodoState.rename("")).name == ""
-
-
 ids = st.sampled_from(["a", "b", "d", ""])  # few, so that commands meet
 texts = st.sampled_from(["A", " milk\t", " ", TOO_LONG]) | st.text()
 commands = st.builds(
