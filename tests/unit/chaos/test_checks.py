@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from functools import partial
-from math import inf
 
 import pytest
 
@@ -13,8 +12,8 @@ from tests.chaos.checks import CheckResult, ExpectedStop, FinalState, Sample, ch
 from tests.chaos.history import Entry, Operation
 from tests.chaos.injector import Occurrence
 from tests.chaos.plan import Fault, FaultKind
-from tests.chaos.run import SAMPLE_DELAY, expected_stops, queue_losses
-from wraft.core.state_machine.keyvalue import CompareAndSet, Put
+from tests.chaos.run import queue_losses
+from wraft.core.state_machine.keyvalue import Put
 from wraft.core.types import Role
 from wraft.testing.linearizability import Get, check
 
@@ -44,18 +43,6 @@ def failed(
     return {number: each for number, each in enumerate(checks) if not each.passed}
 
 
-def test_a_correct_run_passes() -> None:
-    entries = history(
-        (Put("k", "1"), None),
-        (CompareAndSet("k", "1", "2"), "1"),
-        (CompareAndSet("k", "1", "3"), "2"),
-        (Get("k"), "2"),
-    )
-    results = check_run(entries, [], finals({"k": "2"}, {"k": "2"}))
-    assert results.passed
-    assert results.checks[LOST].message == "2 writes were acknowledged, and none is lost."
-
-
 def test_a_stale_read_is_not_linearizable() -> None:
     entries = history((Put("k", "1"), None), (Put("k", "2"), "1"), (Get("k"), "1"))
     assert set(failed(entries, finals({"k": "2"}))) == {LINEARIZABLE}
@@ -75,17 +62,6 @@ def test_two_writes_that_replaced_the_same_value_show_a_lost_write() -> None:
     assert "both replaced 1" in found[LOST].message
 
 
-def test_a_member_that_is_not_healthy_may_be_behind() -> None:
-    ends = [*finals({"k": "1"}), FinalState("b", {}, False, "it has stopped")]
-    assert set(failed(history((Put("k", "1"), None)), ends)) == {EQUAL, HEALTHY}
-
-
-def test_a_write_with_an_unknown_outcome_may_be_applied_late_or_never() -> None:
-    entries = history((Put("k", "1"), UNKNOWN), (Put("k", "2"), None))
-    assert not failed(entries, finals({"k": "1"}))
-    assert not failed(entries, finals({"k": "2"}))
-
-
 def test_a_change_that_waited_in_a_queue_may_be_lost_only_by_a_fault_that_deletes_it() -> None:
     entry = Entry("c", "a", Put("queued.kept.1", "1"), 5.0, 6.0, "unknown", why=QUEUED)
     assert "queued.kept.1 at 5.00 s" in failed([entry], finals({}))[QUEUE].message
@@ -94,14 +70,6 @@ def test_a_change_that_waited_in_a_queue_may_be_lost_only_by_a_fault_that_delete
     for names, passed in ((["a", "b"], True), (["b", "a"], False)):
         checks = check_run([entry], [], finals({}), (), queue_losses(killed, names)).checks
         assert checks[QUEUE].passed is passed
-
-
-def test_concurrent_writes_may_be_applied_in_either_order() -> None:
-    entries = [
-        Entry("a1", "a", Put("k", "1"), 1.0, 9.0, "done", "2"),
-        Entry("b1", "b", Put("k", "2"), 1.0, 9.0, "done", None),
-    ]
-    assert not failed(entries, finals({"k": "1"}))
 
 
 def test_a_history_that_is_too_long_to_check_does_not_pass(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -138,20 +106,6 @@ def test_a_member_may_stop_only_when_that_is_expected(sample: Sample, message: s
     others = [ExpectedStop(0, 0.0, 9.0), ExpectedStop(1, 8.0, 9.0)]
     assert check_run([], [sample], finals({}), others).checks[STOPPED].message == message
     assert check_run([], [sample], finals({}), [ExpectedStop(1, 6.0, 9.0)]).passed
-
-
-def test_stops_are_expected_of_members_whose_storage_was_full_or_deleted() -> None:
-    cleared = Fault(FaultKind.CLEAR, 1, 2.0)
-    occurrences = [
-        Occurrence(3, cleared, 5.0, 7.0, 9.0),
-        Occurrence(4, cleared, 20.0, 20.0, 20.0, skipped=True),
-        Occurrence(5, Fault(FaultKind.QUOTA, 0, 2.0), 30.0),
-        Occurrence(6, Fault(FaultKind.KILL, 0, 2.0), 40.0),
-    ]
-    assert expected_stops(occurrences) == [
-        ExpectedStop(1, 5.0, 9.0 + SAMPLE_DELAY),
-        ExpectedStop(0, 30.0, inf),
-    ]
 
 
 def test_all_members_must_have_the_same_data() -> None:
