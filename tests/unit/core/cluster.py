@@ -15,8 +15,6 @@ Member: TypeAlias = Node[KeyValueCommand, str | None]
 
 A, B, C = (letter * 16 for letter in "abc")
 QUICK = Config(heartbeat_interval=0.05, election_timeout=0.3, election_timeout_max=0.6)
-PATIENCE = 60.0
-"""A test fails if a condition takes longer than these seconds."""
 
 
 def member(

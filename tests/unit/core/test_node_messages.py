@@ -1,5 +1,6 @@
 """Programs send each other messages that are not replicated."""
 
+import time
 from contextlib import AsyncExitStack
 from functools import partial
 
@@ -7,7 +8,6 @@ import pytest
 
 from tests.unit.core.cluster import A, B, Member, follower_of, leader_of, member, three
 from tests.waiting import eventually
-from wraft.core.config import Config
 from wraft.core.errors import InvalidConfig, Stopped, TooLarge
 from wraft.core.memory import MemoryNetwork
 
@@ -57,8 +57,9 @@ async def test_messages_that_wait_leave_without_another_call() -> None:
 
 
 async def test_a_flood_of_messages_disturbs_no_leader() -> None:
-    # Also on a busy machine, only the flood could hold up heartbeats for so long.
-    async with three(config=Config(election_timeout=4, election_timeout_max=5)) as members:
+    async with three() as members:
+        for one in members:
+            one.observe_messages(lambda *_: time.sleep(0.001))  # the cost of handling a message
         leader = leader_of(members)
         term = leader.status().term
         for _ in range(20):

@@ -20,8 +20,7 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.wire.messages import STALE, ForwardedChange, MembersChange
 
-CALM = replace(QUICK, election_timeout=5000.0, election_timeout_max=6000.0, trailing_entries=1)
-"""A busy machine causes no election."""
+CONFIG = replace(QUICK, trailing_entries=1)
 
 Lines = Callable[[], list[str]]
 
@@ -47,7 +46,7 @@ async def all_know(members: list[Member], index: int) -> None:
 
 
 async def test_all_members_get_the_metadata_and_tell_their_observers() -> None:
-    async with three(config=CALM) as (a, b, c):
+    async with three(config=CONFIG) as (a, b, c):
         seen: list[Mapping[str, bytes]] = []
         c.observe_status(lambda _: seen.append(c.admin.metadata))
         await b.admin.set_metadata({"x": b"1", "y": b""})
@@ -81,7 +80,7 @@ def test_a_late_copy_of_a_request_does_not_bring_back_what_was_deleted() -> None
 
 
 async def test_concurrent_changes_are_all_made_but_only_one_that_expects_an_index() -> None:
-    async with three(config=CALM) as members:
+    async with three(config=CONFIG) as members:
         made = []
 
         async def change(one: Member, expected: int | None) -> None:
@@ -128,21 +127,21 @@ async def test_wrong_metadata_is_refused_without_showing_it(values: Any) -> None
 
 async def test_metadata_outlasts_a_restart_a_snapshot_and_a_forcing(lines: Lines) -> None:
     storage, network = MemoryStorage(), MemoryNetwork()
-    async with member(storage=storage, bootstrap=True, config=CALM) as node:
+    async with member(storage=storage, bootstrap=True, config=CONFIG) as node:
         await node.admin.set_metadata({"x": b"1"}, by="ann")
     assert lines()[0].startswith(f"audit: entry 1, by the program of {A}: founded the cluster")
-    async with member(storage=storage, config=CALM) as node:
+    async with member(storage=storage, config=CONFIG) as node:
         assert node.admin.metadata == {"x": b"1"}
     assert not lines()
     await force_new_cluster(storage, A, others_are_gone_for_ever=True, by="bob")
-    async with member(storage=storage, network=network, config=CALM) as node:
+    async with member(storage=storage, network=network, config=CONFIG) as node:
         for _ in range(3):
             await node.propose(Put("k", "v"))
         (forced,) = lines()
         assert forced.endswith(f"by 'bob' through {A}: forced a new cluster, generation 1")
         node.admin.take_snapshot()
         await eventually(lambda: node.status().first_log_index > 4)
-        async with member(B, network=network, config=CALM) as new:
+        async with member(B, network=network, config=CONFIG) as new:
             await eventually(lambda: new.admin.metadata == {"x": b"1"})
             (line,) = (line for line in lines() if "in a snapshot" in line)
             assert line.endswith("created x")
@@ -153,7 +152,7 @@ async def test_metadata_outlasts_a_restart_a_snapshot_and_a_forcing(lines: Lines
 
 
 async def test_each_member_logs_each_change_once_with_who_asked(lines: Lines) -> None:
-    async with three(config=CALM) as members:
+    async with three(config=CONFIG) as members:
         a, b, _ = members
         await all_know(members, await b.admin.set_metadata({"old": b"", "key": b"0"}))
         lines()
@@ -172,10 +171,10 @@ async def test_each_member_logs_each_change_once_with_who_asked(lines: Lines) ->
 
 async def test_an_automatic_change_is_not_put_down_to_the_last_person(lines: Lines) -> None:
     network = MemoryNetwork()
-    async with member(network=network, bootstrap=True, config=CALM) as node:
+    async with member(network=network, bootstrap=True, config=CONFIG) as node:
         index = await node.admin.set_metadata({"x": b""}, by="ann")
         lines()
-        async with member(B, network=network, config=CALM):
+        async with member(B, network=network, config=CONFIG):
             await all_know([node], index + 1)
             what = f"made {B} follow without a vote"
             assert f"audit: entry {index + 1}, by the leader itself: {what}" in lines()

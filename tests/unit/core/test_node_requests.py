@@ -10,7 +10,6 @@ import pytest
 from msgspec import Struct
 
 from tests.unit.core.cluster import (
-    PATIENCE,
     A,
     B,
     Member,
@@ -105,7 +104,7 @@ async def test_a_proposal_survives_the_loss_of_the_leader() -> None:
     async with three(network=network) as members:
         follower = follower_of(members)
         isolate(network, leader_of(members), members)
-        assert await follower.propose(Put("k", "1"), timeout=PATIENCE) is None
+        assert await follower.propose(Put("k", "1")) is None
 
 
 async def test_a_follower_that_loses_its_leader_does_not_know_the_outcome() -> None:
@@ -187,10 +186,10 @@ async def test_an_isolated_leader_does_not_answer_reads() -> None:
         with pytest.raises(NoLeader) as caught:
             await leader.read(value, timeout=0.01)
         assert caught.value.leader == leader.node_id
-        await follower.propose(Put("k", "new"), timeout=PATIENCE)
+        await follower.propose(Put("k", "new"))
         for one in members:
             network.connect(leader.node_id, one.node_id)
-        assert await leader.read(value, timeout=PATIENCE) == "new"
+        assert await leader.read(value) == "new"
 
 
 async def test_what_a_query_raises_is_raised_by_read() -> None:

@@ -38,16 +38,10 @@ async def test_the_keys_of_a_program_that_is_cut_off_disappear_and_it_learns_it(
 
 
 async def test_a_lease_is_renewed_while_its_block_runs() -> None:
-    """For longer than its time. On a slow machine it can be lost, and this proves nothing."""
-    async with alone() as cluster:
-        node = cluster
-        try:
-            async with cluster.lease(1.0) as lease:
-                await cluster.put("a", "1", lease=lease)
-                await asyncio.sleep(2.5)
-                assert await node.get("a") == "1"
-        except LeaseLost:
-            pytest.skip("the machine was too busy")
+    async with alone() as cluster, cluster.lease(1.0) as lease:
+        await cluster.put("a", "1", lease=lease)
+        await asyncio.sleep(10.0)
+        assert await cluster.get("a") == "1"
 
 
 async def test_a_key_with_a_time_disappears() -> None:

@@ -80,10 +80,10 @@ async def test_a_job_runs_in_one_program_and_again_in_the_next_leader() -> None:
         async def lead(number: int) -> None:
             async def job(lock: Lock) -> None:
                 leaders.append(number)
+                assert [one.token for one in await program.holders("job")] == [lock.token]
                 if len(leaders) == 1:
                     members.isolate(number)
                     await asyncio.Event().wait()
-                assert [one.token for one in await program.holders("job")] == [lock.token]
 
             # Only the first shall lose its lease, however long an election takes.
             program = members.program(number, ttl=60 if number else SOON)

@@ -5,7 +5,7 @@ from contextlib import AsyncExitStack
 
 import pytest
 
-from tests.unit.core.cluster import PATIENCE, A, B, C
+from tests.unit.core.cluster import A, B, C
 from tests.unit.node.member.test_member import make_member
 from tests.waiting import eventually
 from wraft.core import NoLeader, Role
@@ -35,9 +35,9 @@ async def test_a_write_that_waits_for_init_survives_the_loss_of_the_founder() ->
 
         a.node.observe_applied(cut_off)
         init = asyncio.create_task(a.init())
-        await a.node.propose(Put("colour", "red"), timeout=PATIENCE)
+        await a.node.propose(Put("colour", "red"))
         init.cancel()
-        assert await b.node.read(lambda state: state.items, timeout=PATIENCE) == {"colour": "red"}
+        assert await b.node.read(lambda state: state.items) == {"colour": "red"}
 
 
 async def test_the_founder_takes_no_write_after_a_restart_until_it_is_told_to_stay_alone() -> None:

@@ -30,8 +30,7 @@ from wraft.node.service.requests import (
 from wraft.testing.conformance.waiting import until
 
 KEY = "0123456789abcdef0123456789abcdef"
-STEADY = Config(heartbeat_interval=0.01, election_timeout=10, election_timeout_max=20)
-"""A pause of the machine ends no term and no transfer."""
+FAST = Config(heartbeat_interval=0.01, election_timeout=0.1, election_timeout_max=0.2)
 
 
 @asynccontextmanager
@@ -43,7 +42,7 @@ async def make_member(
     storage: MemoryStorage | None = None,
 ) -> AsyncIterator[Member[Any, Any]]:
     transport = (network or MemoryNetwork()).transport()
-    async with Member(state, KEY, transport=transport, storage=storage, config=STEADY) as member:
+    async with Member(state, KEY, transport=transport, storage=storage, config=FAST) as member:
         if bootstrap:
             await member.init(alone=True)
         yield member

@@ -23,14 +23,7 @@ from wraft.transport.keeper.keys import signer_of
 from wraft.transport.keeper.native import NativePlatform
 
 PLATFORM = NativePlatform()
-CONFIG = Config(
-    heartbeat_interval=0.02,
-    election_timeout=60,  # The leader stays, however busy the machine is.
-    election_timeout_max=90,
-    retry_interval=0.1,
-    propose_timeout=60,
-    change_timeout=60,
-)
+CONFIG = Config(heartbeat_interval=0.02, retry_interval=0.1)
 
 
 class Seat:

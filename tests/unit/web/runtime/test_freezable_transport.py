@@ -130,21 +130,17 @@ async def test_a_frozen_leader_is_replaced_and_follows_when_it_resumes() -> None
     def is_settled() -> bool:
         """While the voters change, nobody is elected without the first one."""
         statuses = [one.status() for one in nodes.values()]
-        return all(
-            one.settled and len(one.voters) == 3 and one.leader and one.leader == statuses[0].leader
-            for one in statuses
-        )
+        return all(one.settled and len(one.voters) == 3 and one.leader == "a" for one in statuses)
 
     async with nodes["a"], nodes["b"], nodes["c"]:
         await eventually(is_settled)
-        leader = str(nodes["a"].status().leader)  # A pause of this process can depose the first.
-        first, second = nodes[leader], nodes[min(nodes.keys() - {leader})]
-        transports[leader].freeze()
+        first, second = nodes["a"], nodes["b"]
+        transports["a"].freeze()
         await second.propose(Put("colour", "red"))
-        assert second.status().leader != leader
-        assert first.status().leader == leader
-        transports[leader].resume()
-        await eventually(lambda: first.state == second.state and first.status().leader != leader)
+        assert second.status().leader != "a"
+        assert first.status().leader == "a"
+        transports["a"].resume()
+        await eventually(lambda: first.state == second.state and first.status().leader != "a")
 
 
 def test_the_incarnation_is_passed_to_a_fencing_transport() -> None:

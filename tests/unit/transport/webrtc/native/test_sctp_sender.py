@@ -1,11 +1,10 @@
 """Which frames and acknowledgements share a packet, and when it leaves."""
 
-import pytest
+import asyncio
+
 from aiortc.rtcsctptransport import SackChunk
 
 from tests.unit.transport.webrtc.native.association_end import AssociationEnd, data, run_loop
-from tests.waiting import eventually
-from wraft.transport.webrtc.native import sctp
 from wraft.transport.webrtc.native.sctp import SACK_DELAY
 
 
@@ -34,12 +33,9 @@ async def test_close_sends_what_waits(end: AssociationEnd) -> None:
     assert end.sent() == [b"first", b"last"]
 
 
-async def test_an_acknowledgement_does_not_wait_for_ever(
-    end: AssociationEnd, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(sctp, "SACK_DELAY", SACK_DELAY)
+async def test_an_acknowledgement_does_not_wait_for_ever(end: AssociationEnd) -> None:
     await end.receive(data(100, b"request"))
     await end.send(b"answer")
     await end.receive(data(101, b"request"))
-    await eventually(lambda: 101 in acknowledged(end))
+    await asyncio.sleep(2 * SACK_DELAY)
     assert acknowledged(end) == [100, 101]
