@@ -79,16 +79,6 @@ def test_a_hidden_leader_remains_the_leader(
     windows = [Window(real_context, origin) for origin in introduced.origins[:3]]
     cluster = Cluster(windows, introducer)
     cluster.form()
-    written: list[str] = []
-    # A busy machine can cause an election as well, but hardly three times in a row.
-    while not remains_leader(cluster, written):
-        assert len(written) < 3, "another leader was elected three times"
-    for window in windows:
-        window.expect_titles(*written)
-
-
-def remains_leader(cluster: Cluster, written: list[str]) -> bool:
-    """Hide the leader and a follower, and write in the third window. Return whether it remains."""
     leader, follower, front = cluster.by_role()
     leader.page.bring_to_front()  # only the window in front can be clicked
     term, name = leader.fact("term"), leader.fact("node-id")
@@ -99,10 +89,11 @@ def remains_leader(cluster: Cluster, written: list[str]) -> bool:
         window.page.wait_for_function("document.visibilityState === 'hidden'", polling=50)
         window.page.evaluate(COUNT_FRAMES)
     front.page.wait_for_timeout(SECONDS_HIDDEN * 1000)  # until the browser slows them down
-    written.append(f"{len(written) + 1}: written while the leader was hidden")
-    front.add(written[-1])
+    front.add("written while the leader was hidden")
     for window in (leader, follower):
         assert window.page.evaluate("document.visibilityState") == "hidden"
         frames_drawn = window.page.evaluate("window.frames_drawn")
         assert frames_drawn < 5 * SECONDS_HIDDEN, "it was not throttled"
-    return (front.fact("term"), front.fact("leader")) == (term, name)
+    assert (front.fact("term"), front.fact("leader")) == (term, name)
+    for window in windows:
+        window.expect_titles("written while the leader was hidden")
