@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
 import pytest
@@ -18,31 +19,45 @@ if TYPE_CHECKING:
     from tests.browser.site import Site
 
 
+LONG_ELECTION_TIMEOUT = """python.runPython(`
+from functools import partial
+from wraft.web.shell import member_runner
+member_runner.Config = partial(member_runner.Config, election_timeout=30, election_timeout_max=45)
+`);
+"""
+
+
 @pytest.fixture
-def cluster(shared_cluster: Cluster) -> Cluster:
-    """One cluster for both tests, because it takes long to start."""
-    return shared_cluster
+def cluster(
+    profile: BrowserContext, served: Site, request: pytest.FixtureRequest
+) -> Iterator[Cluster]:
+    """One cluster for both tests, because it takes long to start.
+
+    A slow machine causes no election in it, but a lost connection to the leader still does.
+    """
+    (boot,) = served.folder.glob("static/*/boot.mjs")
+    before, after = boot.read_text(encoding="utf-8").split("shell.start(")
+    script = f"{before}{LONG_ELECTION_TIMEOUT}shell.start({after}"
+    profile.route(
+        "**/boot.mjs", lambda route: route.fulfill(body=script, content_type="text/javascript")
+    )
+    yield request.getfixturevalue("shared_cluster")
+    profile.unroute("**/boot.mjs")
 
 
 def test_a_cluster_continues_while_the_introducer_is_down(cluster: Cluster) -> None:
-    # A busy machine can cause an election as well, but hardly three times in a row.
-    assert any(keeps_its_term(cluster, turn) for turn in range(3))
-
-
-def keeps_its_term(cluster: Cluster, turn: int) -> bool:
-    """Write while the introducer is down. Return whether there was no election."""
     term = cluster.windows[0].fact("term")
     cluster.introducer.kill()
     for window in cluster.windows:
         window.fact("term")  # opens the panel that shows the state of the introducer
         expect(window.by_id("introducer-state")).to_contain_text("offline")
     for number, window in enumerate(cluster.windows):
-        window.add(f"{turn}.{number} without an introducer")
+        window.add(f"{number} without an introducer")
     cluster.introducer.start()
     for window in cluster.windows:
         expect(window.by_id("introducer-state")).to_have_text("connected")
         window.expect_fault_tolerance()
-    return {window.fact("term") for window in cluster.windows} == {term}
+    assert {window.fact("term") for window in cluster.windows} == {term}
 
 
 def test_a_fourth_window_becomes_a_learner_that_can_write(
