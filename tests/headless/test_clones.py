@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from tests.headless.processes import Cluster, MemberProcess, wraft_process
+from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, wraft_process
 from tests.waiting import wait_until
 from wraft.node.errors import ExitCode
 
@@ -29,29 +29,41 @@ def recovered(member: MemberProcess) -> bool:
 
 
 def test_an_older_clone_recovers_before_it_votes(cluster: Cluster) -> None:
-    # Only the leader knows what a member has acknowledged. Earlier tests decide who leads.
-    a = cluster.leader()
-    c = next(member for member in reversed(cluster.running) if member is not a)
-    node_id = c.node_id
-    older = clone(c, cluster)
-    a.run("put", "colour", "red")
-    index = a.status["commit_index"]
-    wait_until(lambda: a.status["progress"][node_id]["match_index"] >= index)
-    c.kill()
-    older.start()
-    wait_until(lambda: recovered(older))
-    assert older.run("get", "colour") == "red\n"
-    older.run("wait")
+    """Only the leader and the original have a write, and the clone could elect the third member."""
+    leader = cluster.leader()
+    behind, original = (member for member in cluster.running if member is not leader)
+    older = clone(original, cluster)
+    behind.kill()
+    leader.run("put", "acknowledged", "yes")
+    cluster.kill()
 
-    # Again, but now the original is still running.
-    oldest = clone(older, cluster)
-    a.run("put", "colour", "blue")
-    oldest.start()
-    assert older.wait() == ExitCode.SUPERSEDED
-    wait_until(lambda: recovered(oldest))
-    assert oldest.run("get", "colour") == "blue\n"
-    oldest.run("wait")
-    assert oldest.node_id == node_id
+    # One extra start makes the clone the newer incarnation, so it is not simply told to stop.
+    older.start()
+    older.kill()
+    # The third member meets the original, which never campaigns and so cannot pass the write on.
+    original.start("--election-timeout", "3600")
+    behind.start()
+    wait_until(lambda: original.node_id in behind.status["connected"])
+    original.kill()
+
+    older.start()
+    # Without a leader, only the answer to its candidacy tells a member that a peer is recovering.
+    wait_until(lambda: behind.status["recovering_members"] or behind.status["leader"])
+    leader.start()
+    assert older.call("get", "acknowledged", "--timeout", str(TIMEOUT)).out == "yes\n"
+    wait_until(lambda: recovered(older))
+
+
+def test_an_older_clone_catches_up_when_it_replaces_the_running_original(cluster: Cluster) -> None:
+    leader = cluster.leader()
+    original = next(member for member in cluster.running if member is not leader)
+    older = clone(original, cluster)
+    leader.run("put", "colour", "blue")
+    older.start()
+    assert original.wait() == ExitCode.SUPERSEDED
+    wait_until(lambda: recovered(older))
+    assert older.run("get", "colour") == "blue\n"
+    assert older.node_id == original.node_id
 
 
 def test_of_two_equal_clones_one_stops_for_good(cluster: Cluster) -> None:

@@ -7,9 +7,11 @@ import time
 
 import pytest
 
-from tests.unit.coordination.client.members import Members, alone, member, three
+from tests.unit.coordination.client.members import alone, member, three
 from tests.waiting import eventually
 from wraft.coordination import Cluster, Conflict, Lock, LockLost
+from wraft.coordination.client.connection import NodeConnection
+from wraft.coordination.state.commands import Command, Renew
 
 SOON = 0.5
 """The time of a lease that shall end."""
@@ -36,21 +38,30 @@ async def test_tasks_of_all_members_take_turns() -> None:
         assert await programs[0].holders("lock") == ()
 
 
-async def cut_off(members: Members, number: int, lock: Lock) -> None:
-    """Hold a lock at a member that is disconnected, until the block is cancelled."""
-    async with lock:
-        members.isolate(number)
-        await asyncio.Event().wait()
-
-
 async def test_a_program_that_is_cut_off_loses_its_lock_and_learns_it() -> None:
-    async with three() as members:
-        old = members.program(2, ttl=SOON).lock("lock")
-        with pytest.raises(LockLost):
-            await cut_off(members, 2, old)
-        assert not old.is_held
+    """It learns it before another gets the lock, even if its last renewal was answered late."""
+    ttl = 1.5
+
+    class CutOff(NodeConnection):
+        async def propose(self, command: Command, /) -> int:
+            result = await super().propose(command)
+            if isinstance(command, Renew) and old.is_held:
+                members.isolate(2)
+                await asyncio.sleep(ttl / 2)
+            return result
+
+    async def succeed() -> None:
         async with members.program(0).lock("lock") as new:
+            assert not old.is_held
             assert new.token > old.token
+
+    async with three() as members:
+        old = Cluster(CutOff(members.nodes[2], None), ttl=ttl).lock("lock")
+        with pytest.raises(LockLost):  # noqa: PT012 - the block is cancelled
+            async with old:
+                successor = asyncio.create_task(succeed())
+                await asyncio.shield(successor)
+        await successor
 
 
 async def test_a_cancelled_program_gives_its_place_in_the_line_back() -> None:

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from tests.waiting import eventually
 from wraft.cli import main
 from wraft.core import Config, NoLeader
 from wraft.core.memory import MemoryNetwork
@@ -21,8 +22,8 @@ KEY = "0123456789abcdef0123456789abcdef"
 FAST = Config(heartbeat_interval=0.01, election_timeout=0.1, election_timeout_max=0.2)
 
 
-async def run_three_members(directory: Path) -> None:
-    """Leave the data directories of three voters that have applied one command."""
+async def run_three_members(directory: Path) -> int:
+    """Leave the data directories of three voters that have applied one command, at this index."""
     network = MemoryNetwork()
 
     def make(name: str) -> Member[Any, Any]:
@@ -37,8 +38,10 @@ async def run_three_members(directory: Path) -> None:
     async with make("a") as a, make("b"), make("c") as c:
         a.node.admin.bootstrap()
         await until(lambda: a.node.status().fault_tolerance == 1, "three voters", 60)
+        await eventually(lambda: a.node.status().settled)
         await a.node.propose(Put("k", "v"))
         await until(lambda: c.node.state == KeyValue({"k": "v"}), "the value", 60)
+        return c.node.status().applied_index
 
 
 class Terminal(io.StringIO):
@@ -87,12 +90,15 @@ def test_after_the_confirmation_the_survivor_is_the_only_voter(
     asyncio.run(write())
 
 
+@pytest.mark.parametrize("skips", [False, True])
 def test_a_survivor_takes_no_write_until_others_vote(
-    survivor: Path, capsys: pytest.CaptureFixture[str]
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], skips: bool
 ) -> None:
-    for _ in range(2):  # The second time, its cluster has one voter.
-        assert main(["force-new-cluster", "--data", str(survivor), "--yes"]) == ExitCode.DONE
-        assert "Writes wait until two more members vote" in capsys.readouterr().err
+    entry, survivor = asyncio.run(run_three_members(tmp_path)), tmp_path / "c"
+    items = {} if skips else {"k": "v"}
+    first = ["skip-entry", str(entry)] if skips else ["force-new-cluster"]
+    for command in first, ["force-new-cluster"]:  # The second time, its cluster has one voter.
+        assert main([*command, "--data", str(survivor), "--yes"]) == ExitCode.DONE
     network = MemoryNetwork()
 
     def make(directory: Path) -> Member[Any, Any]:
@@ -101,13 +107,14 @@ def test_a_survivor_takes_no_write_until_others_vote(
 
     async def write() -> None:
         async with make(survivor) as member, make(survivor.with_name("second")):
-            assert await member.node.read(lambda state: state.items) == {"k": "v"}
+            assert await member.node.read(lambda state: state.items) == items
             with pytest.raises(NoLeader):
                 await member.node.propose(Put("k", "refused"), timeout=0.1)
             async with make(survivor.with_name("third")):
-                assert await member.node.propose(Put("k", "w"), timeout=60) == "v"
+                assert await member.node.propose(Put("k", "w"), timeout=60) == items.get("k")
 
     asyncio.run(write())
+    assert "Writes wait until two more members vote" in capsys.readouterr().err
 
 
 def test_without_a_confirmation_nothing_is_changed(

@@ -56,6 +56,17 @@ async def read(client: Client) -> str | None:
                 continue
 
 
+async def assert_refuses(client: Client, reason: str) -> None:
+    """Wait until the client gives this reason. No read may succeed meanwhile."""
+
+    async def has_refused() -> bool:
+        with pytest.raises(NoLeader) as failed:
+            await Cluster(client).get("colour")
+        return reason in str(failed.value)
+
+    await eventually(has_refused)
+
+
 @pytest.mark.slow
 async def test_a_member_without_a_cluster_is_passed_over(address: str) -> None:
     async with cluster() as members, member_at(address, MemoryStorage()):
@@ -68,7 +79,7 @@ async def test_a_member_without_a_cluster_is_passed_over(address: str) -> None:
 async def test_another_cluster_at_the_same_address_is_refused(
     address: str, caplog: pytest.LogCaptureFixture
 ) -> None:
-    own = MemoryStorage()
+    own, foreign = MemoryStorage(), MemoryStorage()
     async with member_at(address, own) as member:
         first = await member.init(alone=True)
         await Cluster(member.node).put("colour", "red")
@@ -77,26 +88,25 @@ async def test_another_cluster_at_the_same_address_is_refused(
         await client.__aenter__()
         client._timeout = 0.5
     try:
-        async with member_at(address, MemoryStorage()) as member:
+        async with member_at(address, foreign) as member:
             writing = asyncio.create_task(Cluster(client).put("colour", "blue"))
             second = await member.init(alone=True)
             await member.node.admin.set_metadata(tokens)  # Otherwise the token keeps it out.
             refusal = f"in the cluster {second}, but this client uses {first}"
-            await eventually(lambda: refusal in caplog.text)
-            with pytest.raises(NoLeader, match=refusal):
-                await Cluster(client).get("colour")
+            await assert_refuses(client, refusal)
+            assert refusal in caplog.text
             await asyncio.gather(writing, return_exceptions=True)
             assert await Cluster(member.node).get("colour") is None
         async with member_at(address, own):
             assert await read(client) == "red"
+        async with member_at(address, await forced_from(foreign)):
+            await assert_refuses(client, refusal)
     finally:
         await client.__aexit__(None, None, None)
 
 
 @pytest.mark.slow
-async def test_a_forced_cluster_is_followed_and_the_replaced_one_refused(
-    address: str, caplog: pytest.LogCaptureFixture
-) -> None:
+async def test_a_forced_cluster_is_followed_and_the_replaced_one_refused(address: str) -> None:
     old = MemoryStorage()
     async with member_at(address, old) as member:
         await member.init(alone=True)
@@ -104,13 +114,14 @@ async def test_a_forced_cluster_is_followed_and_the_replaced_one_refused(
         await client.__aenter__()
         client._timeout = 0.5
     try:
+        replaced = old
         for colour in "red", "green":  # One backup is restored twice.
-            async with member_at(address, await forced_from(old)) as member:
+            restored = await forced_from(old)
+            async with member_at(address, restored) as member:
                 await Cluster(member.node).put("colour", colour)
                 assert await read(client) == colour
-        async with member_at(address, old):
-            await eventually(lambda: "a forced cluster has replaced" in caplog.text)
-            with pytest.raises(NoLeader, match="a forced cluster has replaced"):
-                await Cluster(client).get("colour")
+            async with member_at(address, replaced):
+                await assert_refuses(client, "a forced cluster has replaced")
+            replaced = restored
     finally:
         await client.__aexit__(None, None, None)

@@ -111,6 +111,8 @@ async def test_a_token_that_expires_ends_its_watches(tmp_path: Path) -> None:
         async with Client(servers.addresses, token, timeout=60) as client:
             watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
             servers.advance(3600)
+            await asyncio.sleep(1)  # The member shares this event loop, so its timers run first.
+            await Cluster(servers.leader).put("colour", "blue")
             with pytest.raises(Stopped, match="has expired"):
                 await asyncio.wait_for(anext(watch), 60)
         assert [one.state for one in await Tokens(servers.leader).list()] == ["expired"]
@@ -120,21 +122,33 @@ async def test_a_token_that_expires_ends_its_watches(tmp_path: Path) -> None:
 async def test_a_member_that_is_cut_off_stops_serving_also_after_a_restart(
     servers: Servers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    now = 0.0
+    monkeypatch.setattr(client_server, "monotonic", lambda: now)
     token = await servers.create_token()
     await servers.wait_for_leader()
     number = servers.leader_number
-    async with staying_at(servers.addresses[number], token) as ends:
+    address = servers.addresses[number]
+
+    async def assert_refuses_new_clients() -> None:
+        with pytest.raises(NoMemberFound, match="cannot check a token") as refused:
+            await TcpClient(ClientToken(token), address).connect(print, print)
+        assert not refused.value.is_final
+
+    member = connector(address, ClientToken(token), None)
+    async with staying_at(address, token) as ends, CommandConnection(member) as command:
+        await command.call(ListTokens(60), object)
         servers.partition([number], {0, 1, 2} - {number})
-        monkeypatch.setattr(client_server, "TOKEN_LEASE", 0.5)
         monkeypatch.setattr(client_server, "_CHECK_TIMEOUT", 0.2)
+        for _ in range(2):  # Each client makes the member check, which must not renew its trust.
+            now += 5
+            await assert_refuses_new_clients()
+        with pytest.raises(RequestFailed, match=r"check|the connection has ended"):
+            await command.call(ListTokens(0.1), object)
         await servers.wait_for(lambda: ends, "the end of the link")
         assert "cannot check a token" in ends[0]
     await servers.kill(number)
     await servers.restart(number)
-    alone = TcpClient(ClientToken(token), servers.addresses[number])
-    with pytest.raises(NoMemberFound, match="cannot check a token") as refused:
-        await alone.connect(print, print)
-    assert not refused.value.is_final
+    await assert_refuses_new_clients()
 
 
 @pytest.mark.slow

@@ -72,7 +72,8 @@ class Attacker:
         hello: m.Hello | None = None,
     ) -> None:
         server = ClientServer()
-        owner: Any = SimpleNamespace(node=node, command_type=types_of_apply(node.state)[0])
+        command_type = types_of_apply(node.state)[0]
+        owner: Any = SimpleNamespace(node=node, transport=None, command_type=command_type)
         server.handle = RequestHandler(owner, Path()).handle
         server.start(node, ())
         self.received: asyncio.Queue[Any] = asyncio.Queue()
@@ -244,9 +245,11 @@ async def test_a_token_cannot_use_the_lease_of_another(owner: str) -> None:
         lease = await node.propose(grants[owner])
         await node.propose(c.Acquire("jobs/a", lease, 1))
         eve = Attacker(node, Rights(write=("",)))
+        (own,) = await eve.propose(c.AsCaller("eve", c.Grant(600)))
         before = node.state.snapshot()
         uses: list[Any] = [c.Renew(lease), c.Revoke(lease), c.Expire(lease, 0)]
         uses += [each.command for each in writes("jobs/a", lease) if isinstance(each, c.AsCaller)]
+        uses.append(c.Transaction((c.Put("a", "1", lease=own), c.Put("b", "1", lease=lease))))
         for use in uses:
             for sent in (use, c.AsCaller("eve", use), c.AsCaller("ann", use), c.AsCaller("", use)):
                 assert await eve.propose(sent) == ["denied"], sent
@@ -310,7 +313,7 @@ async def test_a_repeated_number_leaves_no_watch_behind_its_link() -> None:
 # --- requests, and States of one's own ------------------------------------------------------------
 
 
-def test_only_an_admin_administers_and_no_token_gets_at_the_cluster_key() -> None:
+async def test_only_an_admin_administers_and_no_token_gets_at_the_cluster_key() -> None:
     def is_admitted(kind: Any, rights: Rights) -> bool:
         fields = {field.name: None for field in msgspec.structs.fields(kind) if field.required}
         try:
@@ -324,6 +327,8 @@ def test_only_an_admin_administers_and_no_token_gets_at_the_cluster_key() -> Non
         assert not is_admitted(kind, msgspec.structs.replace(ALL_RIGHTS, admin=False))
     for kind in (r.MakeCode, r.TakeCode, r.RotateKey, *r.FOR_KEY_HOLDERS):
         assert not is_admitted(kind, ALL_RIGHTS)
+    async with member() as node:  # Commands of a token with all rights skip the other checks.
+        assert not await Attacker(node, ALL_RIGHTS).may_call(r.MakeCode())
 
 
 async def test_requests_are_no_way_around_the_prefixes() -> None:
@@ -336,7 +341,6 @@ async def test_requests_are_no_way_around_the_prefixes() -> None:
         assert not await eve.may_call(r.GetState(60, local=True))
         assert await Attacker(node, Rights(read=("",))).may_call(r.GetState(60))
         assert not await Attacker(node).may_call(r.TakeSnapshot(60))
-        assert not await Attacker(node, ALL_RIGHTS).may_call(r.MakeCode())
         assert list(node.state.store.entries) == ["jobs/a"]
 
 

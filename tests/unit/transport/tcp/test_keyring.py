@@ -2,6 +2,7 @@
 
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -11,7 +12,7 @@ from tests.unit.transport.tcp.members import KEY, Member, check_messages, connec
 from tests.waiting import eventually
 from wraft.transport.common import AddressFailed
 from wraft.transport.common.cluster_key import cluster_name
-from wraft.transport.tcp import CertificateFiles, ClientLink, NoMemberFound, TcpClient
+from wraft.transport.tcp import CertificateFiles, NoMemberFound, TcpClient
 from wraft.transport.tcp.control_frames import Prover
 
 pytestmark = pytest.mark.real_clock
@@ -130,30 +131,22 @@ async def test_the_old_key_opens_nothing_for_one_who_names_the_new_key(
         await thief.transport.stop()
 
 
-class Silent:
-    def __init__(self, _link: ClientLink) -> None:
-        pass
-
-    def on_message(self, message: bytes) -> None:
-        pass
-
-    def on_closed(self) -> None:
-        pass
-
-
 async def test_only_the_client_with_the_old_key_loses_its_link(
     start: StartMember, own: Any
 ) -> None:
     member = await start(1, certificates=own())
-    member.transport.serve_clients(Silent)
+    serve = Mock()
+    member.transport.serve_clients(serve)
     await member.transport.use_keys(BOTH)
     old, new = (TcpClient(key, member.address, certificates=own()) for key in BOTH)
     old_ended: list[str] = []
     new_ended: list[str] = []
     await old.connect(print, old_ended.append)
     link = await new.connect(print, new_ended.append)
+    await eventually(lambda: serve.call_count == 2, "both are served")
 
     await member.transport.use_keys((NEW,), RETIRED)
+    serve.return_value.on_closed.assert_called_once()
     await eventually(lambda: old_ended, "the end of the old link")
     with pytest.raises(NoMemberFound, match="the key given here is an old one") as refusal:
         await old.connect(print, print)

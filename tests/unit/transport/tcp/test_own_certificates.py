@@ -1,9 +1,11 @@
 """Certificates of one's own decide who is a member, and for how long. All here know the key."""
 
+import asyncio
 import datetime as dt
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -60,16 +62,20 @@ async def test_only_the_connections_of_a_dropped_authority_end(
     two = await start(2, certificates=stays, join=one.address)
     three = await start(3, certificates=goes, join=one.address)
     await connected(one, two, three)
+    serve = Mock()
+    one.transport.serve_clients(serve)
+    await TcpClient(KEY, one.address, certificates=goes).connect(print, print)
+    await eventually(lambda: serve.called, "the client is served")
     trust(tmp_path / "own", new)
     await eventually(lambda: one.lost, "a connection ends")
+    serve.return_value.on_closed.assert_called_once()
     await check_messages(one, two)
     assert [peer for peer, _ in one.lost] == [three.node_id]
     assert "no longer trusted" in str(one.events)
 
 
-@pytest.mark.parametrize("who_drops", ["member", "client"])
-async def test_the_connection_of_a_client_ends_with_its_authority(
-    start: StartMember, tmp_path: Path, who_drops: str
+async def test_a_client_leaves_a_member_whose_authority_it_has_dropped(
+    start: StartMember, tmp_path: Path
 ) -> None:
     authority = Authority()
     own = CertificateFiles(*authority.issue(tmp_path / "member"))
@@ -79,7 +85,7 @@ async def test_the_connection_of_a_client_ends_with_its_authority(
     ended: list[str] = []
     client = TcpClient(KEY, member.address, certificates=files, settings=OFTEN)
     await client.connect(print, ended.append)
-    trust(tmp_path / who_drops, Authority())
+    trust(tmp_path / "client", Authority())
     await eventually(lambda: ended, "the connection ends")
 
 
@@ -94,9 +100,9 @@ async def test_a_connection_ends_when_a_certificate_of_its_chain_expires(
     await connected(one, await start(2, certificates=brief, join=one.address))
     later = dt.datetime(3000, 1, 2, tzinfo=dt.UTC)
     monkeypatch.setattr(certificates, "time", SimpleNamespace(time=later.timestamp))
-    await eventually(
-        lambda: "its certificate has expired" in str(one.events), "the connection ends"
-    )
+    # The member shares this event loop, so its next round comes first on any machine.
+    await asyncio.sleep(2 * OFTEN.link.ping_interval)
+    assert "its certificate has expired" in str(one.events)
 
 
 @pytest.mark.parametrize("way", [{"introducer": "ws://h/v1"}, {"keeper": "ws://h/keeper/v1"}])

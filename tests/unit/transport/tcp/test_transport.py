@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from tests.unit.transport.tcp.authority import Authority
+from tests.unit.transport.tcp.clients.test_token_handshake import as_member, stranger
 from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import Member, check_messages, connected, run_program
 from tests.waiting import eventually
@@ -86,11 +87,14 @@ async def test_a_lost_connection_is_made_again(start: StartMember, number: int) 
 
 async def test_a_member_with_another_key_learns_nothing(start: StartMember) -> None:
     one = await start(1)
-    stranger = await start(2, key=OTHER_KEY, join=one.address)
-    await eventually(lambda: stranger.events, "it is refused")
-    (event,) = stranger.events
+    other = await start(2, key=OTHER_KEY, join=one.address)
+    await eventually(lambda: other.events, "it is refused")
+    (event,) = other.events
     assert isinstance(event, AddressFailed)
     assert "another cluster key" in event.reason
+    async with stranger(one) as connection:  # It accepts any certificate, so it gets through TLS.
+        connection.send(as_member(connection.ends, OTHER_KEY))
+        assert await connection.reader.read() == b""
     assert one.events == []
 
 

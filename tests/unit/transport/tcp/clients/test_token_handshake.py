@@ -7,6 +7,7 @@ import ssl
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, suppress
 from copy import copy
+from unittest.mock import patch
 
 import msgspec
 import pytest
@@ -21,7 +22,14 @@ from tools.harness.ports import free_ports
 from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
 from wraft.transport.tcp import ClientLink, ConnectSettings, NoMemberFound, TcpClient, TcpSettings
 from wraft.transport.tcp.certificates import DerivedCertificates, NoCertificate
-from wraft.transport.tcp.control_frames import CONTROL, LENGTH, Identity, Prover
+from wraft.transport.tcp.control_frames import (
+    CONTROL,
+    LENGTH,
+    Addresses,
+    Identity,
+    PeerInfo,
+    Prover,
+)
 from wraft.transport.tcp.token_frames import (
     TOKEN_PREFIX,
     Claim,
@@ -91,8 +99,8 @@ async def stranger(member: Member) -> AsyncIterator[Stranger]:
             streams[1].transport.abort()
 
 
-def as_member(ends: tuple[bytes, bytes]) -> bytes:
-    return Prover(KEY).encode(Identity(member=NAME, process=NAME, connection=NAME), *ends)
+def as_member(ends: tuple[bytes, bytes], key: str = KEY) -> bytes:
+    return Prover(key).encode(Identity(member=NAME, process=NAME, connection=NAME), *ends)
 
 
 def test_the_frames_are_those_of_the_reference() -> None:
@@ -147,12 +155,13 @@ async def test_what_members_store_is_no_token_and_a_stranger_learns_nothing(
     member = await start(1)
     served = serve(member, verdict, VERIFIER)
     thief = copy(TOKEN)
-    thief.client_key = VERIFIER.public_key
-    async with stranger(member) as connection:
-        connection.send(encode_hello(thief, NAME, *connection.ends))
-        told = "unavailable" if verdict is Verdict.UNAVAILABLE else "unknown"
-        assert await connection.frame() == bytes(32) + b'{"verdict":"%s"}' % told.encode()
-        assert await connection.rest() == b""
+    for stored in msgspec.structs.astuple(VERIFIER):
+        thief.client_key = stored
+        async with stranger(member) as connection:
+            connection.send(encode_hello(thief, NAME, *connection.ends))
+            told = "unavailable" if verdict is Verdict.UNAVAILABLE else "unknown"
+            assert await connection.frame() == bytes(32) + b'{"verdict":"%s"}' % told.encode()
+            assert await connection.rest() == b""
     assert not served
 
 
@@ -160,14 +169,16 @@ async def test_a_proof_is_worthless_on_another_connection(start: StartMember) ->
     """So whoever answers at an address cannot pass it on to a member."""
     member = await start(1)
     serve(member, Verdict.ACCEPTED, VERIFIER)
+    with patch("wraft.transport.tcp.client.encode_hello", wraps=encode_hello) as sent:
+        link = await TcpClient(TOKEN, member.address).connect(print, print)
+    link.close("done")
     async with stranger(member) as one, stranger(member) as other:
-        hello = encode_hello(TOKEN, NAME, *one.ends)
-        for connection in one, other:
-            connection.send(hello)
+        other.send(encode_hello(*sent.call_args.args))
+        assert (await other.frame()).endswith(b'{"verdict":"unknown"}')
+        one.send(encode_hello(TOKEN, NAME, *one.ends))
         answer = await one.frame()
         assert decode_answer(answer, TOKEN, NAME, *one.ends).member == member.node_id
         assert decode_answer(answer, TOKEN, NAME, *other.ends) == TokenAnswer(Verdict.UNKNOWN)
-        assert (await other.frame()).endswith(b'{"verdict":"unknown"}')
 
 
 async def test_no_proof_is_sent_that_is_not_bound_to_its_connection(
@@ -190,9 +201,13 @@ async def test_without_a_certificate_nobody_becomes_a_member(start: StartMember)
     async with stranger(member) as connection:
         connection.send(encode_hello(TOKEN, NAME, *connection.ends))
         await connection.frame()
+        book = {NAME: Addresses(1, ("127.0.0.1:9",))}  # A member would pass it on to its clients.
+        connection.send(msgspec.json.encode(PeerInfo(needed=True, book=book)))
         connection.send(as_member(connection.ends))
         connection.writer.write(LENGTH.pack(2**30))  # It is too large, and ends the connection.
-        assert b'"process"' not in await connection.rest()
+        received = await connection.rest()
+        assert b'"process"' not in received
+        assert b'"127.0.0.1:9"' not in received
     assert member.changes == []
 
 
