@@ -110,11 +110,13 @@ async def test_a_token_that_expires_ends_its_watches(tmp_path: Path) -> None:
         token = await servers.create_token(expires=3600)
         async with Client(servers.addresses, token, timeout=60) as client:
             watch = Cluster(client).watch(after=await Cluster(client).put("colour", "red"))
+            change = asyncio.ensure_future(anext(watch))
+            await Cluster(client).get("colour")  # Meanwhile the watch reaches the member.
             servers.advance(3600)
             await asyncio.sleep(1)  # The member shares this event loop, so its timers run first.
             await Cluster(servers.leader).put("colour", "blue")
             with pytest.raises(Stopped, match="has expired"):
-                await asyncio.wait_for(anext(watch), 60)
+                await asyncio.wait_for(change, 60)
         assert [one.state for one in await Tokens(servers.leader).list()] == ["expired"]
 
 
@@ -124,16 +126,17 @@ async def test_a_member_that_is_cut_off_stops_serving_also_after_a_restart(
 ) -> None:
     now = 0.0
     monkeypatch.setattr(client_server, "monotonic", lambda: now)
+    monkeypatch.setattr(client_server, "_REVIEW_INTERVAL", 0.05)
     token = await servers.create_token()
     await servers.wait_for_leader()
     number = servers.leader_number
-    address = servers.addresses[number]
 
     async def assert_refuses_new_clients() -> None:
         with pytest.raises(NoMemberFound, match="cannot check a token") as refused:
-            await TcpClient(ClientToken(token), address).connect(print, print)
+            await TcpClient(ClientToken(token), servers.addresses[number]).connect(print, print)
         assert not refused.value.is_final
 
+    address = servers.addresses[number]
     member = connector(address, ClientToken(token), None)
     async with staying_at(address, token) as ends, CommandConnection(member) as command:
         await command.call(ListTokens(60), object)

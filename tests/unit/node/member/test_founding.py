@@ -33,10 +33,19 @@ async def test_a_write_that_waits_for_init_survives_the_loss_of_the_founder() ->
             network.disconnect(A, B)
             network.disconnect(A, C)
 
+        def write(*_: object) -> None:
+            writes.append(asyncio.create_task(a.node.propose(Put("colour", "red"))))
+
+        writes: list[asyncio.Task[object]] = []
         a.node.observe_applied(cut_off)
+        stop_writing = a.node.observe_status(write)  # One write at each step of init.
         init = asyncio.create_task(a.init())
-        await a.node.propose(Put("colour", "red"))
-        init.cancel()
+        await eventually(lambda: any(one.done() for one in writes))
+        stop_writing()
+        for task in init, *writes:
+            task.cancel()
+        status = a.node.status()  # An outgoing voter would still be needed for an election.
+        assert (status.voters, status.outgoing) == ((A, B, C), ())
         assert await b.node.read(lambda state: state.items) == {"colour": "red"}
 
 
