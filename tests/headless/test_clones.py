@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from tests.headless.processes import TIMEOUT, Cluster, MemberProcess, wraft_process
+from tests.headless.processes import TIMEOUT, Cluster, MemberProcess
 from tests.waiting import wait_until
 from wraft.node.errors import ExitCode
 
@@ -40,8 +40,8 @@ def test_an_older_clone_recovers_before_it_votes(cluster: Cluster) -> None:
     # One extra start makes the clone the newer incarnation, so it is not simply told to stop.
     older.start()
     older.kill()
-    # The third member meets the original, which never campaigns and so cannot pass the write on.
-    original.start("--election-timeout", "3600")
+    # The third member meets the original, which is too slow to campaign and pass the write on.
+    original.start("--election-timeout", "60")
     behind.start()
     wait_until(lambda: original.node_id in behind.status["connected"])
     original.kill()
@@ -85,6 +85,8 @@ def test_of_two_equal_clones_one_stops_for_good(cluster: Cluster) -> None:
     wait_until(lambda: all(node_id in member.status["connected"] for member in (a, b)))
     assert b.run("put", "colour", "red") == ""
 
-    again = wraft_process("run", "--data", loser.directory, *loser.options)
-    assert again.code == ExitCode.SUPERSEDED
+    loser.start_without_waiting()  # With one more start, it would be the newer one.
+    wait_until(lambda: not (loser.is_running and winner.is_running))
+    assert winner.is_running
+    assert loser.wait() == ExitCode.SUPERSEDED
     assert winner.run("get", "colour") == "red\n"

@@ -39,6 +39,10 @@ def test_init_waits_for_all_members_and_works_once(new_cluster: Cluster) -> None
         again = member.call("init")
         assert again.code == ExitCode.FAILED
         assert f"is in the cluster {cluster} already" in again.error
+    b.kill()
+    c.kill()
+    wait_until(lambda: a.status["leader"] is None)
+    assert f"is in the cluster {cluster} already" in a.call("init", "--alone").error
 
 
 @only_tcp

@@ -124,12 +124,14 @@ def test_a_lost_lock_ends_the_command(member: MemberProcess, programs: list[Prog
 def test_a_lost_lock_also_ends_what_a_script_has_started(
     member: MemberProcess, programs: list[Program]
 ) -> None:
-    script = ("sh", "-c", "sh -c 'echo started; exec sleep 100'; echo done")
+    child = "echo started; while kill -0 $PPID; do sleep 0.1; done; echo survived"
+    script = ("sh", "-c", f"sh -c '{child}'; echo done")
     holder = Program("lock", "backup", "--data", member.directory, "--ttl", "1", "--", *script)
     programs.append(holder)
     assert holder.line() == "started\n"
     member.kill()
-    assert holder.end()[0] == ExitCode.LOCK_LOST  # Until then, `sleep` has the end of the pipe.
+    assert holder.line() == ""
+    assert holder.end()[0] == ExitCode.LOCK_LOST
 
 
 def test_a_command_that_ends_without_a_majority_keeps_its_exit_code(member: MemberProcess) -> None:
