@@ -48,8 +48,15 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     # Clients
     Mutant(
-        "a repeated command is applied again",
+        "a restore reuses revisions and fencing tokens",
         "test_clients_keep_their_guarantees_through_every_fault",
+        "coordination/state/coordination.py",
+        "max(self.revision + 1, forced_at)",
+        "self.revision + 1",
+    ),
+    Mutant(
+        "a repeated command is applied again",
+        "test_whichever_sessions_expire_no_command_is_applied_twice",
         "core/state_machine/sessions.py",
         " and outcomes.keys().isdisjoint(sequences)",
         "",
