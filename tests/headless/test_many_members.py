@@ -39,22 +39,13 @@ def is_linked_to_voters_only(cluster: Cluster[int, int]) -> bool:
     )
 
 
-async def grow(cluster: Cluster[int, int], size: int) -> None:
-    """Add one member after the other.
-
-    All share one processor. If that is busy, dozens of handshakes at once time out again and again.
-    """
-    while len(cluster) < size:
-        added = cluster[await cluster.add()]
-        await added.read(lambda _: None, timeout=cluster.timeout)
-
-
 async def test_voters_are_replaced_among_twelve_members_and_all_can_write(tmp_path: Path) -> None:
     config = Config(replacement_timeout=3.0)
     async with Cluster(
         Counter, directory=tmp_path, config=config, timeout=120, transport="webrtc"
     ) as cluster:
-        await grow(cluster, MEMBERS)
+        while len(cluster) < MEMBERS:
+            await cluster.add()
         await cluster.wait_for(lambda: is_linked_to_voters_only(cluster), "links to the voters")
         killed, first = set(), cluster.leader_number
         for _ in range(3):
@@ -75,7 +66,8 @@ async def test_a_newcomer_that_meets_only_a_learner_joins(tmp_path: Path) -> Non
         introducer.serve() as other,
         Cluster(Counter, directory=tmp_path, timeout=120, transport="webrtc") as cluster,
     ):
-        await grow(cluster, SMALL_CLUSTER)
+        while len(cluster) < SMALL_CLUSTER:
+            await cluster.add()
         both = Network(introducer=(cluster.introducer, other.url))
         async with member(cluster, tmp_path / "both", both) as learner:
             await cluster.wait_for(

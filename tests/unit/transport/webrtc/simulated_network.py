@@ -43,6 +43,8 @@ class SimulatedNetwork:
         self.introducer = next(iter(self.introducers.values()))
         """The first one."""
         self.connection_failures = 0.0
+        self.description_delay = 0.002
+        """Seconds to make an offer or an answer."""
         self.loses: Callable[[str, str, bytes], bool] = lambda sender, receiver, frame: False
         """Whether a frame from one member to another gets lost on an open channel."""
         self.connections: dict[str, SimulatedConnection] = {}
@@ -107,8 +109,8 @@ class SimulatedConnection:
         ]
         self.network.rng.shuffle(reports)  # a candidate can be found before the description
         for report in reports:
-            self.report(report)
-        self.report(self.peering.on_gathered, 0.01)
+            self.report(report, self.network.description_delay)
+        self.report(self.peering.on_gathered, self.network.description_delay + 0.008)
 
     def _find(self, sdp: str) -> "SimulatedConnection | None":
         ufrag = _UFRAG.search(sdp)

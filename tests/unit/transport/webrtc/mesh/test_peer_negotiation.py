@@ -160,13 +160,6 @@ def test_old_offers_and_requests_end_no_connection() -> None:
     assert one.deadline is two.deadline is None
 
 
-def test_a_request_that_crosses_an_offer_is_ignored_for_a_while() -> None:
-    one = make_offering()
-    assert one.on_wanted(1.0) == []
-    dropped = drop(one, LossReason.RESTARTED, "the peer requests a new offer")
-    assert one.on_wanted(SETTINGS.ignore_wanted_for) == [dropped]
-
-
 def test_many_requests_do_not_lead_to_more_offers() -> None:
     one = make_offering()
     offers, now = 1, 0.0

@@ -61,6 +61,7 @@ class PeerNegotiation:
         "_pending_at",
         "_rng",
         "_seen",
+        "_sent",
         "_settings",
         "deadline",
         "is_accepted",
@@ -97,6 +98,8 @@ class PeerNegotiation:
         self._rng = rng
         self._settings = settings
         self._began_at = 0.0
+        self._sent = ""
+        """The id of the latest offer whose local description was sent."""
         self._failures = 0
         self._pending: Offer | None = None
         """An offer that arrived while there was a connection or an attempt."""
@@ -193,7 +196,7 @@ class PeerNegotiation:
         return []
 
     def on_wanted(self, now: float) -> list[Action]:
-        """Make a new offer if the last one was not answered."""
+        """Make an offer, or ask first whether the peer has lost the current one."""
         if not self._is_offerer:
             return [
                 Ignored(self.peer, "a request for an offer from the member with the smaller id")
@@ -203,11 +206,11 @@ class PeerNegotiation:
             if self.deadline is None and self.is_accepted:
                 self.deadline = now + (self._backoff() if self._failures else 0.0)
             return []
-        if self.stage is not Stage.OFFERING:
-            return [SendBody(self.peer, Check(self.offer))]
-        if now - self._began_at < self._settings.ignore_wanted_for:
+        # An unanswered offer may only be slow. Replacing it would add to the load that delays it.
+        is_young = now - self._began_at < self._settings.ignore_wanted_for
+        if self.stage is Stage.OFFERING and (is_young or self._sent != self.offer):
             return []
-        return self._reconnect(now, "the peer requests a new offer")
+        return [SendBody(self.peer, Check(self.offer))]
 
     def on_check(self, body: Check) -> list[Action]:
         """Tell the peer if its offer has no connection here."""
@@ -217,9 +220,16 @@ class PeerNegotiation:
 
     def on_gone(self, now: float, body: Gone) -> list[Action]:
         """Connect anew: the peer has lost its end of the connection."""
-        if self.stage not in {Stage.CONNECTING, Stage.CONNECTED} or self.offer != body.offer:
+        if self.stage is Stage.IDLE or self.offer != body.offer:
             return []
-        return self._reconnect(now, "the peer no longer has this connection")
+        is_young = now - self._began_at < self._settings.ignore_wanted_for
+        dropped: list[Action] = []
+        if self.stage is not Stage.CONNECTED:
+            dropped = [self._drop(LossReason.RESTARTED, "the peer no longer has this connection")]
+        self._fail(now)
+        if not is_young:
+            self.deadline = now
+        return dropped
 
     def _accept(self, now: float, body: Offer) -> list[Action]:
         self._begin(now, Stage.CONNECTING, body.offer)
@@ -227,15 +237,6 @@ class PeerNegotiation:
 
     def _take_early(self, offer: str) -> list[Action]:
         return [TakeCandidate(self.peer, offer, early) for early in self._early.take(offer)]
-
-    def _reconnect(self, now: float, detail: str) -> list[Action]:
-        is_young = now - self._began_at < self._settings.ignore_wanted_for
-        is_attempt = self.stage is not Stage.CONNECTED
-        dropped: list[Action] = [self._drop(LossReason.RESTARTED, detail)] if is_attempt else []
-        self._fail(now)
-        if not is_young:
-            self.deadline = now
-        return dropped
 
     # ------------------------------------------------------------------------------- the connection
 
@@ -254,6 +255,7 @@ class PeerNegotiation:
         """Send the connection's offer or answer."""
         if self.offer != offer or self.stage is Stage.IDLE:
             return []
+        self._sent = offer
         body = Offer(offer, sdp) if self._is_offerer else Answer(offer, sdp)
         return [SendBody(self.peer, body)]
 
