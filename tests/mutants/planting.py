@@ -12,8 +12,12 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
+from filelock import FileLock
+
 from tools.harness.processes import kill_tree
 from tools.harness.repository import ROOT
+
+_SITE_CACHE = "build/wraft-web"
 
 
 class Mutant(NamedTuple):
@@ -23,12 +27,13 @@ class Mutant(NamedTuple):
     test: str
     """The test function that must fail, as named in ``docs/reference/guarantees.md``."""
     file: str
-    """Relative to the package ``wraft``, such as ``core/keeper.py``."""
+    """Relative to the package ``wraft``, such as ``core/keeper.py``, or to an app's ``src``."""
     right: str
     wrong: str
 
     def path(self, root: Path = ROOT) -> Path:
-        (found,) = root.glob(f"packages/*/src/wraft/{self.file}")
+        sources = (*root.glob("packages/*/src/wraft"), *root.glob("apps/*/src"))
+        (found,) = (path for source in sources if (path := source / self.file).exists())
         return found
 
     def source(self) -> str:
@@ -47,6 +52,10 @@ class Checkout:
         ignore = shutil.ignore_patterns(".git", "build", *installed)
         shutil.copytree(ROOT, root, ignore=ignore, dirs_exist_ok=True)
         (root / "build").mkdir()
+        # The site builder's cache is keyed by content, so only a mutated package is built again.
+        if (ROOT / _SITE_CACHE).is_dir():
+            with FileLock(ROOT / _SITE_CACHE / "lock"):
+                shutil.copytree(ROOT / _SITE_CACHE, root / _SITE_CACHE)
         for name in installed:
             (root / name).symlink_to(ROOT / name)
 

@@ -35,6 +35,18 @@ async def test_the_app_shows_a_change_that_waits(window: Browser) -> None:
     window.databases.release()
 
 
+async def test_the_status_bar_does_not_say_saved_while_changes_wait(window: Browser) -> None:
+    await window.shows("saving", "Saved")
+    window.databases.held = True
+    for _ in range(12):  # A person who keeps typing always has a recent change.
+        window.app.member.propose(Add(1))
+        await asyncio.sleep(0.1)
+    sentence = window.page.text("saving")
+    window.databases.release()
+    assert sentence == "Saving… Keep this page open."
+    await window.shows("saving", "Saved")
+
+
 async def test_a_refusal_is_a_note_until_the_next_change(
     window: Browser, caplog: pytest.LogCaptureFixture
 ) -> None:
