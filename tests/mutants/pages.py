@@ -127,14 +127,14 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a closed window forgets which member it was",
-        "test_a_reloaded_page_continues_as_the_same_member",
+        "test_a_new_window_continues_as_the_member_of_the_closed_one",
         "web/shell/member_runner.py",
         "member = stored or new_member_id(name)",
         "member = (known and stored) or new_member_id(name)",
     ),
     Mutant(
         "a queued command gets a new client after a restart",
-        "test_queued_commands_survive_a_restart_without_a_majority",
+        "test_a_restart_repeats_the_batch_under_way_and_then_sends_the_others",
         "core/driver/durable_queue.py",
         "record = _decode(data)",
         "record = replace(_decode(data), client=self._client)",
@@ -148,7 +148,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a removed device clears its copy without keeping it",
-        "test_a_removed_member_clears_its_data_and_joins_again",
+        "test_a_device_that_joins_again_keeps_its_copy_and_adds_what_the_others_lack",
         "web/shell/member_runner.py",
         '"rejoin" and self._keep_state("replaced")',
         '"rejoin"',
@@ -177,7 +177,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "what was typed early is entered again after a reload",
-        "test_a_link_shows_the_view_within_100_kb_and_keeps_what_is_typed_until_the_list_is_here",
+        "test_what_is_typed_before_python_runs_is_applied_once_also_after_a_reload",
         "web/static/last_view.js",
         "      sessionStorage.removeItem(place);\n",
         "",
@@ -212,6 +212,13 @@ MUTANTS: tuple[Mutant, ...] = (
         "web/storage/data_file.py",
         ".decode(fields) == state:",
         ".decode(fields) is not None:",
+    ),
+    Mutant(
+        "a window answers reads from its own replica",
+        "test_no_data_is_lost",
+        "web/shell/window_member.py",
+        "submit_read = node.submit_read",
+        "submit_read = lambda done, **_: done(node.state)",
     ),
     Mutant(
         "a page loads pictures from any host",
@@ -250,11 +257,11 @@ MUTANTS: tuple[Mutant, ...] = (
         "self._redraw()",
     ),
     Mutant(
-        "the state is not kept at the first unreadable snapshot",
+        "an unreadable snapshot is taken for an unreadable entry",
         "test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state",
         "web/shell/member_runner.py",
-        "self._was_unreadable = False",
-        "self._was_unreadable = True",
+        "is not None and not status.applied_index",
+        "is not None and status.applied_index",
     ),
     Mutant(
         "the state of a clone is not kept",
@@ -289,7 +296,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "test_a_founder_cannot_lead_a_device_into_a_list_that_exists",
         "web/administration/device_keys.py",
         "key_bytes(self._store.key)[0] & 0x80",
-        "key[0] & 0x80",
+        "seed[0] & 0x80",
     ),
     Mutant(
         "a second new link forgets the first old copy",
@@ -356,11 +363,11 @@ MUTANTS: tuple[Mutant, ...] = (
         "wraft keeper signature 1",
     ),
     Mutant(
-        "a viewer may say hello as a member",
+        "the public key of a view link admits a member",
         "test_a_changed_viewer_can_do_nothing_else",
         "keeper/server.py",
-        "if connection.viewer is not None or isinstance(frame, frames.Watch | frames.Fetch):",
-        "if isinstance(frame, frames.Watch | frames.Fetch):",
+        ".verify(hello.signature, signed)",
+        "",
     ),
     Mutant(
         "only the first entry of a reply has its signature verified",
@@ -368,13 +375,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "transport/keeper/sealing.py",
         "verify(self._public_key, signed)",
         "verify(self._public_key, signed[:1])",
-    ),
-    Mutant(
-        "a viewer's read counts as a use",
-        "test_a_viewer_does_not_keep_a_copy_from_expiring",
-        "keeper/viewers.py",
-        "transaction.peek(room)",
-        "transaction.find(room)",
     ),
     Mutant(
         "a viewer counts keepers that took an entry in a later term",

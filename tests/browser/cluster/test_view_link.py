@@ -56,15 +56,19 @@ def test_a_neighbour_sees_the_list_live_and_stores_nothing(make_world: MakeWorld
     expect(neighbour.page.get_by_label("Completed: Milk")).not_to_be_checked()
     neighbour.page.get_by_role("link", name="Active").click()
     neighbour.expect_titles("Milk")
-    stored = neighbour.page.evaluate("async () => [localStorage, await indexedDB.databases()]")
-    assert "Bread" not in str(stored)
-    assert "todo" not in str(stored)
 
     world.keepers[0].process.kill()
     expect(bar).to_contain_text("It may be out of date.")
     neighbour.picture("not-live")
     world.keepers[0].start()
     expect(bar).to_contain_text("Changes appear")
+
+    neighbour.reload()  # A page stores its last view when it is left.
+    neighbour.expect_titles("Milk")
+    stored = neighbour.page.evaluate(
+        "async () => [{ ...localStorage }, { ...sessionStorage }, await indexedDB.databases()]"
+    )
+    assert [word for word in ("Bread", "Milk", "todo") if word in str(stored)] == []
 
 
 def test_a_pasted_link_to_view_shows_who_has_booked_what(make_world: MakeWorld) -> None:

@@ -15,6 +15,8 @@ INJECT = """(foreign) => new Promise((resolve) => {
     document.body.insertAdjacentHTML("beforeend", `
         <img src="data:," onerror="ran()">
         <p style="background: url(${foreign}/seen.png)">text</p>`);
+    const onload = () => resolve("a foreign picture was loaded");
+    Object.assign(new Image(), { onload, src: `${foreign}/seen.svg` });
     const src = `${foreign}/sw.js`;
     document.body.append(Object.assign(document.createElement("script"), { src }));
 })"""
@@ -26,6 +28,7 @@ INJECT = """(foreign) => new Promise((resolve) => {
 def test_injected_html_runs_no_script_and_loads_nothing(
     context: BrowserContext, site: Site, path: str
 ) -> None:
+    site.add("/seen.svg", '<svg xmlns="http://www.w3.org/2000/svg"/>')
     page = context.new_page()
     page.goto(f"{site.origins[0]}/{path}")
     if path == "counter/":

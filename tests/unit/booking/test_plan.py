@@ -30,10 +30,11 @@ def test_the_first_take_asks_for_a_name_and_takes_nothing_without_one(visit: Vis
     assert "Ladder Yours, as Ada" in ada.text
 
 
-def test_the_slower_of_two_people_reads_who_was_faster(visit: Visit[Plan]) -> None:
+@pytest.mark.parametrize("name", ["Ben", "Ada"], ids=["another name", "the same name"])
+def test_the_slower_of_two_people_reads_who_was_faster(visit: Visit[Plan], name: str) -> None:
     visit.open("Ada").click("Take: Ladder")
     with pytest.raises(Refused, match="Ada was faster: Ladder is taken"):
-        visit.replica.propose(Plan.take(1, "Ben"), sender="Ben")
+        visit.replica.propose(Plan.take(1, name), sender="Ben")
 
 
 @pytest.mark.parametrize("who, action", [("Ada", "Give back"), ("Ben", "Free it")])

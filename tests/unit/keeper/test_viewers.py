@@ -67,7 +67,10 @@ async def test_a_changed_viewer_can_do_nothing_else(tmp_path: Path, *, watches: 
                     await eve.watch()
                     assert [entry.data for entry in (await eve.fetch()).entries] == [b"milk"]
                 await eve.send(attempt(eve))
-                assert (await last_refusal(eve)).reason == "invalid"
+                answer = frames.decode_keeper_frame(await eve.socket.recv(decode=False))
+                assert isinstance(answer, frames.Refused)
+                assert answer.reason == "invalid"
+                await eve.socket.wait_closed()
         await ann.post(FetchLog(0))
         reply = await ann.reply(FetchReply)
         assert (reply.term, reply.last_index, reply.commit_index) == (1, 1, 0)

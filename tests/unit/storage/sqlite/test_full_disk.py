@@ -24,6 +24,7 @@ def disk(tmp_path: Path) -> Iterator[Path]:
 
 async def test_a_full_disk_fails_writes_and_keeps_acknowledged_data(disk: Path) -> None:
     path = disk / "member.db"
+    (ballast := disk / "ballast").write_bytes(bytes(50_000))
     records: list[bytes] = []
     async with opened(path) as storage:
         assert await checkpoint(storage, b"checkpoint") is None
@@ -34,6 +35,8 @@ async def test_a_full_disk_fails_writes_and_keeps_acknowledged_data(disk: Path) 
         assert len(records) > 100
         assert storage.free_space() < 100_000
         assert not storage.can_store_checkpoint(100_000)
+        ballast.unlink()
+        assert isinstance(await append(storage, b"it would follow a gap"), StorageFull)
     for _ in range(2):
         journal = await loaded(path)
         assert (journal.checkpoint, journal.records) == (b"checkpoint", records)

@@ -1,26 +1,41 @@
 """After a new link, a keeper has only a mark of the old one."""
 
 import asyncio
+import sqlite3
+from contextlib import closing
 
 import pytest
+from msgspec.structs import replace
 
 from tests.unit.core.test_keepers import Items
-from tests.unit.transport.keeper.keepers import Room
+from tests.unit.transport.keeper.keepers import Room, TappedKeeper
 from tests.waiting import eventually
 from wraft.core import OperationRefused, SourceStatus, Viewer
+from wraft.keeper.sqlite import FILE_NAME
 from wraft.transport.keeper import follow, frames, view_key_of
 from wraft.transport.keeper.native import NativePlatform
 
 pytestmark = pytest.mark.real_clock
 
 
+def stored_rows(keeper: TappedKeeper) -> tuple[int, ...]:
+    query = "SELECT (SELECT count(*) FROM keeper_entries), (SELECT count(*) FROM keeper_chunks)"
+    with closing(sqlite3.connect(keeper.folder / FILE_NAME)) as connection:
+        return tuple(connection.execute(query).fetchone())
+
+
 async def test_a_mark_replaces_the_copy_and_nobody_starts_another_one(room: Room) -> None:
-    await room.begin("milk")
-    (keeper,) = room.keepers
+    room.config = replace(room.config, snapshot_entries=4, trailing_entries=0)
+    keeper = await room.add_keeper()
+    async with room.visit("ann", bootstrap=True) as ann:
+        await ann.keep()
+        while not all(stored_rows(keeper)):
+            await ann.node.propose("milk")
     ((before,), stored) = await room.transport().inspect(), keeper.server.statistics().stored_bytes
     assert before.keeper_id
     await room.transport().close_room(60)
     assert keeper.server.statistics().stored_bytes == stored - before.used_bytes
+    assert stored_rows(keeper) == (0, 0)
     await keeper.stop()
     await keeper.start()
 

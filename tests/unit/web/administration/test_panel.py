@@ -193,10 +193,11 @@ async def test_the_user_chooses_one_part_of_a_split_cluster() -> None:
 
 def test_the_items_of_the_other_version_can_be_taken_over() -> None:
     window = Window(make_status(other_clusters={"x": OtherCluster("c2", 1, 5)}))
-    window.differences["c2"] = Difference([("tea", "add tea")], [("jam", "add jam"), ("ham", None)])
+    only_there = [("jam", "add jam"), ("ham", None), ("egg", "add egg")]
+    window.differences["c2"] = Difference([("tea", "add tea")], only_there)
     window.panel.draw(window.node.current)
     window.click("add-items")
-    assert window.proposed == ["add jam"]
+    assert window.proposed == ["add jam", "add egg"]
 
 
 def test_a_removed_member_can_join_again() -> None:

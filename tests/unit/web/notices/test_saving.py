@@ -118,7 +118,7 @@ def test_each_state_has_its_sentence(changes: dict[str, Any], level: str, text: 
 def test_no_sentence_claims_more_than_the_status_says() -> None:
     groups = ("", "b", "c", "bc", "bd", "bcd", "x")
     for voters, outgoing, connected, lagging, leader, priority in product(
-        ("a", "b", "abc", "bcd", "abcde"), ("", "a", "abc"), groups, groups, "ab-", (1, 2)
+        ("a", "b", "ab", "abc", "bcd", "abcde"), ("", "a", "abc"), groups, groups, "ab-", (1, 2)
     ):
         if leader == "b" and "b" not in connected:
             continue

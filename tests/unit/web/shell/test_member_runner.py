@@ -137,7 +137,7 @@ async def test_deleted_storage_stops_the_member(window: Browser, during_a_write:
 
 
 @pytest.mark.parametrize("durability", ["disk", "browser"])
-async def test_a_reloaded_page_continues_as_the_same_member(
+async def test_a_new_window_continues_as_the_member_of_the_closed_one(
     durability: str, locks: list[str]
 ) -> None:
     browser = Browser(durability=durability)
@@ -147,11 +147,11 @@ async def test_a_reloaded_page_continues_as_the_same_member(
     assert browser.transport.left
     browser.runner._stop.set()
     assert await task is False
+    browser.window.name = ""
     browser.open()
     task = await browser.run(bootstrap=False)
+    assert locks == [locks[0]] * 2
     await browser.until(lambda: browser.app_text == "/ 3")
-    assert len(locks) == 2
-    assert len({*locks}) == 1
     browser.runner._stop.set()
     await task
 

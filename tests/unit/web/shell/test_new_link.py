@@ -60,10 +60,15 @@ async def test_a_founder_cannot_lead_a_device_into_a_list_that_exists(
     monkeypatch: pytest.MonkeyPatch, durability: Durability
 ) -> None:
     (_, bob, eve), other = await keys_of_three(), new_key(durability)
+    _, bob_elsewhere, eve_elsewhere = await keys_of_three()
     monkeypatch.setattr(secrets, "token_bytes", lambda size: bytes.fromhex(other)[:size])
     key = await bob.open(decode_closing(await eve.seal(EVE, [BOB])), BOB)
     assert key
     assert key[1:] != other[1:]
+    # The founder knows the seed of every link that it has made for another list.
+    assert key != await bob_elsewhere.open(
+        decode_closing(await eve_elsewhere.seal(EVE, [BOB])), BOB
+    )
     assert durability_of(key) is bob._store.durability
 
 
@@ -107,6 +112,8 @@ async def test_chosen_devices_move_with_their_ids_and_changes_and_the_others_rea
     bob.app.member.propose(Add(1))
     for one in ann, bob:
         await devices.restarts(one)
+    await bob.until(lambda: bob.page.shell.screen == "running")
+    assert bob.app.member.optimistic_state.total == 8
     await ann.app.member.propose(Add(2))
     for one in ann, bob:
         await has_total(one, 10)
@@ -145,10 +152,13 @@ async def test_a_device_that_was_away_adds_its_changes_after_a_click(devices: De
 @pytest.mark.slow
 async def test_of_two_who_make_a_link_at_once_one_wins(devices: Devices) -> None:
     ann, bob = await meet(devices, 2)
+    leader, closings = ann.runner._node, set[bytes | None]()
+    leader.observe_status(lambda _: closings.add(leader.admin.metadata.get(CLOSED)))
     make_link(bob, ann)
     make_link(ann, bob)
     for one in ann, bob:
         await devices.restarts(one)
+    assert len(closings - {None}) == 1, "a device that came later would follow the other link"
     assert ann.key == bob.key
     await bob.app.member.propose(Add(1))
     await has_total(ann, 8)

@@ -64,11 +64,29 @@ async def test_no_number_of_replacements_deletes_a_version(
         await devices.close(other)
     await replace(devices, victim, 3)
     await victim.until(lambda: victim.page.shell.is_shown("removed"))
-    assert not devices.tasks[victim].done()
+    assert victim.runner._after_stop is None
     for total in 7, 1:
         assert offered(victim) == total
         delete(victim)
-    assert victim.app.member.state.total == 2
+    assert offered(victim) == victim.app.member.state.total == 2
+
+
+async def test_a_device_that_joins_again_keeps_its_copy_and_adds_what_the_others_lack(
+    devices: Devices,
+) -> None:
+    device = await devices.add(bootstrap=True)
+    await device.app.member.propose(Add(7))
+    device.click("rejoin")
+    assert offered(device) == 7
+    assert await devices.tasks.pop(device)
+    other = await with_total(devices, 2)
+    device.network = devices.network
+    await devices.reload(device)
+    await device.until(lambda: device.app_text == "/ 2")
+    device.runner._missing_items = lambda now, old: [("rest", Add(old.total - now.total))]
+    device.click("add-old-version")
+    device.services.dialog.answer(confirmed=True)
+    await other.until(lambda: other.app_text == "/ 7")
 
 
 @pytest.mark.slow

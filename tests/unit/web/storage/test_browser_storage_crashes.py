@@ -59,6 +59,8 @@ class History:
         """Load a page, check what the one before has left, write, and end the page."""
         while self.random.random() < 0.3:
             await self.interrupt_load(before)
+        area = self.browser.area
+        on_disk = [dict(area.items)]  # A crash can bring back the marker of the page before.
         storage = self.browser.open_page()
         loaded = await storage.load()
         if before is not None:
@@ -66,8 +68,7 @@ class History:
         page = Page(storage, loaded, self.random)
         if not loaded.records and loaded.checkpoint is None and loaded.last_synced is None:
             page.write(Write(b"the first record is synced", sync=True))
-        area = self.browser.area
-        on_disk = [dict(area.items)]
+        on_disk.append(dict(area.items))
         for _ in range(self.random.randint(5, 40)):
             await self.step(page)
             if self.random.random() < 0.3:

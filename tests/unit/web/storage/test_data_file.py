@@ -30,6 +30,10 @@ class Numbers:
     values: list[float] = field(default_factory=list)
 
 
+class Limit(Struct):
+    value: float | None = None
+
+
 class Grid(Struct):
     cells: dict[tuple[int, int], str] = {}
 
@@ -52,6 +56,7 @@ class OwnSnapshots:
         (Plan("Tools", {3: Slot("Saw", "a", "Ada")}, 3, "a"), "state"),
         (Numbers([0.1]), "state"),
         (Numbers([inf]), "snapshot"),
+        (Limit(inf), "snapshot"),  # JSON makes it null, which is also valid here.
         (Grid({(1, 2): "x"}), "snapshot"),
         (OwnSnapshots(b"\xff\x00"), "snapshot"),
     ],

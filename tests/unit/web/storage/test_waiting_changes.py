@@ -35,10 +35,9 @@ def test_changes_that_do_not_fit_outlive_a_reload_and_move_when_there_is_space()
     changes[1], changes[2] = b"one", b"two"
     del changes[1]
     assert dict(WaitingChanges(store(area), tab, fragile.append).items()) == {2: b"two"}
-    assert fragile == [True] * 4
     area.quota = 1000
     assert dict(WaitingChanges(store(area), tab, fragile.append).items()) == {2: b"two"}
-    assert (area.length, tab.length, len(fragile)) == (1, 0, 4)
+    assert (area.length, tab.length, fragile) == (1, 0, [True] * 4)
 
 
 def test_changes_of_two_tabs_do_not_replace_each_other() -> None:
