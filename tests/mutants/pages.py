@@ -9,7 +9,9 @@ MUTANTS: tuple[Mutant, ...] = (
         "test_killed_between_the_statements_of_a_checkpoint",
         "storage/sqlite/journal.py",
         "    view = memoryview(content)\n",
-        '    connection.executescript("COMMIT; BEGIN")\n    view = memoryview(content)\n',
+        '    connection.execute("COMMIT")\n'
+        '    connection.execute("BEGIN")\n'
+        "    view = memoryview(content)\n",
     ),
     Mutant(
         "a member's SQLite never syncs",

@@ -246,6 +246,7 @@ async def test_a_viewer_gets_nothing_that_is_not_committed(world: World) -> None
         await eventually(lambda: ann.status().last_log_index > ann.status().commit_index)
         messages = len(world.traffic)
         await eventually(lambda: len(world.traffic) > messages + 6)
+        assert guest.viewer.state.items == ["tea"]
         await guest.sees("tea")
         await (await world.view()).sees("tea")
 
@@ -287,7 +288,8 @@ async def test_a_member_ends_the_link_at_anything_but_one_question(
     seat, member, _ = await world.intrude()
     for message in messages:
         seat.send(member, message)
-    await eventually(lambda: not seat.links)
+    await asyncio.sleep(0)  # They arrive in the next turn of the event loop.
+    assert not seat.links
     assert await ann.propose("jam") == ["tea", "jam"]
     await (await world.view()).sees("tea", "jam")
 

@@ -14,6 +14,7 @@ from wraft.core import StorageFull, Superseded
 from wraft.core.consensus import snapshots
 from wraft.core.memory import MemoryNetwork
 from wraft.web.shell import old_versions
+from wraft.web.shell.opening_screen import has_data
 from wraft.web.storage.cluster_store import last_bookmark
 
 
@@ -82,11 +83,11 @@ async def test_a_device_that_joins_again_keeps_its_copy_and_adds_what_the_others
     other = await with_total(devices, 2)
     device.network = devices.network
     await devices.reload(device)
-    await device.until(lambda: device.app_text == "/ 2")
+    await device.until(lambda: has_data(device.runner._node.status()))
     device.runner._missing_items = lambda now, old: [("rest", Add(old.total - now.total))]
     device.click("add-old-version")
     device.services.dialog.answer(confirmed=True)
-    await other.until(lambda: other.app_text == "/ 7")
+    await other.until(lambda: other.app.member.state.total == 7)
 
 
 @pytest.mark.slow
