@@ -20,7 +20,9 @@ IN_BROWSERS := tests/browser tests/deploy
 # These are async. They cannot share a process with the others, in which Playwright keeps a loop running.
 ON_HOSTS := tests/headless/hosts
 QUICK := not slow and not nightly
-PYTEST := $(BIN)/pytest --dist worksteal --durations 10
+# An event loop can swallow the exception of pytest-timeout. Then faulthandler ends the worker.
+PYTEST := $(BIN)/pytest --dist worksteal --durations 10 \
+    -o faulthandler_timeout=1250 -o faulthandler_exit_on_timeout=true
 REPORT_TIME = trap 'echo "== make $@ took $$((SECONDS / 60)) min $$((SECONDS % 60)) s, without installation"' EXIT
 TESTS ?= -m "not browser and not nightly"
 RUN_SEED := $(or $(SEED),$(shell echo $$((RANDOM * 32768 + RANDOM))))
@@ -90,7 +92,7 @@ nightly: python npm browser relays hosts servers ## all remaining tests, and new
 	@$(REPORT_TIME); failed=0; \
 	echo "== To repeat this run: make nightly SEED=$(RUN_SEED)"; \
 	$(MAKE) sim SEED=$(RUN_SEED) SEEDS=2000 || failed=1; \
-	for profile in keepers keeper-changes context; do \
+	for profile in keepers stranded-keepers keeper-changes context; do \
 	    $(MAKE) sim SEED=$(RUN_SEED) SEEDS=200 PROFILE=$$profile || failed=1; \
 	done; \
 	echo "== Running the nightly tests that need no browser, and property tests with new examples"; \

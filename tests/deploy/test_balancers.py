@@ -20,7 +20,7 @@ from tools.harness.certificates import self_signed
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.ports import free_ports
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 ROOMS = [f"{number:02x}" * 32 for number in range(0, 256, 16)]
 OPTIONS = ("--check-seconds", "3", "--drain-seconds", "5")

@@ -19,7 +19,7 @@ from tools.harness.repository import ROOT
 from tools.harness.site import build_site
 from wraft.web.builder.serve import IMMUTABLE, REVALIDATE
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 HOST = "b.example.org"
 

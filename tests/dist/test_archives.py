@@ -16,7 +16,7 @@ from tools.dist.archives import PACKAGES
 from tools.dist.pythons import SUPPORTED
 from tools.dist.staging import repository
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 each_package = pytest.mark.parametrize("package", PACKAGES, ids=lambda path: path.name)
 

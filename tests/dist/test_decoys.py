@@ -17,7 +17,7 @@ from tests.unit.test_documents import OURS, ROOT, install_commands
 from tests.unit.web.builder.index import Index, make_wheel, serve_index
 from wraft.web import __version__
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 _FOLDERS = {folder.name for folder in OURS.values()}
 NAMES = {*OURS, *(name.replace("_", "-") for name in _FOLDERS)}

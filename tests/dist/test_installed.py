@@ -23,6 +23,7 @@ def readme(package: str, language: str = "python") -> list[str]:
     return found
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize(
     "packages",
     ["wraft-core", "wraft-introducer", "wraft-transport-tcp", "wraft-storage-sqlite wraft-core"],
@@ -34,6 +35,7 @@ def test_a_package_runs_the_programs_of_its_readme(packages: str, install: Insta
         environment.python(program)
 
 
+@pytest.mark.nightly
 def test_raft_node_starts_a_cluster_and_programs_use_it(install: Install) -> None:
     environment = install("wraft")
     (commands,) = readme("wraft-node", "sh")
@@ -46,6 +48,7 @@ def test_raft_node_starts_a_cluster_and_programs_use_it(install: Install) -> Non
     assert "only one program does this, with the fencing token" in output
 
 
+@pytest.mark.nightly
 def test_raft_node_runs_members_in_programs_and_tests(install: Install) -> None:
     environment = install("wraft-node[pytest]")
     test, member = readme("wraft-node")
@@ -66,6 +69,7 @@ def test_the_workflow_of_the_aiortc_example_installs_all_that_it_needs(install: 
     assert "1 passed" in run("env", f"PATH={folder / 'bin'}", *shlex.split(test), cwd=project)
 
 
+@pytest.mark.nightly
 def test_raft_web_builds_the_app_of_its_readme(install: Install, archives: Path) -> None:
     environment = install("wraft-web[build]")
     app = environment.folder / "tally"
@@ -160,11 +164,13 @@ asyncio.run(main())
 }
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("packages", PROGRAMS)
 def test_a_package_works_alone(packages: str, install: Install) -> None:
     install(*packages.split()).python(PROGRAMS[packages])
 
 
+@pytest.mark.nightly
 def test_the_extras_of_wraft_bring_their_commands_and_modules(install: Install) -> None:
     environment = install("wraft[introducer,keeper,mdns,testing,web,webrtc]")
     for command in ("run", "web", "introducer"):

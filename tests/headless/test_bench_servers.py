@@ -10,7 +10,7 @@ from benchmarks.servers.__main__ import DURABILITIES, LOADS, main
 from benchmarks.servers.report import ELECTION, Report
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 async def test_every_system_is_measured_under_every_load(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:

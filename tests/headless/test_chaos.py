@@ -8,6 +8,6 @@ import pytest
 from tests.chaos.servers.__main__ import run
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_clients_keep_their_guarantees_through_every_fault(tmp_path: Path) -> None:
     asyncio.run(run(tmp_path, seed=1, seconds=0, say=print))

@@ -9,7 +9,7 @@ import pytest
 from tests.headless.processes import MemberProcess, wraft
 from tests.waiting import wait_until
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 
 def test_members_that_know_no_address_start_a_cluster(tmp_path: Path) -> None:

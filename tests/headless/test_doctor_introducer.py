@@ -20,7 +20,7 @@ from tools.harness.introducer import IntroducerProcess
 from tools.harness.mosquitto import Mosquitto
 from tools.harness.ports import free_ports
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 HOST = "introducer.localhost"
 STEPS = ["name", "port", "upgrade", "room", "TURN", "data channel"]

@@ -173,6 +173,7 @@ def test_a_full_copy_is_shown(processes: Processes) -> None:
     assert "limits of that keeper" in ann.call("doctor").out
 
 
+@pytest.mark.nightly
 def test_kills_while_keeping_is_turned_on_and_off_lose_no_write_and_leave_no_copy(
     processes: Processes,
 ) -> None:

@@ -163,6 +163,7 @@ def test_a_member_that_was_away_is_told_what_to_do(new_cluster: Cluster, tmp_pat
     wait_until(lambda: b.node_id in a.status["voters"])
 
 
+@pytest.mark.nightly
 @only_tcp
 @pytest.mark.parametrize(
     "seed, moment",

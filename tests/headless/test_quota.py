@@ -55,7 +55,7 @@ def test_the_commands_warn_refuse_and_make_room(servers: Cluster) -> None:
     assert "Delete data" not in member.call("status").out
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 async def test_snapshots_at_the_quota_cause_no_election(servers: Cluster) -> None:
     await asyncio.to_thread(servers.start_three)
     leader = await asyncio.to_thread(servers.leader)

@@ -16,7 +16,7 @@ from tests.unit.storage.sqlite.small_disk import occupy, small_disk
 from tests.waiting import wait_until
 
 pytestmark = [
-    pytest.mark.slow,
+    pytest.mark.nightly,
     pytest.mark.parametrize("introducer_url", ["tcp"], indirect=True),
 ]
 

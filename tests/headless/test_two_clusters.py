@@ -58,7 +58,7 @@ def start_two_clusters(
     return one, other
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_cluster_without_data_gives_way_by_itself(
     new_cluster: Cluster, elsewhere: tuple[str, ...]
 ) -> None:
@@ -76,7 +76,7 @@ def test_a_cluster_without_data_gives_way_by_itself(
     assert one.events("ClusterReplaced") == []
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_members_of_the_other_cluster_join_the_chosen_one(
     new_cluster: Cluster, elsewhere: tuple[str, ...]
 ) -> None:

@@ -8,6 +8,8 @@ from tests.mutants import keepers, pages, servers
 from tests.mutants.planting import Checkout, Mutant
 from tools.harness.repository import ROOT
 
+pytestmark = pytest.mark.timeout(600)  # The copy may have to build its own site.
+
 MUTANTS = (*keepers.MUTANTS, *pages.MUTANTS, *servers.MUTANTS)
 GUARDED = {
     test: f"{file}::{test}"
@@ -19,7 +21,11 @@ GUARDED = {
 }
 """The node ids of the tests that the guarantees marked with † cite, by function name."""
 
-each_mutant = pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.name)
+
+def tier(mutant: Mutant) -> pytest.MarkDecorator:
+    """Bugs that only processes or browsers can show take much longer."""
+    is_quick = GUARDED.get(mutant.test, "").startswith("tests/unit/")
+    return pytest.mark.slow if is_quick else pytest.mark.nightly
 
 
 @pytest.fixture(scope="session")
@@ -31,15 +37,16 @@ def test_the_marked_guarantees_are_those_with_a_planted_bug() -> None:
     assert {mutant.test for mutant in MUTANTS} == set(GUARDED)
 
 
-@each_mutant
+@pytest.mark.parametrize("mutant", MUTANTS, ids=lambda mutant: mutant.name)
 def test_a_bug_applies_to_the_current_code(mutant: Mutant) -> None:
     source = mutant.source()
     if mutant.file.endswith(".py"):
         compile(source, mutant.file, "exec")
 
 
-@pytest.mark.slow
-@each_mutant
+@pytest.mark.parametrize(
+    "mutant", [pytest.param(one, id=one.name, marks=tier(one)) for one in MUTANTS]
+)
 def test_the_cited_test_catches_the_bug(mutant: Mutant, checkout: Checkout) -> None:
     with checkout.planted(mutant):
         code, output = checkout.pytest("--exitfirst", GUARDED[mutant.test])
@@ -49,7 +56,7 @@ def test_the_cited_test_catches_the_bug(mutant: Mutant, checkout: Checkout) -> N
     assert not re.search("NameError|ImportError", output), "any test would catch this bug"
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("test", GUARDED.values())
 def test_the_cited_test_passes_without_the_bug(test: str, checkout: Checkout) -> None:
     """Otherwise something about the copy would seem to catch every bug."""

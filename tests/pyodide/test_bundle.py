@@ -13,7 +13,7 @@ from tests.pyodide.inside import ARGUMENTS, AUTHENTICATION, KIT, PACKAGES, SCENA
 from tools.in_pyodide import bundle
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_bundle_has_all_modules_and_documents(tmp_path: Path) -> None:
     zipfile.ZipFile(BytesIO(bundle(PACKAGES))).extractall(tmp_path)
     repository = tmp_path / "repo"

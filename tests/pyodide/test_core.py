@@ -19,7 +19,8 @@ from tests.pyodide.inside import (
 from tools.in_pyodide import command
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
+@pytest.mark.timeout(900)
 @pytest.mark.parametrize(
     "paths, at_least",
     [([UNITS, KIT], 500), ([SCENARIOS, SEEDS, AUTHENTICATION, COORDINATION, NESTING], 100)],
@@ -27,7 +28,7 @@ from tools.in_pyodide import command
 )
 def test_the_tests_of_the_core_pass(paths: list[str], at_least: int) -> None:
     line = command("tests.pyodide.inside", [*ARGUMENTS, *paths], packages=PACKAGES)
-    result = subprocess.run(line, capture_output=True, text=True, check=False, timeout=600)
+    result = subprocess.run(line, capture_output=True, text=True, check=False)
     passed = re.search(r"^(\d+) passed", result.stdout, re.MULTILINE)
     assert result.returncode == 0, result.stdout + result.stderr
     assert passed is not None

@@ -8,7 +8,7 @@ from wraft.testing import PROFILES
 from wraft.testing.simulation.profiles import COMPARE_INTERVAL
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", sorted(PROFILES.keys() - {"corruption"}))
 def test_no_other_fault_causes_an_alarm(name: str) -> None:
     profile = PROFILES[name]
@@ -18,7 +18,7 @@ def test_no_other_fault_causes_an_alarm(name: str) -> None:
     assert not counts["states differed"]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_corrupt_states_are_found_and_repaired() -> None:
     counts = total_counts(range(60), PROFILES["corruption"])
     require(counts, ["nobody was right", "crash", "snapshots installed"])

@@ -17,7 +17,7 @@ def test_the_profile_has_the_greatest_drift_that_its_lease_allows() -> None:
     assert lease.read_lease / slow < lease.election_timeout / fast
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_clocks_with_more_drift_cause_stale_reads_and_no_other_violation() -> None:
     violations: Counter[str] = Counter()
     for seed in range(400):

@@ -124,14 +124,8 @@ EXPECTED = {
 }
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "name",
-    [
-        pytest.param(name, marks=() if name == "keepers" else pytest.mark.nightly)
-        for name in EXPECTED
-    ],
-)
+@pytest.mark.nightly
+@pytest.mark.parametrize("name", EXPECTED)
 def test_the_faults_of_a_profile_occur(name: str) -> None:
     counts = total_counts(range(50), PROFILES[name])
     expected = EXPECTED[name]

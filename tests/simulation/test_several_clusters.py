@@ -22,7 +22,7 @@ def simulate_all(seeds: Iterable[int]) -> Counter[str]:
 
 @pytest.mark.parametrize(
     "first",
-    [0, *(pytest.param(first, marks=pytest.mark.slow) for first in range(CHUNK, SEEDS, CHUNK))],
+    [0, *(pytest.param(first, marks=pytest.mark.nightly) for first in range(CHUNK, SEEDS, CHUNK))],
 )
 def test_one_cluster_goes_on(first: int) -> None:
     counts = simulate_all(range(first, first + CHUNK))
@@ -31,7 +31,7 @@ def test_one_cluster_goes_on(first: int) -> None:
         assert counts[event], event
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("bug", CLUSTER_BUGS, ids=lambda bug: bug.name)
 def test_a_history_shows_each_bug(bug: Bug) -> None:
     with inserted(bug), pytest.raises(AssertionError, match=r"lost|remain"):

@@ -39,7 +39,7 @@ def measured(site: Site, out: Path, browser: str) -> Report:
     return report
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_ours_and_the_limit_are_measured_in_one_run(
     site: Site, tmp_path: Path, browser_name: str
 ) -> None:

@@ -43,7 +43,7 @@ COUNT_CONNECTIONS = """() => {
 }"""
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_runs_members_and_faults_are_shown_in_three_windows(bench: Cluster) -> None:
     """One test, because forming a cluster takes most of the time."""
     members_and_links_are_shown(bench)

@@ -18,7 +18,7 @@ DRAWN = {"chromium": ("cch", 10163), "firefox": ("ffh", 10343)}
 introducer, a tab crash, a one-way delay, and a hidden Chromium or a frozen Firefox."""
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_no_data_is_lost(served: Site, tmp_path: Path, browser_name: str) -> None:
     browsers, seed = DRAWN[browser_name]
     options = {

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from tests.browser.cluster.conftest import Cluster
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_running_cluster_has_no_accessibility_problems(cluster: Cluster) -> None:
     first, second, third = cluster.windows
     found = {f"empty {shape}": violations(first.page, *shape) for shape in SHAPES}

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 WIDE, NARROW = (1200, "light"), (360, "dark")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_lost_member_is_replaced_and_the_user_forces_a_new_cluster(
     windows: list[Window],
     introducer: IntroducerProcess,

@@ -76,7 +76,7 @@ def test_of_two_who_take_a_slot_at_once_one_gets_it_and_the_other_reads_who(
     assert [violations(two[0].page, *shape) for shape in SHAPES] == [[]] * len(SHAPES)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_phone_shows_eight_slots_and_all_of_a_long_title(two: tuple[Window, Window]) -> None:
     one, other = two
     other.page.set_viewport_size({"width": 390, "height": 664})  # an iPhone 14 in its browser
@@ -92,7 +92,7 @@ def test_a_phone_shows_eight_slots_and_all_of_a_long_title(two: tuple[Window, Wi
     assert last["y"] + last["height"] <= bar.evaluate("(bar) => bar.getBoundingClientRect().top")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_changes_wait_over_a_reload_and_a_refused_one_names_who_was_faster(
     two: tuple[Window, Window], context: BrowserContext, introduced: Site
 ) -> None:
@@ -128,7 +128,7 @@ def test_changes_wait_over_a_reload_and_a_refused_one_names_who_was_faster(
     assert third.errors == []
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_focus_moves_on_when_somebody_else_removes_or_takes_a_slot(
     two: tuple[Window, Window],
 ) -> None:

@@ -40,7 +40,7 @@ def test_two_of_four_windows_continue_although_two_voters_are_closed(
     assert learner.errors == []
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.both
 def test_a_window_that_closes_right_after_a_write_shows_it_when_it_opens_alone(
     quick_cluster: Cluster,

@@ -41,7 +41,7 @@ def write_until_compacted(window: Window, other: Window) -> None:
     raise AssertionError("3 MB of items were written, and nothing was compacted")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_window_that_missed_compacted_entries_gets_a_snapshot(
     quick_cluster: Cluster,
 ) -> None:

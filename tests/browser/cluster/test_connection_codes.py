@@ -11,7 +11,7 @@ from playwright.sync_api import expect
 from tests.browser.accessible import SHAPES, violations
 from tests.browser.cluster.window import Window
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

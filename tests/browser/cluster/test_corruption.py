@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from tools.harness.introducer import IntroducerProcess
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_windows_with_a_random_state_say_so_and_offer_their_own(
     windows: list[Window], introducer: IntroducerProcess
 ) -> None:

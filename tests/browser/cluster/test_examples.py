@@ -36,7 +36,7 @@ def test_a_chat_has_one_order_for_all(context: BrowserContext, introduced: Site)
     assert [window.errors for window in windows] == [[], []]
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_people_see_where_others_point_and_their_dots(
     context: BrowserContext, introduced: Site
 ) -> None:

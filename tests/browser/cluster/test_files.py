@@ -20,6 +20,7 @@ OVERFLOWING = """() => [...document.querySelectorAll("html, dialog[open]")]
     .filter(one => one.scrollWidth > one.clientWidth).map(one => one.tagName)"""
 
 
+@pytest.mark.nightly
 @pytest.mark.both
 @pytest.mark.parametrize("durability", ["disk", "browser"])
 def test_a_saved_file_opens_as_a_new_list_that_others_can_join(

@@ -12,7 +12,7 @@ from tests.browser.processes import frozen
 if TYPE_CHECKING:
     from tests.browser.cluster.conftest import Cluster
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 
 def test_a_suspended_leader_becomes_a_follower_when_it_continues(cluster: Cluster) -> None:

@@ -12,7 +12,7 @@ from tests.browser.cluster.window import Window
 if TYPE_CHECKING:
     from tests.browser.cluster.conftest import Cluster
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 FILL = """() => {
     let size = 5 * 1024 * 1024;

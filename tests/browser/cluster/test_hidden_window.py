@@ -72,7 +72,7 @@ def chromium(playwright: Playwright, profile: Path, display: str) -> Iterator[Br
         process.kill()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_hidden_leader_remains_the_leader(
     real_context: BrowserContext, introduced: Site, introducer: IntroducerProcess
 ) -> None:

@@ -107,6 +107,7 @@ def check_errors(phones: list[Window]) -> None:
 
 
 @pytest.mark.both
+@pytest.mark.firefox_in_ci
 def test_a_couple_that_is_never_online_together_shares_a_list(make_world: MakeWorld) -> None:
     world = make_world()
     titles = ["Secret marmalade"]
@@ -125,6 +126,7 @@ def test_a_couple_that_is_never_online_together_shares_a_list(make_world: MakeWo
     assert [file for file in files if b"marmalade" in file.read_bytes()] == []
 
 
+@pytest.mark.nightly
 @pytest.mark.both
 def test_five_people_in_changing_pairs_need_two_of_three_keepers(make_world: MakeWorld) -> None:
     world = make_world(3)
@@ -174,6 +176,7 @@ def test_of_two_guests_who_take_a_slot_while_the_organiser_is_away_the_first_get
     second.picture("too-late")
 
 
+@pytest.mark.nightly
 @pytest.mark.both
 def test_windows_without_a_direct_path_go_on_when_others_freeze_and_crash(
     make_world: MakeWorld,
@@ -254,6 +257,7 @@ def test_a_frozen_keeper_saves_nothing_and_deletes_its_copy_later(make_world: Ma
     expect(eve.by_id("gone-for-good")).to_be_visible()  # Not while the server has a copy.
 
 
+@pytest.mark.nightly
 def test_a_site_can_make_the_choice_and_says_if_its_keeper_is_away(make_world: MakeWorld) -> None:
     world = make_world(always_keep=True)
     ann, bob, *_ = world.phones
@@ -270,6 +274,7 @@ def test_a_site_can_make_the_choice_and_says_if_its_keeper_is_away(make_world: M
     bob.expect_titles("One")
 
 
+@pytest.mark.nightly
 def test_a_device_goes_on_with_its_copy_if_the_server_has_lost_its_own(
     make_world: MakeWorld,
 ) -> None:
@@ -294,6 +299,7 @@ def test_a_device_goes_on_with_its_copy_if_the_server_has_lost_its_own(
     world.open(bob).expect_titles("One")
 
 
+@pytest.mark.nightly
 def test_a_full_list_says_so_and_keeps_the_change(make_world: MakeWorld) -> None:
     world = make_world()
     ann, bob, *_ = world.begin("One")
@@ -312,6 +318,7 @@ def test_a_full_list_says_so_and_keeps_the_change(make_world: MakeWorld) -> None
     world.open(bob).expect_titles("One", "Two")
 
 
+@pytest.mark.nightly
 def test_a_device_that_meets_a_second_history_stops_and_keeps_its_list(
     make_world: MakeWorld, tmp_path: Path
 ) -> None:
@@ -336,6 +343,7 @@ def test_a_device_that_meets_a_second_history_stops_and_keeps_its_list(
     ann.errors.clear()  # The member logs why it stops.
 
 
+@pytest.mark.nightly
 def test_the_bench_stores_nothing_at_keepers(make_world: MakeWorld) -> None:
     world = make_world(app="bench", always_keep=True)
     bench = world.open(world.phones[0])

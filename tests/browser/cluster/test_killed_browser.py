@@ -91,7 +91,7 @@ def same_log(windows: list[Window]) -> str:
     pytest.fail("the logs have different lengths")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_in_mode_browser_a_killed_member_catches_up_with_the_others(
     windows: list[Window], browser: KillableBrowser, introducer: IntroducerProcess
 ) -> None:

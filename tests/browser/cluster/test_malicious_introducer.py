@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from tests.browser.site import Site
     from tools.harness.introducer import IntroducerProcess
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 
 @pytest.fixture

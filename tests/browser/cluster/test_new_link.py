@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from tests.browser.cluster.window import Window
     from tools.harness.introducer import IntroducerProcess
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 HAS_TOLD_KEEPER = """() => Object.entries(localStorage).every(([name, text]) =>
     !name.startsWith("raft-web-link/") || !Object.keys(JSON.parse(text).old_keys).length)"""

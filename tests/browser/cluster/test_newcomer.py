@@ -26,7 +26,7 @@ def expect_one_row(window: Window) -> None:
     assert window.page.evaluate("document.documentElement.scrollWidth") <= 390
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.both
 def test_a_newcomer_reads_from_a_device_without_a_majority_and_its_change_waits(
     cluster: Cluster, context: BrowserContext, introduced: Site

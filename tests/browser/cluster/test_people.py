@@ -18,7 +18,7 @@ def cluster(shared_cluster: Cluster) -> Cluster:
     return shared_cluster
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_people_see_each_other_and_who_edits_what(cluster: Cluster) -> None:
     first, second, third = cluster.windows
     first.by_id("own-person").click()

@@ -37,7 +37,7 @@ window.setOnline = (value) => {
 """
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.both
 def test_a_phone_keeps_its_changes_while_its_network_comes_and_goes(windows: list[Window]) -> None:
     first, second, phone = windows

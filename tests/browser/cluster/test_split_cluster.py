@@ -27,7 +27,7 @@ def continue_alone(window: Window, fragment: str, title: str) -> None:
     window.add(title)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_user_chooses_one_part_of_a_split_cluster(
     windows: list[Window], introducer: IntroducerProcess
 ) -> None:

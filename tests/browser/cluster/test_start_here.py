@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from tests.browser.cluster.window import Window
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_start_in_two_windows_at_once_gives_one_cluster(windows: list[Window]) -> None:
     fragment = f"#{new_key(Durability.DISK)}/"
     for window in windows:

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from tools.harness.introducer import IntroducerProcess
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_windows_go_on_without_a_change_that_recurses_also_while_one_is_closed(
     windows: list[Window], introducer: IntroducerProcess
 ) -> None:

@@ -16,7 +16,7 @@ from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 TUTORIAL = ROOT / "docs/how_to/updates.md"
 TABLE = """

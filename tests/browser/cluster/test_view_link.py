@@ -71,6 +71,7 @@ def test_a_neighbour_sees_the_list_live_and_stores_nothing(make_world: MakeWorld
     assert [word for word in ("Bread", "Milk", "todo") if word in str(stored)] == []
 
 
+@pytest.mark.nightly
 def test_a_pasted_link_to_view_shows_who_has_booked_what(make_world: MakeWorld) -> None:
     world = make_world(3, app="booking")
     organiser, guest, *_ = world.phones
@@ -94,6 +95,7 @@ def test_a_pasted_link_to_view_shows_who_has_booked_what(make_world: MakeWorld) 
     guest.picture("plan")
 
 
+@pytest.mark.nightly
 def test_it_goes_on_when_keeping_is_turned_on_and_off(make_world: MakeWorld) -> None:
     world = make_world()
     ann, neighbour, *_ = world.phones
@@ -124,6 +126,7 @@ def test_it_goes_on_when_keeping_is_turned_on_and_off(make_world: MakeWorld) -> 
     neighbour.picture("nobody")
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("choice", ["keep-on-server", "keep-on-devices"])
 def test_a_new_link_ends_the_link_to_view_also_in_a_browser_that_moves(
     make_world: MakeWorld, choice: str

@@ -45,6 +45,7 @@ def cluster(
     profile.unroute("**/boot.mjs")
 
 
+@pytest.mark.nightly
 def test_a_cluster_continues_while_the_introducer_is_down(cluster: Cluster) -> None:
     term = cluster.windows[0].fact("term")
     cluster.introducer.kill()

@@ -44,7 +44,7 @@ def reader(profile: BrowserContext) -> Iterator[Page]:
     page.close()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_reader_finds_a_page_by_a_word(reader: Page, folder: Path) -> None:
     errors: list[str] = []
     reader.on("pageerror", lambda error: errors.append(str(error)))
@@ -58,7 +58,7 @@ def test_a_reader_finds_a_page_by_a_word(reader: Page, folder: Path) -> None:
     assert errors == []
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("name", ["index", "tutorials/pytest", "reference/api/core"])
 def test_a_page_fits_a_phone(reader: Page, folder: Path, name: str) -> None:
     reader.set_viewport_size({"width": 360, "height": 700})

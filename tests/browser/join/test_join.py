@@ -20,7 +20,7 @@ from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
 from tools.harness.site import serve_folder
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 INTRODUCER = "ws://localhost:8765/v1"
 EXAMPLE = ROOT / "examples/pyscript"

@@ -13,7 +13,7 @@ from playwright.sync_api import expect
 from tests.browser.cluster.window import Window
 from tests.browser.mixed.headless import COMMAND, Headless, new_cluster_key
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 if TYPE_CHECKING:
     from playwright.sync_api import BrowserContext

@@ -38,6 +38,7 @@ def member_and_windows(
     return member, windows
 
 
+@pytest.mark.nightly
 def test_the_command_of_the_invitation_starts_a_member_that_keeps_the_list(
     windows: list[Window], tmp_path: Path
 ) -> None:
@@ -64,6 +65,7 @@ def test_the_command_of_the_invitation_starts_a_member_that_keeps_the_list(
         process.wait()
 
 
+@pytest.mark.nightly
 @pytest.mark.both
 def test_a_newcomer_reads_and_writes_after_two_windows_have_crashed_together(
     member_and_windows: tuple[Headless, list[Window]], windows: list[Window]

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from tests.browser.site import Site
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_window_is_closed_and_comes_back_with_the_new_key(
     context: BrowserContext, introduced: Site, headless: Callable[[str], Headless], tmp_path: Path
 ) -> None:

@@ -32,7 +32,7 @@ def wait_for_voters(member: Headless, names: set[str]) -> list[str]:
         assert time.monotonic() < end, found
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_twelve_members_share_a_list_and_replace_a_voter_that_dies(
     windows: list[Window],
     headless: Callable[[str], Headless],

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from tools.harness.mosquitto import Mosquitto
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_three_windows_and_a_process_share_a_list(
     windows: list[Window],
     site: Site,

@@ -31,6 +31,7 @@ RTCPeerConnection.prototype.createDataChannel = function (...options) {
 """
 
 
+@pytest.mark.nightly
 def test_a_viewer_goes_from_a_window_to_a_process_that_it_meets_at_a_broker(
     windows: list[Window], site: Site, broker: Mosquitto, tmp_path: Path
 ) -> None:
@@ -56,6 +57,7 @@ def test_a_viewer_goes_from_a_window_to_a_process_that_it_meets_at_a_broker(
         process.kill()
 
 
+@pytest.mark.nightly
 def test_a_viewer_learns_that_the_link_was_replaced(windows: list[Window]) -> None:
     ann, neighbour, _ = windows
     ann.start_cluster()

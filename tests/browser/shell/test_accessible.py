@@ -9,7 +9,7 @@ from tests.browser.accessible import SHAPES, small_targets, violations
 from tests.browser.shell.conftest import OpenPage, python_held, wait_for
 from tests.browser.site import Site
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 REMOVE_WEBRTC = "delete window.RTCPeerConnection"
 REPLACE_APP = "document.getElementById('app-root').innerHTML = '<main><h1>An app</h1></main>'"

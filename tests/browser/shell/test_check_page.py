@@ -21,7 +21,7 @@ from tools.harness.introducer import IntroducerProcess
 from tools.harness.mosquitto import Mosquitto
 from tools.harness.ports import free_ports
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 FIRST_STEPS = ["This browser", "This site"]
 COLLECT_SOCKETS = """

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
 
     from tests.browser.site import Site
 
-pytestmark = [pytest.mark.both, pytest.mark.slow]
+pytestmark = [pytest.mark.both, pytest.mark.nightly]
 
 CLOSES = {"chromium": 1, "firefox": 4}
 """How often the tab is closed: Firefox aborts the listener of a closed tab every other time."""

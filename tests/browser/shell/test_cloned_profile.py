@@ -17,7 +17,7 @@ from tests.browser.site import Site
 from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 LOCKS = ("Singleton*", "lock", ".parentlock")
 """The lock files of Chromium and Firefox in the folder of a profile."""

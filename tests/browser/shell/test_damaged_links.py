@@ -7,7 +7,7 @@ from playwright.sync_api import Page, expect
 
 from tests.browser.shell.conftest import wait_for
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 
 def open_anew(page: Page, link: str) -> None:

@@ -25,7 +25,7 @@ from tools.harness.repository import ROOT
 from wraft.web.stored_examples import FILE, with_examples
 from wraft.web.template.state import Items
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 PROGRAM = Path(sys.executable).with_name("wraft")
 START_OVER_DURING_RELOADS = """() => {

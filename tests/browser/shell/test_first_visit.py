@@ -22,7 +22,7 @@ from tools.harness.repository import ROOT
 from tools.harness.site import HOST, build_site
 from wraft.web.builder.serve import SiteHandler, SiteServer
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 STORED = "performance.getEntriesByName('raft-snapshot-stored').length"
 KEPT = "navigator.serviceWorker.ready.then(() => 0)"

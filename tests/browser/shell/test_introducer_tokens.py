@@ -14,7 +14,7 @@ from tests.browser.shell.conftest import OpenPage, wait_for
 from tests.browser.site import Site
 from tools.harness.introducer import IntroducerProcess
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 SECRET = "north" * 7
 

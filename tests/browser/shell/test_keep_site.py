@@ -17,7 +17,7 @@ from tests.browser.shell.conftest import until, wait_for
 from tests.browser.site import Site, serve
 from wraft.web.builder.pages import service_worker
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 UPDATE = "dispatchEvent(new Event('online'))"
 HOLDS_ITS_VERSION = """async () => {

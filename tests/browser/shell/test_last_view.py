@@ -10,7 +10,7 @@ from playwright.sync_api import BrowserContext, Page, expect
 from tests.browser.shell.conftest import OpenPage, python_held, wait_for
 from tests.browser.site import Site
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 HOSTILE = """<output data-testid="hostile">changed</output><script>window.ran = "script"</script>
 <img src="/favicon.ico" onerror="window.ran = 'handler'"><svg onload="window.ran = 'svg'"></svg>

@@ -17,7 +17,7 @@ from tools.harness.introducer import IntroducerProcess
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 RECORD_PERSISTED = """
 addEventListener("pageshow", (event) => {

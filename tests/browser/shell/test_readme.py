@@ -13,7 +13,7 @@ from tests.browser.site import serve
 from tools.harness.repository import ROOT
 from tools.harness.site import build_site
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 README = ROOT / "packages/raft-web/README.md"
 

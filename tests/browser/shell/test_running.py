@@ -10,7 +10,7 @@ from playwright.sync_api import Page, expect
 from tests.browser.shell.conftest import OpenPage, fact, wait_for
 from tests.browser.site import Site
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 
 def test_the_app_runs_and_the_status_panel_follows_it(running: Page) -> None:

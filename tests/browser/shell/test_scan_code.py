@@ -18,7 +18,7 @@ from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.web.page.urls import format_code
 from wraft.web.shell.code_dialog import NO_CAMERA
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 if TYPE_CHECKING:
     from collections.abc import Iterator

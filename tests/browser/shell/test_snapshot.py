@@ -12,7 +12,7 @@ from playwright.sync_api import BrowserContext, ConsoleMessage, Page, Route
 from tests.browser.shell.conftest import OpenPage, wait_for
 from tests.browser.site import Site
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 ZIPS = "**/packages/*/*.zip"
 PAGE = """<!doctype html><title>python</title><script type="module">

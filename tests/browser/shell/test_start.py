@@ -24,7 +24,7 @@ FOOT_IS_MEASURED = """() => document.documentElement.style.getPropertyValue("--r
 """The page makes room for its messages and its bar only with its next frame."""
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_front_page_links_to_the_apps_and_the_licences(
     context: BrowserContext, site: Site
 ) -> None:
@@ -38,7 +38,7 @@ def test_the_front_page_links_to_the_apps_and_the_licences(
     wait_for(page, "running")
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_loading_shows_its_progress(context: BrowserContext, open_page: OpenPage) -> None:
     with python_held(context):
         with context.expect_event("request", lambda request: request.url.endswith(".wasm")):
@@ -64,7 +64,7 @@ def test_the_app_can_be_used_at_once_and_is_found_again(open_page: OpenPage, sit
     expect(page).to_have_url(site.url(f"#{key}"))  # the last view is shown before it has the key
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_two_tabs_that_open_at_once_share_what_they_start(open_page: OpenPage) -> None:
     pages = [open_page(), open_page()]
     for page in pages:
@@ -77,7 +77,7 @@ def test_two_tabs_that_open_at_once_share_what_they_start(open_page: OpenPage) -
     assert len(second.evaluate("indexedDB.databases()")) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_double_click_starts_one_cluster(open_page: OpenPage) -> None:
     page = open_page("#overview")
     page.get_by_test_id("start").dblclick()
@@ -85,7 +85,7 @@ def test_a_double_click_starts_one_cluster(open_page: OpenPage) -> None:
     assert len(page.evaluate("indexedDB.databases()")) == 1
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_wrong_link_can_be_corrected(open_page: OpenPage, site: Site) -> None:
     page = open_page("#overview")
     field, message = page.get_by_test_id("join-input"), page.get_by_test_id("message")
@@ -111,7 +111,7 @@ def is_covered(page: Page) -> bool:
     )
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_an_incomplete_address_leads_to_the_overview_with_a_message(open_page: OpenPage) -> None:
     page = open_page(f"#{KEY[:-1]}/")
     page.set_viewport_size({"width": 360, "height": 480})
@@ -127,7 +127,7 @@ def test_an_incomplete_address_leads_to_the_overview_with_a_message(open_page: O
     expect(message).to_be_hidden()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_status_bar_covers_no_focused_element_of_the_app(running: Page) -> None:
     running.evaluate(
         """() => {
@@ -148,7 +148,7 @@ def test_the_status_bar_covers_no_focused_element_of_the_app(running: Page) -> N
         assert not is_covered(running), number
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_link_can_be_copied_scanned_and_opened_in_another_window(
     context: BrowserContext, open_page: OpenPage, site: Site
 ) -> None:

@@ -10,7 +10,7 @@ from playwright.sync_api import BrowserContext, Route, expect
 from tests.browser.shell.conftest import OpenPage, wait_for
 from tests.browser.site import Site
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 MISSING_FEATURES = {
     "no WebRTC": "delete window.RTCPeerConnection",

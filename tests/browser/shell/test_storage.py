@@ -11,7 +11,7 @@ from playwright.sync_api import Page, expect
 from tests.browser.shell.conftest import OpenPage, fact, start, until, wait_for
 from tests.browser.site import Site
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 FILL = """() => {
     for (let size = 1 << 22; size >= 1; size >>= 1) {

@@ -13,7 +13,7 @@ from tools.harness.repository import ROOT
 from tools.harness.site import serve_folder
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_page_uses_packages_of_pypi_and_npm(
     profile: BrowserContext, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -15,7 +15,7 @@ from playwright.sync_api import Page
 from tests.browser.site import Site
 from tests.browser.storage.conftest import QUOTA, StorageBrowser
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 SUITES = ("IndexedDbSuite", "LocalSuite", "BrowserSuite")
 MIN_TESTS = 20

@@ -43,5 +43,6 @@ def open_window(profile: BrowserContext, harness: str) -> TodoWindow:
 def window(open_window: TodoWindow) -> Iterator[TodoWindow]:
     """The todo app with an empty list, as after its start."""
     open_window.reset()
+    open_window.page.mouse.move(0, 0)  # Otherwise it hovers where the previous test left it.
     yield open_window
     assert open_window.errors == []

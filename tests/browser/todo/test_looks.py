@@ -13,7 +13,7 @@ from tests.browser.accessible import AXE, RUN, small_targets
 from tests.browser.browsers import TIMEOUT, browser_options
 from tests.browser.todo.window import TodoWindow
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 
 def empty(window: TodoWindow) -> None:

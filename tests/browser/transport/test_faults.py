@@ -8,7 +8,7 @@ from tests.browser.processes import frozen
 from tests.browser.transport.conftest import Window, check_messages, connect
 from tools.harness.introducer import IntroducerProcess
 
-pytestmark = [pytest.mark.slow, pytest.mark.both]
+pytestmark = [pytest.mark.nightly, pytest.mark.both]
 
 
 def test_a_killed_renderer_is_lost_and_can_return(

@@ -5,7 +5,7 @@ import pytest
 from tests.browser.transport.conftest import Window, connect
 from tools.harness.introducer import IntroducerProcess
 
-pytestmark = [pytest.mark.both, pytest.mark.slow]
+pytestmark = [pytest.mark.both, pytest.mark.nightly]
 
 SIZES = [0, 1, 100, 65_534, 65_535, 65_536, 200_000, 262_144, 7, 1_000_000, 0, 4 * 2**20, 3]
 IN_ORDER = {"overtake_after": 3600}

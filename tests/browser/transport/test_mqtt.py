@@ -12,7 +12,7 @@ from tests.conformance import introducer_sockets
 from tests.conformance.introducer_sockets import SocketConformance
 from tools.harness.mosquitto import Mosquitto
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 SUITE = """
 import sys

@@ -7,7 +7,7 @@ import pytest
 from tests.browser.transport.conftest import Window, check_messages
 from tools.harness.introducer import IntroducerProcess
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 CHECKS = 4
 

@@ -14,7 +14,7 @@ from tests.browser.console import collect_errors
 from tools.visualization import build
 from wraft.web.builder.serve import SiteServer
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.nightly
 
 
 @pytest.fixture(scope="module")

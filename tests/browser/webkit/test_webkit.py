@@ -56,7 +56,8 @@ def test_the_page_says_what_is_missing_and_why(webkit: WebKitGTK, site: Site) ->
     assert "Use a current Chromium, Chrome, Edge or Firefox." in said
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
+@pytest.mark.timeout(2 * PATIENCE)
 def test_the_core_holds(webkit: WebKitGTK, site: Site) -> None:
     (pyodide,) = site.folder.glob("pyodide/*/pyodide.mjs")
     (library,) = site.folder.glob("packages/*/python_stdlib.zip")

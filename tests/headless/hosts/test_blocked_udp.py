@@ -55,6 +55,7 @@ async def test_the_doctor_names_the_servers_that_do_not_respond(tmp_path: Path) 
     assert "this one blocks UDP" in next(one["advice"] for one in findings if one["advice"])
 
 
+@pytest.mark.nightly
 @pytest.mark.browser
 async def test_the_page_says_that_there_is_no_direct_way(tmp_path: Path, browser_name: str) -> None:
     site = tmp_path / "site"

@@ -38,7 +38,7 @@ def with_turn(url: str, secret: str) -> tuple[str, ...]:
     return ("--turn-url", url, "--turn-for-anybody", "--turn-secret", secret)
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 async def test_members_connect_through_the_turn_server(tmp_path: Path) -> None:
     async with separated(tmp_path, *HOSTS) as (hosts, url):
         introducer = await hosts.run_introducer("middle", *with_turn(url, SECRET))
@@ -71,7 +71,7 @@ async def hints(cluster: Cluster, *options: str) -> list[str]:
     return found
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 async def test_without_a_turn_server_each_member_says_that_none_is_known(tmp_path: Path) -> None:
     async with separated(tmp_path, "one", "two") as (hosts, _):
         introducer = await hosts.run_introducer("middle")
@@ -79,7 +79,7 @@ async def test_without_a_turn_server_each_member_says_that_none_is_known(tmp_pat
             assert "No TURN server is known" in hint
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 @pytest.mark.parametrize("expired", [False, True], ids=["wrong secret", "expired credentials"])
 async def test_with_invalid_credentials_each_member_says_that_the_server_refused_them(
     tmp_path: Path, expired: bool

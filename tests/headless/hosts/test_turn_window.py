@@ -16,7 +16,7 @@ from tests.headless.hosts.window import Window, link_files, window
 from tests.waiting import eventually
 from tools.harness.browsers import CHROMIUM, FIREFOX
 
-pytestmark = [pytest.mark.browser, pytest.mark.slow, needs_coturn]
+pytestmark = [pytest.mark.browser, pytest.mark.nightly, needs_coturn]
 
 EXECUTABLES = {"chromium": CHROMIUM, "firefox": FIREFOX}
 SECRET = "known to the TURN server"

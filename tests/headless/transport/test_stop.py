@@ -33,6 +33,7 @@ async def run_briefly(member: Member, rng: Random) -> None:
         await member.transport.stop()
 
 
+@pytest.mark.nightly
 @pytest.mark.parametrize("seed", [1, 2])
 async def test_members_can_be_stopped_or_cancelled_at_any_moment(server: Server, seed: int) -> None:
     leftovers = Leftovers()

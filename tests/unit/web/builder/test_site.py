@@ -41,7 +41,7 @@ def said() -> list[str]:
     return []
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_a_site_is_complete_and_a_second_build_changes_nothing(
     tmp_path: Path, make_app: MakeApp, said: list[str]
 ) -> None:
@@ -172,7 +172,7 @@ def test_a_folder_of_another_program_is_not_changed(
     assert files(out) == {content: b"mine"}
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_an_interrupted_build_can_be_repeated(
     tmp_path: Path, make_app: MakeApp, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -190,7 +190,7 @@ def test_an_interrupted_build_can_be_repeated(
     assert (tmp_path / "site" / "index.html").is_file()
 
 
-@pytest.mark.slow
+@pytest.mark.nightly
 def test_the_cache_is_locked_during_the_whole_build(
     tmp_path: Path, make_app: MakeApp, monkeypatch: pytest.MonkeyPatch
 ) -> None:
