@@ -19,6 +19,8 @@ WORKERS ?= $(shell echo $$((2 * $$(getconf _NPROCESSORS_ONLN))))
 IN_BROWSERS := tests/browser tests/deploy
 # These are async. They cannot share a process with the others, in which Playwright keeps a loop running.
 ON_HOSTS := tests/headless/hosts
+# Even `make -n` runs a line that names $(MAKE) directly, and with it the tests on that line.
+SUBMAKE := $(MAKE)
 QUICK := not slow and not nightly
 # An event loop can swallow the exception of pytest-timeout. Then faulthandler ends the worker.
 PYTEST := $(BIN)/pytest --dist worksteal --durations 10 \
@@ -67,16 +69,17 @@ links: python ## check the links of the documentation to other sites
 .PHONY: test
 test: python npm browser relays ## verify, then the tests that prove most for their time; real browsers included
 	@$(REPORT_TIME); \
-	$(MAKE) --jobs 2 verify test-site; \
+	$(SUBMAKE) --jobs 2 verify test-preparation; \
 	echo "== Running the tests that need no browser"; \
 	$(PYTEST) -m "$(QUICK) and not browser" -n $(WORKERS); \
 	echo "== Running the tests in real browsers, three at a time"; \
 	$(PYTEST) $(IN_BROWSERS) -m "$(QUICK) and browser" -n 3
 
-# The tests would build it themselves. But mypy leaves a processor free.
-.PHONY: test-site
-test-site: python npm
+# Otherwise each worker would compile all tests and build the site. mypy leaves a processor free.
+.PHONY: test-preparation
+test-preparation: python npm
 	@$(BIN)/python -c "from tests.browser.site import build_all; build_all()" >/dev/null
+	@$(BIN)/pytest --collect-only --quiet >build/collected.txt || { tail -n 40 build/collected.txt; exit 1; }
 
 .PHONY: test-integration
 test-integration: python npm browser relays hosts servers ## known bugs, process clusters, tutorials, and journeys through several windows
@@ -91,9 +94,9 @@ test-integration: python npm browser relays hosts servers ## known bugs, process
 nightly: python npm browser relays hosts servers ## all remaining tests, and new random histories; SEED= repeats a run
 	@$(REPORT_TIME); failed=0; \
 	echo "== To repeat this run: make nightly SEED=$(RUN_SEED)"; \
-	$(MAKE) sim SEED=$(RUN_SEED) SEEDS=2000 || failed=1; \
+	$(SUBMAKE) sim SEED=$(RUN_SEED) SEEDS=2000 || failed=1; \
 	for profile in keepers stranded-keepers keeper-changes context; do \
-	    $(MAKE) sim SEED=$(RUN_SEED) SEEDS=200 PROFILE=$$profile || failed=1; \
+	    $(SUBMAKE) sim SEED=$(RUN_SEED) SEEDS=200 PROFILE=$$profile || failed=1; \
 	done; \
 	echo "== Running the nightly tests that need no browser, and property tests with new examples"; \
 	$(PYTEST) -m "(nightly or hypothesis) and not browser" -n $(WORKERS) \

@@ -16,6 +16,8 @@ from tests.headless.processes import TIMEOUT, Cluster, wraft_process
 from tests.waiting import wait_until
 from wraft.node.errors import ExitCode
 
+pytestmark = pytest.mark.slow
+
 
 def test_values_are_replicated_to_every_member(cluster: Cluster) -> None:
     a, b, c = cluster.running
@@ -74,7 +76,6 @@ def test_the_status_is_updated_in_a_terminal(cluster: Cluster) -> None:
         os.close(screen)
 
 
-@pytest.mark.slow
 def test_a_stopped_leader_transfers_its_leadership(cluster: Cluster) -> None:
     leader = cluster.leader()
     term = leader.status["term"]
@@ -134,7 +135,6 @@ def test_a_cluster_key_cannot_have_a_second_cluster(cluster: Cluster) -> None:
     assert member.stop() == ExitCode.DONE
 
 
-@pytest.mark.slow
 def test_members_can_be_replaced_removed_added_and_demoted(cluster: Cluster) -> None:
     a, b, c = cluster.running
     d = cluster.member("d")
@@ -165,7 +165,6 @@ def test_members_can_be_replaced_removed_added_and_demoted(cluster: Cluster) -> 
     e.run("wait")
 
 
-@pytest.mark.slow
 def test_a_cluster_continues_from_one_survivor(cluster: Cluster) -> None:
     *lost, survivor = cluster.running
     survivor.run("put", "k", "v")

@@ -509,4 +509,18 @@ MUTANTS: tuple[Mutant, ...] = (
         "cannot be read: {error.strerror}",
         "cannot be read: {error}",
     ),
+    Mutant(
+        "the horizon of expired sessions moves back",
+        "test_a_command_stays_expired_when_an_older_session_of_another_group_expires",
+        "core/state_machine/sessions.py",
+        "max(self.horizon, session.last_command)",
+        "session.last_command",
+    ),
+    Mutant(
+        "only the first two operations of a transaction are checked",
+        "test_a_token_writes_only_within_its_prefixes",
+        "coordination/access.py",
+        "in command.operations:",
+        "in command.operations[:2]:",
+    ),
 )

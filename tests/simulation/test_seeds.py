@@ -29,7 +29,9 @@ def require(counts: Counter[str], events: Iterable[str]) -> None:
     assert not missing, f"never occurred: {missing}"
 
 
-@pytest.mark.parametrize("first", range(0, SEEDS, CHUNK))
+@pytest.mark.parametrize(
+    "first", [0, *(pytest.param(n, marks=pytest.mark.slow) for n in range(CHUNK, SEEDS, CHUNK))]
+)
 def test_no_history_breaks_an_invariant(first: int) -> None:
     counts = total_counts(range(first, first + CHUNK))
     require(counts, ["leaders", "acknowledged", "proposed again", "seen", "crash", "partition"])

@@ -229,3 +229,10 @@ def test_one_group_of_clients_does_not_push_out_the_sessions_of_the_others() -> 
     assert sessions.clients.keys() == others | {"a/46", "a/47", "a/48", "a/49"}
     assert statuses(sessions, batch(0, client="b/1")) == [APPLIED]
     assert statuses(sessions, batch(0, client="a/0", proposed_at=4)) == [EXPIRED]
+
+
+def test_a_command_stays_expired_when_an_older_session_of_another_group_expires() -> None:
+    sessions = Sessions(max_clients=8)
+    for name in ["b/1", "b/2", "c/1", "member", *(f"a/{number}" for number in range(50)), "new"]:
+        apply(sessions, batch(0, client=name, proposed_at=sessions.command_count))
+    assert statuses(sessions, batch(0, client="a/0", proposed_at=4)) == [EXPIRED]

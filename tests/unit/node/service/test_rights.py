@@ -141,7 +141,8 @@ def writes(name: str, lease: int) -> list[Any]:
         c.Delete(name),
         c.DeletePrefix(name),
         c.Push(name, "item"),
-        c.Transaction((c.Put("jobs/a", "1"), c.Delete(name))),
+        c.Transaction((c.Delete(name), c.Put("jobs/a", "1"))),
+        c.Transaction((c.Put("jobs/a", "1"), c.Put("jobs/b", "1"), c.Delete(name))),
         *(c.AsCaller("eve", each) for each in with_lease),
     ]
 
