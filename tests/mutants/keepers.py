@@ -143,7 +143,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a member ignores the nonces in a keeper's log",
         "test_a_member_takes_nothing_of_a_second_history_from_a_keeper",
-        "core/consensus/keepers.py",
+        "core/consensus/extensions/keepers.py",
         "follower.compare_nonce(raft, keeper, entry)",
         "pass",
     ),

@@ -9,7 +9,7 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Proposed
 from wraft.core.consensus.election import campaigns
-from wraft.core.consensus.faults.state_versions import may_lead
+from wraft.core.consensus.extensions.state_versions import may_lead
 from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.consensus.raft import Raft
 from wraft.core.errors import InvariantBroken

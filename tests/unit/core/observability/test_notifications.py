@@ -1,7 +1,7 @@
 """Observers are called after the pump has run, if something has changed for them."""
 
 from tests.unit.core.rig import Rig, alone
-from wraft.core.consensus.faults.amnesia import note_recovering
+from wraft.core.consensus.extensions.amnesia import note_recovering
 from wraft.core.errors import Stopped
 from wraft.core.observability.events import Event, Halted, MemberRecovered, MemberRecovering
 from wraft.core.observability.notifications import Notifications

@@ -56,11 +56,11 @@ class Config(Struct, frozen=True, kw_only=True):
     storage_timeout: float = 6.0
     """A storage that completes no write for so long counts as failed until it does: a leader steps
     down, and a follower stops answering heartbeats. A faster one only slows writes down. Also how
-    far a voter may be behind and still count for the fault tolerance (``consensus.lagging``)."""
+    far a voter may be behind and still count for the fault tolerance (``extensions.lagging``)."""
     idle_after: float = 5.0
     """A leader sends fewer heartbeats when nothing has happened for so long
-    (``consensus.idle_heartbeats``). If it fails then, and its connections stay open, it is replaced
-    two ``election_timeout`` later. ``math.inf``: never."""
+    (``extensions.idle_heartbeats``). If it fails then, and its connections stay open, it is
+    replaced two ``election_timeout`` later. ``math.inf``: never."""
     read_lease: float = 0.0
     """How long a leader may answer reads without asking the others again (thesis, 6.4.1). The time
     counts from the start of a round of heartbeats that a majority answered. 0: no lease, every read
@@ -83,7 +83,7 @@ class Config(Struct, frozen=True, kw_only=True):
 
     thrifty: bool = False
     """Whether a leader sends new entries at once only to the fastest majority, and to the other
-    members ``thrifty_delay`` later in one message (``consensus.thrifty``). This saves messages and
+    members ``thrifty_delay`` later in one message (``extensions.thrifty``). This saves messages and
     writes where processors are busy, for example if several windows share a machine. The other
     members see new state a little later.
 

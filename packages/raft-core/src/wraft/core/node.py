@@ -20,7 +20,7 @@ from wraft.core.checks import check_flag, check_methods, check_node_id, check_ty
 from wraft.core.clients import ClientPort
 from wraft.core.config import Config
 from wraft.core.consensus.effects import PeersChanged
-from wraft.core.consensus.faults.amnesia import recovery_warning
+from wraft.core.consensus.extensions.amnesia import recovery_warning
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.corruption import CorruptState

@@ -125,7 +125,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
 
     @cached_property
     def keepers(self) -> frozenset[NodeId]:
-        """The keepers among the voters of both majorities (``consensus.keepers``)."""
+        """The keepers among the voters of both majorities (``extensions.keepers``)."""
         return frozenset(filter(is_keeper, self.all_voters))
 
     @cached_property

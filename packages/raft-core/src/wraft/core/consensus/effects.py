@@ -67,7 +67,7 @@ class Applied(Struct, frozen=True):
 
 
 class ApplyFailed(Struct, frozen=True):
-    """The state cannot apply an entry or a snapshot (``consensus.faults.state_versions``).
+    """The state cannot apply an entry or a snapshot (``extensions.state_versions``).
 
     It contains all entries up to ``applied_index``, and gets no more until the next start. 0: this
     is not known.
@@ -124,7 +124,7 @@ class StepDown(Struct, frozen=True):
 
 
 class CloneDetected(Struct, frozen=True):
-    """This member's journal is, or may be, an older copy (``consensus.faults.clones``)."""
+    """This member's journal is, or may be, an older copy (``extensions.clones``)."""
 
 
 Input: TypeAlias = (

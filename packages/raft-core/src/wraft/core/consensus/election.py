@@ -8,7 +8,7 @@ it, and a candidate that has timed out still counts late votes.
 from math import inf
 
 from wraft.core.consensus import leader
-from wraft.core.consensus.faults import amnesia, state_versions
+from wraft.core.consensus.extensions import amnesia, state_versions
 from wraft.core.consensus.quorum import Vote, vote_result
 from wraft.core.consensus.state import Candidacy, RaftState
 from wraft.core.types import NodeId, Role

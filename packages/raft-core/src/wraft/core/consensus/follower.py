@@ -4,7 +4,7 @@ from collections.abc import Sequence
 from math import inf
 
 from wraft.core.consensus.configuration import is_configuration
-from wraft.core.consensus.faults import amnesia
+from wraft.core.consensus.extensions import amnesia
 from wraft.core.consensus.log import follow
 from wraft.core.consensus.state import RaftState
 from wraft.core.errors import Diverged
@@ -82,7 +82,7 @@ def replaces_committed(raft: RaftState, index: Index, term: Term) -> bool:
 def compare_nonce(raft: RaftState, sender: NodeId, entry: Entry) -> None:
     """Stop if this no-op is of another leader than this member has for that term.
 
-    :raises Diverged: it is, so a keeper was rolled back (``consensus.keepers``)
+    :raises Diverged: it is, so a keeper was rolled back (``extensions.keepers``)
     """
     is_nonce = entry.kind == NOOP and entry.data
     if is_nonce and raft.nonce_of(entry.term) not in (b"", entry.data):

@@ -4,10 +4,10 @@ from collections.abc import Sequence
 from operator import attrgetter
 from typing import Final
 
-from wraft.core.consensus import idle_heartbeats, lagging, reads, replication, snapshots, transfer
+from wraft.core.consensus import reads, replication, snapshots, transfer
 from wraft.core.consensus.effects import Applied, Proposed
-from wraft.core.consensus.faults import amnesia
-from wraft.core.consensus.faults.state_versions import refuse_too_new
+from wraft.core.consensus.extensions import amnesia, idle_heartbeats, lagging
+from wraft.core.consensus.extensions.state_versions import refuse_too_new
 from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.membership import bootstrap, changes, other_clusters, removal
 from wraft.core.consensus.progress import REPLICATE
@@ -31,7 +31,7 @@ _LAST_HEARD: Final = attrgetter("last_heard")
 def start_term(raft: RaftState, leadership: Leadership) -> None:
     """Append a no-op. Once it is committed, so are all entries before it (paper, 5.4.2 and 8)."""
     reads.on_heartbeat(raft, leadership)
-    nonce = raft.rng.randbytes(8) if raft.configuration.keepers else b""  # ``consensus.keepers``
+    nonce = raft.rng.randbytes(8) if raft.configuration.keepers else b""  # ``extensions.keepers``
     raft.append((Entry(leadership.term_start, raft.term, NOOP, nonce),))
     changes.update_progress(raft, leadership)
     idle_heartbeats.on_activity(raft, leadership)

@@ -175,7 +175,7 @@ class ResponseTime:
 
 
 class FastQuorum:
-    """What a thrifty leader knows in one term. ``consensus.thrifty`` chooses the quorum.
+    """What a thrifty leader knows in one term. ``extensions.thrifty`` chooses the quorum.
 
     :param timeout: seconds that the first commit of the term may take
     """

@@ -31,7 +31,7 @@ def _term(entry: Entry) -> Term:
 
 
 def nonce_in(entries: Sequence[Entry], term: Term) -> bytes:
-    """Return the nonce of the leader of a term (``consensus.keepers``), or b"" if unknown."""
+    """Return the nonce of the leader of a term (``extensions.keepers``), or b"" if unknown."""
     position = bisect_left(entries, term, key=_term)
     for entry in entries[position : position + 1]:
         if entry.term == term and entry.kind == NOOP:
@@ -168,7 +168,7 @@ class Snapshot(Struct, frozen=True, array_like=True):
 
     ``data`` is the encoded state machine. ``configuration`` was in force at ``index``, and is from
     entry ``configuration_index``. ``term_starts`` are the no-ops with nonces that it replaces
-    (``consensus.keepers``).
+    (``extensions.keepers``).
     """
 
     index: Index
@@ -227,4 +227,4 @@ class Restored(Struct):
     """The size of all records after the checkpoint."""
     checkpoint_bytes: int = 0
     incarnation: Incarnation = Incarnation()
-    """Whether the journal may lack acknowledged records, see ``consensus.faults.amnesia``."""
+    """Whether the journal may lack acknowledged records, see ``extensions.amnesia``."""

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 
 from wraft.core.consensus import election, reads
 from wraft.core.consensus.effects import Checkpoint, Output, Resolved, Send, Write
-from wraft.core.consensus.faults import amnesia
+from wraft.core.consensus.extensions import amnesia
 from wraft.core.consensus.membership.other_clusters import notify_replaced
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import FOLLOWER, LEADER, Index

@@ -72,7 +72,7 @@ class PeerProgress:
         self.upload: OutgoingSnapshot | None = None
         """The snapshot that a keeper gets beside the entries, so that it can compact its log."""
         self.memory_epoch = 0
-        """The peer's latest memory epoch (``faults.amnesia``). Earlier replies do not count."""
+        """The peer's latest memory epoch (``extensions.amnesia``). Earlier replies do not count."""
         self.goal: Index = 0
         """A recovering peer has recovered when it has this entry."""
         self._window: deque[tuple[Index, int]] = deque()

@@ -24,7 +24,7 @@ def quorum_reached(
 ) -> float:
     """Return the value that a quorum has reached: for commits, check-quorum and reads.
 
-    Clones do not count (``faults.clones``). So the result is ``-inf`` if a quorum needs one.
+    Clones do not count (``extensions.clones``). So the result is ``-inf`` if a quorum needs one.
 
     :param own: the value of this leader
     :param of: returns the value of a peer

@@ -14,7 +14,6 @@ from wraft.core.consensus import (
     election,
     follower,
     forwarding,
-    keepers,
     leader,
     output,
     reads,
@@ -40,7 +39,7 @@ from wraft.core.consensus.effects import (
     StepDown,
     Unreachable,
 )
-from wraft.core.consensus.faults import amnesia, clones, state_versions
+from wraft.core.consensus.extensions import amnesia, clones, keepers, state_versions
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.membership import bootstrap, changes, forcing, removal
 from wraft.core.consensus.state import RaftState

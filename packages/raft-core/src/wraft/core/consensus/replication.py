@@ -5,9 +5,9 @@ from math import inf
 from operator import attrgetter
 from typing import Final
 
-from wraft.core.consensus import reads, snapshots, thrifty
+from wraft.core.consensus import reads, snapshots
 from wraft.core.consensus.effects import Unreachable
-from wraft.core.consensus.faults import amnesia, clones
+from wraft.core.consensus.extensions import amnesia, clones, thrifty
 from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
 from wraft.core.consensus.quorum import quorum_reached

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 from wraft.core.config import TRAILING_BYTES
 from wraft.core.consensus import reads
 from wraft.core.consensus.effects import SnapshotTaken
-from wraft.core.consensus.faults import amnesia
+from wraft.core.consensus.extensions import amnesia
 from wraft.core.consensus.follower import diverged, follow_leader
 from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.log import MAX_TERM_STARTS, Snapshot

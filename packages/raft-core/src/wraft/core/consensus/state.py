@@ -115,7 +115,7 @@ class RaftState:
         self.lagging: tuple[NodeId, ...] = ()
         """The voters that do not keep up, as the latest leader has said (``lagging``)."""
 
-        # Rare faults (``faults``).
+        # Rare faults (``extensions``).
         self.recovering = False
         """This member may lack entries that it acknowledged. It does not vote until it has them."""
         self.amnesia = Amnesia()
@@ -123,7 +123,7 @@ class RaftState:
         """Names this member's State (``membership.other_clusters``); "" fits any app."""
         self.state_version = state_version
         self.can_apply = True
-        """Whether the state can apply the next entry (``faults.state_versions``)."""
+        """Whether the state can apply the next entry (``extensions.state_versions``)."""
         self.has_waited = False
         """This member cannot apply the log, and no other one was elected in a whole timeout."""
 
@@ -307,7 +307,7 @@ class RaftState:
         return 0 if self.incoming is None else self.incoming.offset
 
     def nonce_of(self, term: Term) -> bytes:
-        """Return the nonce of the leader of a term (``consensus.keepers``), or b"" if unknown."""
+        """Return the nonce of the leader of a term (``extensions.keepers``), or b"" if unknown."""
         compacted = () if self.snapshot is None else self.snapshot.term_starts
         return self.log.nonce_of(term) or nonce_in(compacted, term)
 
@@ -451,7 +451,7 @@ class Candidacy(Struct):
 
 
 class Poll(Struct):
-    """What the keepers have replied to a member without a leader (``consensus.keepers``)."""
+    """What the keepers have replied to a member without a leader (``extensions.keepers``)."""
 
     source: NodeId | None = None
     """The keeper whose log this member fetches."""
@@ -468,7 +468,7 @@ class Poll(Struct):
 class Amnesia(Struct):
     """What a member knows about lost records: its own, and those of its peers.
 
-    ``faults.amnesia`` and ``faults.clones`` have the rules.
+    ``extensions.amnesia`` and ``extensions.clones`` have the rules.
     """
 
     memory_epoch: int = 0

@@ -6,7 +6,7 @@ not won after an election timeout and the time for its writes, the leader contin
 get lost or arrive late without harm, because the successor needs votes like any other candidate.
 """
 
-from wraft.core.consensus.faults import state_versions
+from wraft.core.consensus.extensions import state_versions
 from wraft.core.consensus.leadership import Leadership, LeadershipTransfer
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId

@@ -35,8 +35,8 @@ from wraft.core.consensus.effects import (
     SnapshotTaken,
     StepDown,
 )
-from wraft.core.consensus.faults.amnesia import own_incarnation
-from wraft.core.consensus.faults.state_versions import outdated_members, refuse_too_new
+from wraft.core.consensus.extensions.amnesia import own_incarnation
+from wraft.core.consensus.extensions.state_versions import outdated_members, refuse_too_new
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.membership.bootstrap import awaits_voters
 from wraft.core.consensus.membership.needed_peers import NeededPeers, needed_peers

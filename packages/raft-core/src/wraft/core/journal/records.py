@@ -94,7 +94,7 @@ def restore(journal: LoadedJournal, node_id: NodeId) -> Restored:
 
     If the storage can tear, an incomplete last record is ignored: nobody relies on it. Any other
     record that cannot be read is an error, since it may contain a vote. If a lossy storage may have
-    lost records, the member must recover (``consensus.faults.amnesia``).
+    lost records, the member must recover (``extensions.amnesia``).
 
     :raises JournalDamaged: a record is damaged or missing; the error says which
     :raises UnsupportedVersion: a later version wrote the journal

@@ -4,7 +4,7 @@ A journal can be copied, and both copies can run as the same member. Transports 
 (``interfaces.FencingTransport``) detect this by the number of each start. Of two incarnations the
 one with the higher number is the newer, and the older stops for ever. The newer may lack what the
 older has acknowledged since the copy was made. It finds out by the nonces: random names of the
-latest starts, which the journal contains (``consensus.faults.clones``).
+latest starts, which the journal contains (``extensions.clones``).
 """
 
 import asyncio

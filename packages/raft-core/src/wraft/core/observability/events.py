@@ -9,9 +9,9 @@ from typing import TypeAlias
 from msgspec import Struct
 
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.faults.amnesia import known_recovering
-from wraft.core.consensus.faults.state_versions import outdated_members
-from wraft.core.consensus.lagging import lagging_members
+from wraft.core.consensus.extensions.amnesia import known_recovering
+from wraft.core.consensus.extensions.lagging import lagging_members
+from wraft.core.consensus.extensions.state_versions import outdated_members
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.driver import Driver
 from wraft.core.driver.peer_headers import OtherCluster

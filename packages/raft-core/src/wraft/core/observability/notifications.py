@@ -5,8 +5,8 @@ from collections.abc import Callable
 from typing import Generic, ParamSpec, TypeVar
 
 from wraft.core.checks import check_type
-from wraft.core.consensus.faults.state_versions import outdated_members
-from wraft.core.consensus.lagging import lagging_members
+from wraft.core.consensus.extensions.lagging import lagging_members
+from wraft.core.consensus.extensions.state_versions import outdated_members
 from wraft.core.driver.driver import Driver
 from wraft.core.observability.events import Changes, Event
 from wraft.core.observability.status import Status, status_of_member

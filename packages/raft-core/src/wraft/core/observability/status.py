@@ -3,9 +3,9 @@
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core.consensus.faults.amnesia import known_recovering
-from wraft.core.consensus.faults.state_versions import members_versions, outdated_members
-from wraft.core.consensus.lagging import lagging_members
+from wraft.core.consensus.extensions.amnesia import known_recovering
+from wraft.core.consensus.extensions.lagging import lagging_members
+from wraft.core.consensus.extensions.state_versions import members_versions, outdated_members
 from wraft.core.consensus.membership.bootstrap import awaits_voters, peers_in_cluster
 from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.quorum import fault_tolerance
@@ -99,7 +99,7 @@ class Status(Struct, frozen=True, kw_only=True):
     cluster from a survivor (``journal.forcing``)."""
     lagging_members: tuple[NodeId, ...] = ()
     """Connected voters that do not keep up, mostly because a disk hangs: they are more than
-    ``Config.storage_timeout`` behind. The leader tells all members (``consensus.lagging``)."""
+    ``Config.storage_timeout`` behind. The leader tells all members (``extensions.lagging``)."""
     recovered_alone: bool = False
     """This member was recovering at its start, but continues because it is the only one."""
     log_terms: tuple[tuple[Index, Term], ...] = ()

@@ -49,9 +49,9 @@ class AppendEntries(Struct, frozen=True, array_like=True, tag=3):
 
     ``read_round`` numbers the latest round of heartbeats that the leader began for reads
     (``consensus.reads``). ``idle``: the next heartbeat comes later than usual
-    (``consensus.idle_heartbeats``). ``lagging``: the voters that do not keep up
-    (``consensus.lagging``). ``prev_nonce``: that of the leader of ``prev_log_term``, if it is known
-    (``consensus.keepers``).
+    (``extensions.idle_heartbeats``). ``lagging``: the voters that do not keep up
+    (``extensions.lagging``). ``prev_nonce``: that of the leader of ``prev_log_term``, if it is
+    known (``extensions.keepers``).
     """
 
     term: Term
@@ -74,8 +74,8 @@ class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
 
     ``memory_epoch`` counts how often the sender's storage may have lost records that it had
     acknowledged. ``recovering``: no leader has confirmed yet that it has them again
-    (``consensus.faults.amnesia``). ``cloned``: terms and votes may be lost as well
-    (``consensus.faults.clones``).
+    (``extensions.amnesia``). ``cloned``: terms and votes may be lost as well
+    (``extensions.clones``).
     """
 
     term: Term
@@ -380,7 +380,7 @@ class Removal(Struct, frozen=True, array_like=True, tag=15, gc=False):
 class Recovered(Struct, frozen=True, array_like=True, tag=16, gc=False):
     """The leader of ``term`` confirms that the receiver has recovered in this ``memory_epoch``.
 
-    It has again all that it may have acknowledged in earlier ones (``consensus.faults.amnesia``).
+    It has again all that it may have acknowledged in earlier ones (``extensions.amnesia``).
     """
 
     term: Term
@@ -408,7 +408,7 @@ class Acknowledged(Struct, frozen=True, array_like=True, tag=19, gc=False):
     """The receiver has acknowledged entry ``index``, of ``entry_term``, to the leader in ``term``.
 
     ``memory_epoch`` is the receiver's latest that the leader knows. A receiver without that entry,
-    or in an earlier memory epoch, runs from an older journal (``consensus.faults.clones``). With
+    or in an earlier memory epoch, runs from an older journal (``extensions.clones``). With
     index 0 only ``memory_epoch`` counts.
     """
 

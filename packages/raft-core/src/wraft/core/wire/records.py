@@ -25,12 +25,12 @@ class Incarnation(Struct, frozen=True, array_like=True, gc=False):
     """What a member must know about its own past starts and losses of memory.
 
     ``memory_epoch`` counts how often its storage may have lost acknowledged records, and
-    ``recovering`` says that it has not recovered from the latest (``consensus.faults.amnesia``).
+    ``recovering`` says that it has not recovered from the latest (``extensions.amnesia``).
     ``configuration_index`` is the entry of the configuration in force: a later start compares it to
     find out whether a newer one was lost. ``start`` numbers the member's starts, for transports
     that need it (``journal.startup``), and ``nonces`` are random names of the latest starts, this
     one's last. ``superseded``: a newer incarnation runs from a clone of this journal. ``cloned``:
-    the member recovers because its journal is an older clone (``consensus.faults.clones``).
+    the member recovers because its journal is an older clone (``extensions.clones``).
     """
 
     memory_epoch: int = 0

@@ -1,6 +1,6 @@
 """A recovering member does not vote, and recovers only with all that it may have acknowledged.
 
-Source: ``docs/explanation/durability.md``; ``wraft.core.consensus.faults.amnesia``.
+Source: ``docs/explanation/durability.md``; ``wraft.core.consensus.extensions.amnesia``.
 
 A member that may have lost records starts a new memory epoch. Everything that leaders of its term
 or an earlier one had committed before may rest on it. So when it recovers, these entries must be

@@ -40,7 +40,7 @@ class VoteStability(Invariant):
     leads. A member may send the same vote again. A pre-vote is no vote.
 
     A clone may vote again in a term in which the original's vote has elected nobody
-    (``wraft.core.consensus.faults.clones``). It must not recover in a lower term than that of a
+    (``wraft.core.consensus.extensions.clones``). It must not recover in a lower term than that of a
     leader which the original has helped to elect.
     """
 

@@ -1,9 +1,9 @@
 """A leader sends new entries at once, or with a short delay if a quorum that replies has them.
 
-Source: ``wraft.core.consensus.thrifty``. Without ``Config.thrifty`` a leader delays nothing that a
-peer's window allows. With it, a leader delays an entry for at most ``thrifty_delay``, and only
-while the members to which it has sent everything are a quorum together with itself, and none that
-it needs has been silent for two heartbeat intervals.
+Source: ``wraft.core.consensus.extensions.thrifty``. Without ``Config.thrifty`` a leader delays
+nothing that a peer's window allows. With it, a leader delays an entry for at most
+``thrifty_delay``, and only while the members to which it has sent everything are a quorum together
+with itself, and none that it needs has been silent for two heartbeat intervals.
 
 Only steps are checked, so a late timer is no violation. Peers that are behind get their entries at
 once; only new entries may be delayed. A peer in the states PROBE and SNAPSHOT does not count as one

@@ -1,6 +1,6 @@
 """Detects members that run from a clone of their journal, and tells them.
 
-``wraft.core.consensus.faults.clones`` has the rules for them.
+``wraft.core.consensus.extensions.clones`` has the rules for them.
 
 Members count their starts here, and the simulated transports compare these counts as
 ``docs/explanation/incarnations.md`` describes. A clone is detected in one of these ways:

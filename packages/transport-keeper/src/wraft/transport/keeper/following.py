@@ -241,7 +241,7 @@ class _Follower:
     # ------------------------------------------------------------------------------ other histories
 
     def _has_diverged(self, reply: FetchReply) -> bool:
-        """Compare committed terms and nonces, as members do (`wraft.core.consensus.keepers`)."""
+        """Compare committed terms and nonces, as members do (`extensions.keepers`)."""
         viewer = self._viewer
         term, _ = self._after_viewer(reply)
         return (term not in (None, viewer.term) and viewer.index <= reply.commit_index) or any(

@@ -20,7 +20,7 @@ A person's choice has priority: a member that ``Admin.change_members`` has made 
 stays that, until the change sets a target size. Only if such a voter is gone, it is replaced.
 While a window votes by a person's choice, other windows may vote beside processes, too.
 
-A member that has lost its storage takes its old place: see ``faults.lost_storage``.
+A member that has lost its storage takes its old place: see ``extensions.lost_storage``.
 """
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -30,12 +30,12 @@ from msgspec.structs import replace
 
 from wraft.core.config import PROCESS
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.faults.lost_storage import (
+from wraft.core.consensus.extensions.lost_storage import (
     may_be_successor,
     next_replacement,
     with_own_names,
 )
-from wraft.core.consensus.faults.state_versions import outdated_members
+from wraft.core.consensus.extensions.state_versions import outdated_members
 from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.membership.other_clusters import is_welcome, own_header
 from wraft.core.consensus.state import RaftState

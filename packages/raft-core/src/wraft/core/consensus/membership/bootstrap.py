@@ -13,7 +13,7 @@ keeper, that is not joint: a joint one still needs the first voter to elect a le
 
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import Bootstrap
-from wraft.core.consensus.faults.state_versions import version_of
+from wraft.core.consensus.extensions.state_versions import version_of
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId
 from wraft.core.wire.entries import CONFIGURATION, Entry

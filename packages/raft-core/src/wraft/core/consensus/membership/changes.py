@@ -19,8 +19,8 @@ from wraft.core.consensus.configuration import (
     encode_configuration,
     encoded_size,
 )
-from wraft.core.consensus.faults import amnesia
-from wraft.core.consensus.faults.state_versions import common_version, why_no_upgrade
+from wraft.core.consensus.extensions import amnesia
+from wraft.core.consensus.extensions.state_versions import common_version, why_no_upgrade
 from wraft.core.consensus.leadership import CatchUpRound, Leadership, PendingChange
 from wraft.core.consensus.membership.automatic import next_configuration, next_learners
 from wraft.core.consensus.progress import PeerProgress

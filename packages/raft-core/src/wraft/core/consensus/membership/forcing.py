@@ -8,7 +8,7 @@ none.
 The survivor then starts a new *generation* of terms (``types.generation_of``).
 """
 
-from wraft.core.consensus.faults import amnesia
+from wraft.core.consensus.extensions import amnesia
 from wraft.core.consensus.membership.removal import notify_removed, on_removal
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId

@@ -71,7 +71,7 @@ _MAX_IMAGES = 4
 class Clones(Actor):
     """Members restart from an older image of their storage.
 
-    ``wraft.core.consensus.faults.clones`` has the rules for them.
+    ``wraft.core.consensus.extensions.clones`` has the rules for them.
 
     An image can be used more than once, and can be taken from a clone. A member becomes no clone
     while a candidate may still count the vote of the original, nor if too few others have lost

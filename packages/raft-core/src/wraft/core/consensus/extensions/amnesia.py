@@ -16,7 +16,7 @@ So the member has all that it may have acknowledged before it votes again. What 
 the new epoch counts normally, because all entries up to the goal are committed.
 """
 
-from wraft.core.consensus.faults import clones
+from wraft.core.consensus.extensions import clones
 from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.state import RaftState

@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.core.support import ABC, Member
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.faults.amnesia import (
+from wraft.core.consensus.extensions.amnesia import (
     note_recovering,
     own_incarnation,
     recovery_warning,

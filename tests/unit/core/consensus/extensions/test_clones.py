@@ -12,7 +12,7 @@ from wraft.core.consensus.effects import (
     SnapshotTaken,
     Write,
 )
-from wraft.core.consensus.faults.amnesia import own_incarnation
+from wraft.core.consensus.extensions.amnesia import own_incarnation
 from wraft.core.types import Role
 from wraft.core.wire.messages import (
     Acknowledged,

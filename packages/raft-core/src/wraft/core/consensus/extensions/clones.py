@@ -8,7 +8,7 @@ is in an earlier memory epoch than before. These are the rules; ``docs/explanati
 explains why they are sufficient:
 
 - A clone starts a new memory epoch that no other clone starts, and recovers
-  (``consensus.faults.amnesia``). If it was a candidate or a leader it becomes a follower.
+  (``extensions.amnesia``). If it was a candidate or a leader it becomes a follower.
 - It may lack terms, so it may accept what the original would have refused. Its replies count for
   nothing: not for a commit, not for a read round, not for check-quorum.
 - When the leader first sees the new epoch, it appends an empty entry as the goal. Once a majority

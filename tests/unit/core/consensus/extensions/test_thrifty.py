@@ -24,7 +24,7 @@ from wraft.core.consensus.effects import (
     ReadRequested,
     Unreachable,
 )
-from wraft.core.consensus.thrifty import TOLERANCE
+from wraft.core.consensus.extensions.thrifty import TOLERANCE
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendReply
 

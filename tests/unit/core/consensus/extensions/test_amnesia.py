@@ -7,7 +7,7 @@ import pytest
 
 from tests.unit.core.support import Member, append, leadership_of, sent
 from wraft.core.consensus.effects import Proposed, Write
-from wraft.core.consensus.faults.amnesia import (
+from wraft.core.consensus.extensions.amnesia import (
     own_incarnation,
     set_goal,
 )

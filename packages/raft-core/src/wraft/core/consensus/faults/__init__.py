@@ -1,4 +1,0 @@
-"""Rare faults that the paper does not have, each in one module with its rules.
-
-The other handlers call these functions where a fault matters.
-"""
