@@ -3,10 +3,9 @@
 Subclass `SocketConformance` for an introducer or a broker, `SignalConformance` for another way, and
 implement `open_socket`.
 
-Two ways to meet pass no signals on, and have tests of their own. A connection code is a signal that
+Connection codes have tests of their own. A code is a signal that
 a person carries, one in each direction: `tests/unit/transport/webrtc/connection_codes`,
-`tests/headless/test_connection_codes.py`. Multicast DNS finds addresses for TCP, which needs no
-signals: `tests/unit/transport/tcp/discovery`, `tests/headless/test_discovery.py`.
+`tests/headless/test_connection_codes.py`.
 """
 
 from __future__ import annotations

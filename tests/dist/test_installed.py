@@ -172,7 +172,7 @@ def test_a_package_works_alone(packages: str, install: Install) -> None:
 
 @pytest.mark.nightly
 def test_the_extras_of_wraft_bring_their_commands_and_modules(install: Install) -> None:
-    environment = install("wraft[introducer,keeper,mdns,testing,web,webrtc]")
+    environment = install("wraft[introducer,keeper,testing,web,webrtc]")
     for command in ("run", "web", "introducer"):
         run(environment.folder / "bin/wraft", command, "--help")
-    environment.python("import aiortc, pytest, uv, zeroconf, wraft.testing")
+    environment.python("import aiortc, pytest, uv, wraft.testing")

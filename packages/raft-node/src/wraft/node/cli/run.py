@@ -229,7 +229,7 @@ def _add_tcp(parser: argparse.ArgumentParser) -> None:
     tcp.add_argument(
         "--listen",
         metavar="HOST:PORT",
-        help=f"where this member accepts connections (default with --join or --discover: "
+        help=f"where this member accepts connections (default with --join: "
         f"{DEFAULT_LISTEN}, on all interfaces)",
     )
     tcp.add_argument(
@@ -239,12 +239,6 @@ def _add_tcp(parser: argparse.ArgumentParser) -> None:
         metavar="HOST:PORT,...",
         help="addresses of members. All can have the same list, with their own address in it. One "
         "that can be reached is enough: it knows the others",
-    )
-    tcp.add_argument(
-        "--discover",
-        action="store_true",
-        help="find members in the local network, and let them find this one, by multicast DNS. "
-        "Needs the extra wraft-node[mdns]",
     )
     tcp.add_argument(
         "--advertise",
@@ -315,12 +309,11 @@ def read_network(options: argparse.Namespace, *, may_be_empty: bool = False) -> 
         introducer=tuple(introducers),
         ice_servers=ice_servers(options.ice_server, options.ice_servers_file),
         introducer_token_file=options.introducer_token_file,
-        discover=options.discover,
         keeper=tuple(dict.fromkeys(options.keeper)),
     )
     if not may_be_empty and not (introducers or network.uses_tcp or network.keeper):
         raise InvalidArgument(
-            "no way to other members: give --join HOST:PORT,... or --discover for TCP, or "
+            "no way to other members: give --join HOST:PORT,... for TCP, or "
             f"--keeper URL, or --introducer ws://HOST:PORT/v1, or set {INTRODUCER_VARIABLE}"
         )
     return network

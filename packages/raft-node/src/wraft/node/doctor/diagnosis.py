@@ -81,17 +81,9 @@ def examine_stopped(
         return
     listen = network.listen or DEFAULT_LISTEN
     yield asyncio.run(check_listening(listen))
-    tcp = Network(
-        listen, network.join, certificates=network.certificates, discover=network.discover
-    )
+    tcp = Network(listen, network.join, certificates=network.certificates)
     transport = tcp.make_transport(cluster_key, addresses=directory / ADDRESSES)
     reports = asyncio.run(probe_addresses(transport))
-    if network.discover and not reports:
-        yield Finding(
-            "address",
-            "No member was found in the local network.",
-            "Start another one. If one runs, this network blocks multicast DNS: use --join.",
-        )
     yield from _examine_addresses(reports, own=own, own_port=int(listen.rpartition(":")[2]))
 
 

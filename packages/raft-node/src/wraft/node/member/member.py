@@ -81,8 +81,6 @@ class Member(Generic[Command, Result]):
     :param listen: where to accept TCP connections, "0.0.0.0:7400"; with `join` alone, port 7400 of
         all interfaces
     :param join: the TCP addresses of members, "db1.example:7400". One that can be reached is enough
-    :param discover: find members in the local network, and let them find this one. Needs the extra
-        wraft-node[mdns]
     :param advertise: where others reach this member, if not at the addresses of this machine
     :param certificates: files of your own for TCP: certificate, private key, authority (PEM).
         They exclude `introducer` and `keeper`
@@ -123,7 +121,6 @@ class Member(Generic[Command, Result]):
         *,
         listen: str | None = None,
         join: Sequence[str] = (),
-        discover: bool = False,
         advertise: Sequence[str] = (),
         certificates: Sequence[str | os.PathLike[str]] | None = None,
         introducer: str | Sequence[str] | None = None,
@@ -147,7 +144,7 @@ class Member(Generic[Command, Result]):
         _check_storage(data_directory, storage, node_id)
         key = parse_invitation(cluster_key)
         webrtc = (introducer, ice_servers, introducer_token_file)
-        network = Network(listen, join, advertise, certificates, *webrtc, discover, keeper)
+        network = Network(listen, join, advertise, certificates, *webrtc, keeper)
         self.command_type: Any = types_of_apply(state)[0]
         """The type of the commands that the state's `apply` takes."""
         self.state_reference = reference_of(state)

@@ -64,7 +64,6 @@ class Network(msgspec.Struct, frozen=True):
     introducer: str | Sequence[str] | None = None
     ice_servers: Sequence[IceServer] = ()
     introducer_token_file: str | os.PathLike[str] | None = None
-    discover: bool = False
     keeper: str | Sequence[str] = ()
 
     def __post_init__(self) -> None:
@@ -82,7 +81,7 @@ class Network(msgspec.Struct, frozen=True):
     @property
     def uses_tcp(self) -> bool:
         """Whether the member connects to addresses."""
-        return self.listen is not None or bool(self.join) or self.discover
+        return self.listen is not None or bool(self.join)
 
     @property
     def introducers(self) -> tuple[str, ...]:
@@ -105,7 +104,7 @@ class Network(msgspec.Struct, frozen=True):
         :raises ValueError: the address of an introducer or a keeper is malformed
         """
         if (self.advertise or self.certificates) and not self.uses_tcp:
-            raise InvalidConfig("advertise and certificates are for listen, join and discover")
+            raise InvalidConfig("advertise and certificates are for listen and join")
         has_needless_token = self.introducer_token_file and not self.keeper
         if (self.ice_servers or has_needless_token) and not self.introducers:
             raise InvalidConfig("ice_servers and introducer_token_file are for an introducer")
@@ -145,12 +144,11 @@ class Network(msgspec.Struct, frozen=True):
                 listen=self.listen or DEFAULT_LISTEN,
                 advertise=self.advertise,
                 join=self.join,
-                discover=self.discover,
                 addresses=None if addresses is None else AddressFile(addresses),
                 certificates=certificates,
                 on_event=on_event,
             )
-        except (ValueError, ModuleNotFoundError) as error:
+        except ValueError as error:
             raise InvalidConfig(str(error)) from error
         except OSError as error:
             raise InvalidConfig(f"certificates cannot be used: {error}") from error

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import enum
 import socket
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -17,30 +16,8 @@ from wraft.transport.tcp.addresses import Address
 from wraft.transport.tcp.connection import TlsConnection, explain
 from wraft.transport.tcp.settings import ConnectSettings
 
-_GIVE_WAY: Final = 0.3
-"""Seconds by which one of two members begins later, so that mostly one connection is made."""
-
 _SEARCH_AGAIN: Final = 10.0
 """Seconds until a member is searched again at an address where another one was found."""
-
-_HINTS: Final = 8
-_HINT_PAUSE: Final = 0.4
-"""So many hints are tried, and then none for so many seconds. Each costs milliseconds, and anybody
-in the local network can announce thousands."""
-
-_MAX_TARGETS: Final = 2048
-"""With more, those are forgotten that are not wanted, and where no member was found."""
-
-
-class Turn(enum.Enum):
-    """When an attempt begins."""
-
-    FIRST = enum.auto()
-    SECOND = enum.auto()
-    """A moment later, because the peer begins."""
-    HINT = enum.auto()
-    """A member may be there, or not. The address waits for its turn among all others of this kind.
-    """
 
 
 class _Target:
@@ -92,8 +69,6 @@ class Dialer:
         self._loop = asyncio.get_running_loop()
         self._resolver = Resolver()
         self._targets: dict[Address, _Target] = {}
-        self._hints_at = 0.0
-        """When hints are tried again."""
 
     def has_reached_all(self, address: Address) -> bool:
         """Whether all members at this address are connected, or are this one."""
@@ -118,46 +93,23 @@ class Dialer:
         target = self._targets.get(address)
         return target is not None and target.has_ended
 
-    def dial(self, now: float, wanted: Mapping[Address, Turn]) -> float:
-        """Begin the attempts that are due. Return when the next one is."""
+    def dial(self, now: float, wanted: Mapping[Address, float]) -> float:
+        """Begin the attempts that are due. Return when the next one is.
+
+        :param wanted: the addresses, each with the delay of its first attempt
+        """
         next_at = inf
-        hints: list[tuple[Address, _Target]] = []
-        for address, turn in wanted.items():
+        for address, delay in wanted.items():
             target = self._targets.get(address)
             if target is None:
-                wait = _GIVE_WAY if turn is Turn.SECOND else 0.0
-                target = self._targets[address] = _Target(now + wait)
+                target = self._targets[address] = _Target(now + delay)
             if target.task is not None:
                 continue
             if target.next_at > now:
                 next_at = min(next_at, target.next_at)
-            elif turn is Turn.HINT:
-                hints.append((address, target))
             else:
-                self._begin(address, target)
-        if len(self._targets) > _MAX_TARGETS:
-            self._forget(wanted)
-        return min(next_at, self._dial_hints(now, hints)) if hints else next_at
-
-    def _dial_hints(self, now: float, hints: list[tuple[Address, _Target]]) -> float:
-        """Begin with those that have waited longest. Return when the others are due."""
-        if now < self._hints_at:
-            return self._hints_at
-        self._hints_at = now + _HINT_PAUSE
-        hints.sort(key=lambda hint: hint[1].next_at)
-        for address, target in hints[:_HINTS]:
-            self._begin(address, target)
-        return self._hints_at if len(hints) > _HINTS else inf
-
-    def _begin(self, address: Address, target: _Target) -> None:
-        target.task = self._loop.create_task(self._try(address, target))
-
-    def _forget(self, wanted: Mapping[Address, Turn]) -> None:
-        self._targets = {
-            address: target
-            for address, target in self._targets.items()
-            if address in wanted or target.members or target.task is not None
-        }
+                target.task = self._loop.create_task(self._try(address, target))
+        return next_at
 
     async def stop(self) -> None:
         """End all attempts."""

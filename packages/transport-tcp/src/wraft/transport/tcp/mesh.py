@@ -8,6 +8,7 @@ import secrets
 import time
 from collections.abc import Collection, Iterable
 from random import SystemRandom
+from typing import Final
 
 import msgspec
 
@@ -30,13 +31,16 @@ from wraft.transport.tcp.control_frames import (
     PeerInfo,
     decode_info,
 )
-from wraft.transport.tcp.dialer import Dialer, Turn
+from wraft.transport.tcp.dialer import Dialer
 from wraft.transport.tcp.events import TcpEvent
 from wraft.transport.tcp.keyring import KEY_IS_RETIRED, Keyring
 from wraft.transport.tcp.listener import PendingConnections
 from wraft.transport.tcp.peer_links import Peering, PeerLinks
 from wraft.transport.tcp.settings import TcpSettings
 from wraft.transport.tcp.token_frames import TOKEN_PREFIX
+
+_SECOND_DIAL_DELAY: Final = 0.3
+"""Seconds by which one of two members dials later, so that usually only one connection is made."""
 
 
 class Mesh:
@@ -62,7 +66,7 @@ class Mesh:
     ) -> None:
         self._member = member
         self._callbacks = callbacks
-        self._join, self._found = tuple(join), frozenset[Address]()
+        self._join = tuple(join)
         self._keyring = keyring
         self.is_key_retired = False
         """Somebody at an address has said that a rotation has replaced the newest key."""
@@ -122,19 +126,14 @@ class Mesh:
 
     @property
     def is_searching(self) -> bool:
-        """An address in `join`, or one that was found, was not tried yet."""
-        return not all(map(self._dialer.has_tried, (*self._join, *self._found)))
+        """An address in `join` was not tried yet."""
+        return not all(map(self._dialer.has_tried, self._join))
 
     def start(self, own_addresses: OwnAddresses) -> None:
         """Begin to connect."""
         self._own_addresses = own_addresses
         self.book.set_own(own_addresses.known)
         self.tick()
-
-    def on_found(self, addresses: Iterable[Address]) -> None:
-        """Use the addresses that were found in the local network like those in `join`."""
-        self._found = frozenset(addresses)
-        self._wake()
 
     def send(self, peer: str, payload: bytes) -> bool:
         """Send a message. False: the peer is not connected, or too much waits already."""
@@ -218,25 +217,22 @@ class Mesh:
                 self._timer.cancel()
             self._timer = self._loop.call_at(when, self.tick)
 
-    def _wanted(self, now: float) -> dict[Address, Turn]:
-        """Return the addresses to connect to."""
+    def _wanted(self, now: float) -> dict[Address, float]:
+        """Return the addresses to connect to, each with the delay of its first attempt."""
         connected, dialer = self._connected, self._dialer
-        wanted: dict[Address, Turn] = {}
+        wanted: dict[Address, float] = {}
         names = set(map(name_of, connected)) - {""}
         for peer in self.book.entries.keys() - connected.keys() - {self._member}:
             # A member that lost its disk has a new id and the old name.
             if name_of(peer) not in names and self._interest.needs(peer, now, connected):
-                turn = Turn.FIRST if self._member < peer else Turn.SECOND
+                delay = 0.0 if self._member < peer else _SECOND_DIAL_DELAY
                 for address in self.book.addresses_of(peer):
                     if not dialer.has_found_others(address):
-                        wanted[address] = turn
+                        wanted[address] = delay
         if self._interest.needs_all(now, connected):
             for address in self._join:
                 if not dialer.has_reached_all(address):
-                    wanted[address] = Turn.FIRST
-            for address in self._found:
-                if not dialer.has_reached_all(address):
-                    wanted.setdefault(address, Turn.HINT)
+                    wanted[address] = 0.0
         return wanted
 
     # ---------------------------------------------------------------------- reports of connections

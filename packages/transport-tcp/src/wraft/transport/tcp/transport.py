@@ -3,10 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
-from functools import partial
-from typing import TYPE_CHECKING
 
-from wraft.transport.common import AddressFailed, AddressReport, PeerStats
+from wraft.transport.common import AddressReport, PeerStats
 from wraft.transport.common.link import LinkObserver
 from wraft.transport.common.member_transport import MemberTransport
 from wraft.transport.tcp.address_book import AddressBook, AddressStore, OwnAddresses
@@ -19,9 +17,6 @@ from wraft.transport.tcp.keyring import Keyring
 from wraft.transport.tcp.listener import Listener, is_any
 from wraft.transport.tcp.mesh import Interest, Mesh
 from wraft.transport.tcp.settings import TcpSettings
-
-if TYPE_CHECKING:
-    from wraft.transport.tcp.multicast_dns import MulticastDns
 
 _CLOSE_TIMEOUT = 1.0
 """Seconds that `stop` waits for a peer that does not read."""
@@ -44,15 +39,12 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         its network interfaces: behind a router, or in a container
     :param join: addresses of other members. This member's own may be among them, so that all can
         have the same list. A name may be unknown at first, and may have several IP addresses
-    :param discover: also find members in the local network by multicast DNS, and let them find this
-        one. Needs the extra `wraft-transport-tcp[mdns]`
     :param addresses: keeps the addresses of all members for the next start
     :param certificates: own certificates, see `CertificateFiles`. None: this member issues itself
         one, with an authority that all members derive from the cluster key
     :param on_event: called with each event; must not raise
     :raises ValueError: an address or the key is malformed.
     :raises TypeError: another argument has the wrong type.
-    :raises ModuleNotFoundError: `discover` needs the extra.
     """
 
     def __init__(
@@ -62,7 +54,6 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         listen: str | None = ":7400",
         advertise: str | Sequence[str] = (),
         join: str | Sequence[str] = (),
-        discover: bool = False,
         addresses: AddressStore | None = None,
         certificates: Certificates | None = None,
         on_event: Callable[[TcpEvent], None] | None = None,
@@ -75,9 +66,6 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         self._listen = None if listen is None else parse_address(listen, listen=True)
         self._advertise = parse_addresses(advertise)
         self._join = parse_addresses(join)
-        self._discoveries = {cluster_key: self._make_discovery(cluster_key)} if discover else {}
-        """By the cluster key, whose hash each one announces."""
-        self._found: dict[str, Collection[Address]] = {}
         self._addresses = addresses
         self._certificates = certificates
         self._keyring = Keyring((cluster_key,), certificates)
@@ -121,8 +109,6 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
             self._listener, self.port = listener, listener.port
         self._mesh = mesh
         mesh.start(self._own_addresses())
-        for key, discovery in self._discoveries.items():
-            discovery.start(self.port, partial(self._on_found, key))
 
     async def use_keys(self, keys: Sequence[str], retired: Collection[str] = ()) -> None:
         """Accept these cluster keys from now on, before or after `start`.
@@ -136,16 +122,6 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         self._keyring = Keyring(keys, self._certificates, retired)
         if self._mesh is not None:
             self._mesh.use_keys(self._keyring)
-        if not self._discoveries:
-            return
-        for key in keys - self._discoveries.keys():
-            self._discoveries[key] = self._make_discovery(key)
-            if self._mesh is not None:
-                self._discoveries[key].start(self.port, partial(self._on_found, key))
-        for key in self._discoveries.keys() - keys:
-            await self._discoveries[key].stop()
-            del self._discoveries[key]
-            self._on_found(key, ())
 
     def peers_with_newest_key(self) -> frozenset[str]:
         """Return the connected peers that have proved the last key of `use_keys`."""
@@ -155,25 +131,6 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
     def is_key_retired(self) -> bool:
         """Somebody has said, without a proof, that a rotation has replaced the newest key."""
         return self._mesh is not None and self._mesh.is_key_retired
-
-    def _on_found(self, key: str, addresses: Collection[Address]) -> None:
-        self._found[key] = addresses
-        if self._mesh is not None:
-            self._mesh.on_found(address for each in self._found.values() for address in each)
-
-    def _make_discovery(self, key: str) -> MulticastDns:
-        try:
-            from wraft.transport.tcp.multicast_dns import SERVICE, MulticastDns  # noqa: PLC0415  an extra
-        except ModuleNotFoundError as error:
-            raise ModuleNotFoundError(
-                f"discover needs {error.name}: install wraft[mdns], see docs/how_to/install.md",
-                name=error.name,
-            ) from error
-        return MulticastDns(
-            key,
-            self._listen,
-            on_failed=lambda reason: self._on_event(AddressFailed(SERVICE, reason)),
-        )
 
     def _own_addresses(self) -> OwnAddresses:
         given = self._advertise
@@ -208,14 +165,10 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         """
         book = AddressBook("", self._addresses, _ignore)
         known = book if self._mesh is None else self._mesh.book
-        searches = self._discoveries.get(self._keyring.newest) if self._mesh is None else None
-        found = () if searches is None else await searches.find()
-        return await probe(self._keyring, (*self._join, *found), known.entries, members)
+        return await probe(self._keyring, self._join, known.entries, members)
 
     async def stop(self) -> None:
         """Close everything. Idempotent."""
-        for discovery in self._discoveries.values():
-            await discovery.stop()
         if self._listener is not None:
             await self._listener.stop()
         if self._mesh is not None:
@@ -224,9 +177,8 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
 
     @property
     def is_searching(self) -> bool:
-        """An address of a member was not tried yet, or others may still be found."""
-        is_discovering = any(discovery.is_searching for discovery in self._discoveries.values())
-        return self._mesh is None or is_discovering or self._mesh.is_searching
+        """An address of a member was not tried yet."""
+        return self._mesh is None or self._mesh.is_searching
 
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about all peers."""
