@@ -14,7 +14,6 @@ from websockets.exceptions import ConnectionClosed
 
 from tests.unit.introducer.simulated_server import ANN, BOB, ROOM, join, joined, signal
 from wraft.introducer.websocket_server import Server
-from wraft.introducer.workers.parent import Parent
 
 TIMEOUT = 60
 """Seconds until a test that waits in vain fails."""
@@ -23,7 +22,7 @@ TIMEOUT = 60
 class Client:
     """One WebSocket: `async with Client(server) as client: ...`."""
 
-    def __init__(self, server: Server | Parent, query: str = "", **options: Any) -> None:
+    def __init__(self, server: Server, query: str = "", **options: Any) -> None:
         self._connecting = connect(server.url + query, ping_interval=None, max_size=None, **options)
         self.websocket: ClientConnection
 
@@ -95,9 +94,7 @@ def event_of(monkeypatch: pytest.MonkeyPatch, owner: type, name: str, calls: int
     return event
 
 
-async def request(
-    server: Server | Parent, path: str, *headers: str
-) -> tuple[int, dict[str, str], str]:
+async def request(server: Server, path: str, *headers: str) -> tuple[int, dict[str, str], str]:
     """Send an HTTP GET. Return the status, the headers and the body."""
     with anyio.fail_after(TIMEOUT):
         reader, writer = await asyncio.open_connection("127.0.0.1", server.port)

@@ -152,15 +152,13 @@ async def test_an_introducer_without_a_keeper_says_so() -> None:
     assert b"--keep" in raised.value.response.body
 
 
-@pytest.mark.parametrize("workers", ["1", "2"])
 def test_the_command_says_why_the_keeper_cannot_start(
-    workers: str,
     tmp_path: Path,
     capsys: pytest.CaptureFixture[str],
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     def problem(location: object) -> str:
-        assert main(["--port", "0", "--workers", workers, "--keep", str(location)]) == 1
+        assert main(["--port", "0", "--keep", str(location)]) == 1
         return capsys.readouterr().err
 
     (tmp_path / "keeper.sqlite3").write_text("something else" * 100)
@@ -174,19 +172,21 @@ def test_the_command_says_why_the_keeper_cannot_start(
 
 
 @pytest.mark.slow
-async def test_workers_share_one_database(tmp_path: Path) -> None:
+async def test_processes_share_one_database(tmp_path: Path) -> None:
     async def write(room: int) -> None:
-        async with KeeperClient(process.port, room) as ann:
+        async with KeeperClient(processes[room % 2].port, room) as ann:
             await ann.enter()
             for _ in range(20):
                 await ann.append(bytes([room]))
 
-    process = IntroducerProcess()
-    process.start("--keep", str(tmp_path), "--workers", "2")
+    processes = [IntroducerProcess(), IntroducerProcess()]
     try:
+        for process in processes:
+            process.start("--keep", str(tmp_path))
         await asyncio.gather(*map(write, range(8)))
     finally:
-        process.kill()
+        for process in processes:
+            process.kill()
     async with keeper(tmp_path) as server:
         for room in range(8):
             async with KeeperClient(server.port, room) as bob:

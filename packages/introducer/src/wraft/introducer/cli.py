@@ -13,7 +13,6 @@ from wraft.introducer.options import Options, parse
 from wraft.introducer.process import OpenFileReports, Shutdown, raise_file_limit, write_log
 from wraft.introducer.status_pages import HEALTH_PATH, MetricsAddressError
 from wraft.introducer.websocket_server import BACKLOG, KeeperError, Server
-from wraft.introducer.workers.parent import Parent
 
 _OTHER_FILES = 64
 """Open files besides those of the connections."""
@@ -23,7 +22,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Run an introducer until SIGINT or SIGTERM. Return 0, or 1 if it cannot start."""
     options = parse(arguments)
     write_log(options.log_level)
-    _allow_connections(options.settings.limits.connections)  # workers inherit the limit
+    _allow_connections(options.settings.limits.connections)
     try:
         asyncio.run(_run(options))
     except OSError as error:
@@ -44,10 +43,7 @@ async def _run(options: Options) -> None:
     for number in (signal.SIGINT, signal.SIGTERM):
         with contextlib.suppress(NotImplementedError):
             loop.add_signal_handler(number, shutdown.request)
-    address = (options.host, options.port)
-    async with (
-        Server(address, options.settings) if options.workers == 1 else Parent(address, options)
-    ) as server:
+    async with Server((options.host, options.port), options.settings) as server:
         health = server.url.replace("ws:", "http:").rpartition("/")[0] + HEALTH_PATH
         print(f"The introducer listens at {server.url} (health: {health}); Ctrl-C stops it.")
         if options.settings.keeping is not None:

@@ -4,7 +4,6 @@ from collections.abc import Iterable
 from typing import Final
 
 from msgspec import Struct, field
-from msgspec.structs import replace
 
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 
@@ -21,8 +20,6 @@ KEEPER_METRICS: Final = {
     "expired": ("counter", "Copies deleted because nobody used them."),
 }
 """Fields of `wraft.keeper.Statistics`."""
-_OF_DATABASE: Final = ("copies", "stored_bytes")
-"""All workers have the same database, so these are not added up."""
 
 
 class Counts(Struct, frozen=True):
@@ -56,28 +53,6 @@ class Metrics(Struct):
     def count_rejection(self, status: int) -> None:
         """Count an HTTP request that got no WebSocket."""
         self.rejections[str(status)] = self.rejections.get(str(status), 0) + 1
-
-
-def add_metrics(parts: Iterable[Metrics]) -> Metrics:
-    """Return the sums."""
-    total = Metrics()
-    for part in parts:
-        for name in ("opened", "joins", "signals", "signal_bytes"):
-            setattr(total, name, getattr(total, name) + getattr(part, name))
-        for name in ("refusals", "rejections", "keeper", "keeper_refusals"):
-            sums = getattr(total, name)
-            for key, value in getattr(part, name).items():
-                old = sums.get(key, 0)
-                sums[key] = max(old, value) if key in _OF_DATABASE else old + value
-    return total
-
-
-def without_gauges(metrics: Metrics) -> Metrics:
-    """Return what still counts when a worker has ended."""
-    counters = {
-        name: value for name, value in metrics.keeper.items() if KEEPER_METRICS[name][0] != "gauge"
-    }
-    return replace(metrics, keeper=counters)
 
 
 def prometheus_text(counts: Counts, metrics: Metrics) -> str:

@@ -4,7 +4,6 @@ import argparse
 import contextlib
 import os
 import re
-import sys
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -19,7 +18,6 @@ from wraft.introducer.settings import Keeping, Settings
 
 DEFAULT_PORT = 8765
 _MAX_DRAIN_SECONDS = 3600
-_MAX_WORKERS = 256
 _MAX_COUNT = 10**15
 
 _LIMITS = {
@@ -52,8 +50,6 @@ class Options(msgspec.Struct, frozen=True):
     port: int
     log_level: str
     settings: Settings
-    workers: int = 1
-    """Processes that share the rooms."""
     drain_seconds: float = 0.0
     """Over how long clients are sent elsewhere before the introducer stops."""
 
@@ -99,7 +95,6 @@ def parse(arguments: Sequence[str] | None) -> Options:
         given.port,
         given.log_level,
         settings,
-        workers=given.workers,
         drain_seconds=given.drain_seconds,
     )
 
@@ -157,14 +152,6 @@ def _make_parser() -> argparse.ArgumentParser:
 
 
 def _add_processes(group: argparse._ArgumentGroup) -> None:
-    group.add_argument(
-        "--workers",
-        type=_workers,
-        default=1,
-        metavar="N",
-        help="processes that share the rooms, one for each processor; each has the limits below"
-        " (%(default)s)",
-    )
     group.add_argument(
         "--drain-seconds",
         type=_seconds,
@@ -305,17 +292,6 @@ def _read_secret(given: argparse.Namespace, name: str) -> str:
 def _count(text: str) -> int:
     if not text.isdecimal() or int(text) > _MAX_COUNT:
         raise argparse.ArgumentTypeError(f"{text!r} is not a whole number from 0 to {_MAX_COUNT}")
-    return int(text)
-
-
-def _workers(text: str) -> int:
-    if not text.isdecimal() or not 1 <= int(text) <= _MAX_WORKERS:
-        raise argparse.ArgumentTypeError(f"{text!r} is not a number from 1 to {_MAX_WORKERS}")
-    if int(text) > 1 and sys.platform == "win32":
-        raise argparse.ArgumentTypeError(
-            "Windows cannot pass connections to other processes. Start several introducers behind a"
-            " load balancer"
-        )
     return int(text)
 
 

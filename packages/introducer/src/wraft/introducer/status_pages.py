@@ -53,7 +53,7 @@ class Health(Struct, frozen=True):
 
 
 class Counted(Protocol):
-    """What the pages are about: an `Introducer`, or several processes."""
+    """What the pages are about."""
 
     @property
     def metrics(self) -> Metrics:

@@ -73,9 +73,8 @@ def make_keeper(
 class Server:
     """A running introducer. `serve` makes it. Use it once, as an async context manager."""
 
-    def __init__(self, address: tuple[str | None, int] | None, settings: Settings) -> None:
+    def __init__(self, address: tuple[str | None, int], settings: Settings) -> None:
         self._address = address
-        """None: it serves only connections that `adopt` gets."""
         self._settings = settings
         self._renewal: asyncio.TimerHandle | None = None
         self._introducer = Introducer(settings.limits, self._ice_servers_for)
@@ -111,12 +110,6 @@ class Server:
             metrics.keeper_refusals = statistics.refusals
         return metrics
 
-    async def adopt(self, connection: socket.socket) -> None:
-        """Serve a TCP connection that another process has accepted."""
-        loop = asyncio.get_running_loop()
-        with contextlib.suppress(OSError):  # the client has gone
-            await loop.connect_accepted_socket(self._clients.make_websocket, connection)
-
     async def drain(self, seconds: float) -> None:
         """Send all clients to other introducers, one room after the other, spread over this time.
 
@@ -142,13 +135,12 @@ class Server:
 
     async def _listen(self) -> None:
         self._clients = Clients(self._introducer, self._handshake, self._settings, self._keeper)
-        if self._address is not None and self._settings.metrics_address is not None:
+        if self._settings.metrics_address is not None:
             self._metrics_listener = await serve_pages(self._pages, *self._settings.metrics_address)
-        if self._address is not None:
-            self._listener = await asyncio.get_running_loop().create_server(
-                self._clients.make_websocket, *self._address, backlog=BACKLOG
-            )
-            limit_send_buffers(self._listener)
+        self._listener = await asyncio.get_running_loop().create_server(
+            self._clients.make_websocket, *self._address, backlog=BACKLOG
+        )
+        limit_send_buffers(self._listener)
         self._renew_credentials_later()
 
     async def __aexit__(
