@@ -2,10 +2,6 @@
 
 Subclass `SocketConformance` for an introducer or a broker, `SignalConformance` for another way, and
 implement `open_socket`.
-
-Connection codes have tests of their own. A code is a signal that
-a person carries, one in each direction: `tests/unit/transport/webrtc/connection_codes`,
-`tests/headless/test_connection_codes.py`.
 """
 
 from __future__ import annotations

@@ -14,7 +14,6 @@ from wraft.node.service.messages import FromClient, FromMember
 from wraft.node.service.requests import Request
 from wraft.transport.common import framing
 from wraft.transport.tcp import control_frames
-from wraft.transport.webrtc import connection_codes
 from wraft.transport.webrtc.mesh import introductions
 from wraft.transport.webrtc.mqtt import room
 from wraft.transport.webrtc.signalling import frames, signals
@@ -25,7 +24,7 @@ FOREIGN: dict[str, tuple[Any, ...]] = {
     "clients": (FromClient, FromMember, Request),
     "links": (*framing._KINDS, control_frames.Identity, control_frames.PeerInfo),
     "introducers": (ClientFrame, frames.ServerFrame, room.Message, introductions.Frame),
-    "signals": (signals.Body, connection_codes._Code),
+    "signals": (signals.Body,),
 }
 
 

@@ -3,7 +3,6 @@
 `tests/pyodide` runs this in a page's Python too, where an overflow of the stack is fatal.
 """
 
-import base64
 from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
@@ -22,7 +21,6 @@ from wraft.core.wire.codec import EMPTY_HEADER, decode_any_message
 from wraft.core.wire.messages import StateVersions, decode_versions
 from wraft.transport.common import decoding as json_decoding
 from wraft.transport.common import framing
-from wraft.transport.webrtc.connection_codes import is_offer
 from wraft.transport.webrtc.mesh import introductions
 from wraft.transport.webrtc.mqtt import room
 from wraft.transport.webrtc.signalling import frames
@@ -97,18 +95,6 @@ def test_a_deep_message_of_a_broker_is_ignored(levels: int) -> None:
 def test_deep_versions_in_an_answer_are_ignored(levels: int) -> None:
     assert decode_versions(array_with(3, b"\x07", b"\x80")) == StateVersions(7, {})
     assert decode_versions(array_with(levels, b"\x07", b"\x80")) == StateVersions(0, {})
-
-
-@levels
-def test_a_deep_connection_code_is_none(levels: int) -> None:
-    def code(levels: int) -> str:
-        member, no_bytes = b"\xb0" + MEMBER.encode(), b"\xc4\x00"
-        description = b"\x94" + NO_TEXT * 2 + no_bytes + NOTHING
-        data = array_with(levels, b"\xc3", member, member, description, no_bytes, ZERO, no_bytes)
-        return base64.b32encode(data).decode().rstrip("=")
-
-    assert is_offer(code(3))
-    assert not is_offer(code(levels))
 
 
 @levels

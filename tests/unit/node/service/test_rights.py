@@ -326,10 +326,10 @@ async def test_only_an_admin_administers_and_no_token_gets_at_the_cluster_key() 
     for kind in r.FOR_ADMINS:
         assert is_admitted(kind, Rights(admin=True))
         assert not is_admitted(kind, msgspec.structs.replace(ALL_RIGHTS, admin=False))
-    for kind in (r.MakeCode, r.TakeCode, r.RotateKey, *r.FOR_KEY_HOLDERS):
+    for kind in (r.RotateKey, *r.FOR_KEY_HOLDERS):
         assert not is_admitted(kind, ALL_RIGHTS)
     async with member() as node:  # Commands of a token with all rights skip the other checks.
-        assert not await Attacker(node, ALL_RIGHTS).may_call(r.MakeCode())
+        assert not await Attacker(node, ALL_RIGHTS).may_call(r.Init(1.0))
 
 
 async def test_requests_are_no_way_around_the_prefixes() -> None:

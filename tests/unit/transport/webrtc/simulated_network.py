@@ -110,7 +110,6 @@ class SimulatedConnection:
         self.network.rng.shuffle(reports)  # a candidate can be found before the description
         for report in reports:
             self.report(report, self.network.description_delay)
-        self.report(self.peering.on_gathered, self.network.description_delay + 0.008)
 
     def _find(self, sdp: str) -> "SimulatedConnection | None":
         ufrag = _UFRAG.search(sdp)

@@ -152,7 +152,7 @@ def check_pages(site: dict[str, bytes], out: Path) -> None:
     assert str(tiny.elements[0][1]["data-version"]) in worker
     ours = [name for name in site if name.startswith(("static/", "tiny/")) or "/" not in name]
     for name in ours:
-        if "/qr/" in name or name.endswith("/preact.mjs"):
+        if name.endswith("/preact.mjs"):
             continue  # links in comments, and XML namespaces
         if name.endswith((".html", ".mjs", ".js", ".css")):
             # A digest in Base64 may have two slashes.

@@ -25,7 +25,7 @@ def test_clicks_and_submits_are_actions(html: FakePage) -> None:
     html.shell.on_action(lambda action, _: actions.append(action))
     listeners = html.getElementById("raft-shell").listeners
     (start,) = html.buttons("start")
-    (form, _) = html.querySelectorAll("form")
+    (form,) = html.querySelectorAll("form")
     target = SimpleNamespace(closest=lambda _: start)
     listeners["click"](SimpleNamespace(target=target))
     listeners["click"](SimpleNamespace(target=SimpleNamespace(closest=lambda _: form)))

@@ -62,12 +62,6 @@ def test_an_escaped_link_or_one_with_punctuation_is_repaired(end: str) -> None:
     assert repair(end) == f"#{KEY}/"
 
 
-@pytest.mark.parametrize("end", ["?shared#{}.", "?shared%23{}"])
-def test_the_link_of_a_connection_code_is_repaired(end: str) -> None:
-    code = f"{KEY.upper()}-{'A' * 64}"
-    assert repair(end.format(code)) == f"#{code}"
-
-
 @pytest.mark.parametrize("mark", ["#", "%23", "%2523"])
 def test_a_link_that_is_cut_anywhere_in_its_query_or_key_opens_nothing(mark: str) -> None:
     end = f"?shared{mark}{KEY}"

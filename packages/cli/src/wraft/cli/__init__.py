@@ -20,7 +20,6 @@ COMMANDS: Final = {
         "init": "found the cluster, once, when its members run",
         "status": "show a member, live in a terminal",
         "wait": "wait until the cluster is complete",
-        "connect": "connect a device without a network service, by codes",
         "doctor": "look for faults, and say what to do",
         "put": "key/value store: set a key",
         "get": "key/value store: print the value of a key",

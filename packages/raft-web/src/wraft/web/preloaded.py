@@ -29,7 +29,6 @@ import wraft.web.page.document
 import wraft.web.page.settings
 import wraft.web.runtime.event_loop
 import wraft.web.services
-import wraft.web.shell.code_dialog
 import wraft.web.shell.member_runner
 import wraft.web.shell.overview
 import wraft.web.shell.viewing

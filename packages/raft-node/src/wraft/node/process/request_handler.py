@@ -8,7 +8,7 @@ import os
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, Protocol, runtime_checkable
+from typing import Any, Final
 
 import msgspec
 
@@ -19,7 +19,7 @@ from wraft.node.errors import NodeError
 from wraft.node.member.introducer_problems import for_operator
 from wraft.node.member.key_rotation import rotate_key
 from wraft.node.member.member import Member
-from wraft.node.member.network import parts_of, probe_addresses
+from wraft.node.member.network import probe_addresses
 from wraft.node.service.requests import (
     ChangeMembers,
     CreateToken,
@@ -28,7 +28,6 @@ from wraft.node.service.requests import (
     Init,
     Keep,
     ListTokens,
-    MakeCode,
     ProbeAddresses,
     Propose,
     ReplaceCluster,
@@ -36,19 +35,12 @@ from wraft.node.service.requests import (
     Request,
     RevokeToken,
     RotateKey,
-    TakeCode,
-    TakenCode,
     TakeSnapshot,
     Transfer,
     UpgradeState,
 )
 from wraft.transport.common.decoding import JsonDecoder
 from wraft.transport.keeper import OtherCopy
-from wraft.transport.webrtc import CodeFault, CodeRefused, CodeText, find_code
-
-if TYPE_CHECKING:
-    from wraft.core import Transport
-    from wraft.transport.webrtc.connection_codes import CodeExchange
 
 _POLL_INTERVAL: Final = 0.01
 
@@ -105,10 +97,6 @@ class RequestHandler:
                 return await self._member.tokens.handle(request, by)
             case RotateKey():
                 return await rotate_key(self._member.node, self._member.keyholder, request, by)
-            case MakeCode():
-                return await make_code(self._member.transport)
-            case TakeCode(code):
-                return await take_code(self._member.transport, code)
 
     def _report(self) -> Report:
         member = self._member
@@ -227,53 +215,3 @@ def _state_json(state: Any) -> bytes:
         raise NodeError(
             f"a state of {type(state).__name__} cannot be converted to JSON: {error}"
         ) from error
-
-
-# --- codes that people carry to a device that no introducer reaches -------------------------------
-
-
-@runtime_checkable
-class _CodeTransport(Protocol):
-    @property
-    def cluster_key(self) -> str: ...
-    def codes(self) -> CodeExchange: ...
-
-
-async def make_code(transport: Transport) -> str:
-    """Make a code for any device.
-
-    :raises NodeError: this member makes no WebRTC connections
-    """
-    part = _find_part(transport)
-    try:
-        return str(CodeText(part.cluster_key, await part.codes().make_offer()))
-    except OSError as error:
-        raise NodeError(f"this machine makes no connection: {error}") from error
-
-
-async def take_code(transport: Transport, text: str) -> TakenCode:
-    """Take the code in a text that a person has copied.
-
-    :raises NodeError: the code cannot be used
-    """
-    part = _find_part(transport)
-    found = find_code(text)
-    try:
-        if found is None or found.key != part.cluster_key:
-            raise CodeRefused(CodeFault.INCOMPLETE)
-        peer, answer = await part.codes().take(found.code)
-    except CodeRefused as error:
-        raise NodeError(str(error)) from error
-    except OSError as error:
-        raise NodeError(f"this machine makes no connection: {error}") from error
-    return TakenCode(peer, None if answer is None else str(CodeText(found.key, answer)))
-
-
-def _find_part(transport: Transport) -> _CodeTransport:
-    for part in parts_of(transport):
-        if isinstance(part, _CodeTransport):
-            return part
-    raise NodeError(
-        "this member makes no WebRTC connections: run it with --introducer, even if that cannot be "
-        "reached now"
-    )

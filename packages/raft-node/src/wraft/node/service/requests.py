@@ -100,26 +100,6 @@ class TakeSnapshot(msgspec.Struct, frozen=True, tag="snapshot"):
     timeout: Seconds
 
 
-class MakeCode(msgspec.Struct, frozen=True, tag="make-code"):
-    """Returns a connection code for a device that no introducer reaches."""
-
-
-class TakeCode(msgspec.Struct, frozen=True, tag="take-code"):
-    """Takes the connection code of another device. Returns a `TakenCode`."""
-
-    code: str
-    """Text that contains it."""
-
-
-class TakenCode(msgspec.Struct, frozen=True):
-    """What became of a connection code."""
-
-    peer: NodeId
-    """The member that made it. The connection to it is reported as any other."""
-    answer: str | None
-    """The code for that member; None if its code was an answer itself."""
-
-
 class CreateToken(msgspec.Struct, frozen=True, tag="create-token"):
     """Calls `Tokens.create`. Returns the token."""
 
@@ -198,8 +178,6 @@ Request = (
     | Transfer
     | UpgradeState
     | TakeSnapshot
-    | MakeCode
-    | TakeCode
     | CreateToken
     | ListTokens
     | RevokeToken
@@ -222,8 +200,8 @@ FOR_ADMINS: Final[tuple[type, ...]] = (
     RevokeToken,
 )
 """These need `Rights.admin`."""
-FOR_KEY_HOLDERS: Final[tuple[type, ...]] = (Init, MakeCode, TakeCode, RotateKey)
-"""No token allows these. A connection code contains the cluster key, and a rotation sets it."""
+FOR_KEY_HOLDERS: Final[tuple[type, ...]] = (Init, RotateKey)
+"""No token allows these. A rotation sets the cluster key."""
 
 WAITS_FOR_DISK: Final = "WaitsForDisk"
 """The `Refused.error` of a process whose member stopped because the disk refused a write."""

@@ -24,7 +24,6 @@ PARTS = (
     "last_view.js",
     "member.css",
     "python.mjs",
-    "scan_code.mjs",
     "shell.css",
     "snapshot_worker.mjs",
     "ticker.js",

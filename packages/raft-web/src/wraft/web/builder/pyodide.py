@@ -26,7 +26,6 @@ _MUST_HAVE: Final = {
     "pyodide": "pyodide.mjs",
     "mqtt": "dist/mqtt.esm.js",
     "preact": "dist/preact.mjs",
-    "qr": "decode.js",
 }
 """By this file we know that a project's own package of that name is the one that we mean."""
 

@@ -49,8 +49,6 @@ _SHELL_IMPORTS: Final = (
     "import anyio.abc\nfor name in dir(anyio.abc): getattr(anyio.abc, name)",
     "import anyio\nfor name in dir(anyio): name.startswith('to_') or getattr(anyio, name)",
 )
-_QR_FILES: Final = ("decode.js", "index.js")
-"""What reads QR codes where the browser cannot. `scan_code.mjs` loads it when it is needed."""
 
 _SIZES: Final = (
     ("Python for browsers (Pyodide)", lambda name: name.startswith("pyodide/")),
@@ -126,14 +124,13 @@ def build(options: Options, say: Say) -> list[str]:
         mqtt = f"packages/{digest(script)}/mqtt.mjs"
         if _uses_broker(options):
             out.write(mqtt, script)
-        qr_reader = npm_package("qr", root, cache, say)
         preact = npm_package("preact", root, cache, say)
-        static = _write_static(out, qr_reader, preact)
+        static = _write_static(out, preact)
         views = {name: one.view for name, one in found.items()}
         visited = [*_write_pages(out, apps, python, views, mqtt=mqtt, static=static), "index.html"]
         # Pages do not keep what is written after them. But `site.json` may name a broker later.
         out.write(mqtt, script)
-        npm_files = [pyodide.folder, client, qr_reader, preact]
+        npm_files = [pyodide.folder, client, preact]
         out.write("licences.txt", _licences(npm_files, wheels, apps))
         out.write("site.json", site)
         out.finish()
@@ -289,13 +286,12 @@ def _write_versions(out: SiteFolder, pages: Mapping[str, str], kept: Sequence[st
     out.write("sw.js", service_worker(version, pages, kept, contents))
 
 
-def _write_static(out: SiteFolder, qr_reader: Path, preact: Path) -> str:
+def _write_static(out: SiteFolder, preact: Path) -> str:
     """Write the files that all pages share; return their folder.
 
-    :param qr_reader: the npm package, as is `preact`
+    :param preact: the folder of the npm package
     """
     parts = {name: static_part(name) for name in PARTS}
-    parts |= {f"qr/{name}": (qr_reader / name).read_bytes() for name in _QR_FILES}
     parts["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
     folder = f"static/{digest(*parts.values())}/"
     for name, content in parts.items():

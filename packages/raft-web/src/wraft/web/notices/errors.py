@@ -82,11 +82,6 @@ STOPPED: Final = ErrorScreen(
 )
 """The screen after the user stopped the member."""
 
-CODE_PASSED_ON: Final = ErrorScreen(
-    "Go back to the other tab: it has this code now, and connects.", "You can close this one."
-)
-"""The screen of a tab that was opened with a connection code while another one runs the member."""
-
 
 def moved_screen(noun: str) -> ErrorScreen:
     """The screen after another tab of this browser has taken over."""

@@ -1,5 +1,4 @@
 """The parts of a page that know nothing of Raft: its document, dialog, messages, address, settings.
 
-Imports `dom` and the cluster key of the transports. Only `qr_scanner` needs JavaScript to be
-imported.
+Imports `dom` and the cluster key of the transports.
 """

@@ -1,8 +1,7 @@
 """Reads and writes the page's address, and makes the URLs of other pages and of the introducers.
 
-The cluster key is in the fragment, which browsers never send to a server. A connection code stands
-behind the key (`wraft.transport.webrtc.connection_codes`). A link to view has a view key in the
-place of the cluster key.
+The cluster key is in the fragment, which browsers never send to a server. A link to view has a view
+key instead of the cluster key.
 
 Messengers damage links. So a link has `LINK_QUERY` before its fragment: `/todo/?shared#<key>/`. If
 the fragment is cut off, the page knows that there was one. If the `#` is escaped, the key is in the
@@ -25,7 +24,6 @@ from wraft.transport.common.cluster_key import (
     unescape,
 )
 from wraft.transport.common.view_key import ViewKey
-from wraft.transport.webrtc import CodeText, find_code
 
 # --- the fragment ---------------------------------------------------------------------------------
 
@@ -40,7 +38,6 @@ class Fragment(NamedTuple):
     route: str = "/"
     invalid: bool = False  # neither a key nor a route
     overview: bool = False  # the user asks for `OVERVIEW`
-    code: str = ""  # a connection code of another device
     view_key: ViewKey | None = None  # of a link to view, which has no `key`
 
 
@@ -57,9 +54,6 @@ def parse_fragment(fragment: str) -> Fragment:
         return Fragment(None, overview=True)
     if text.startswith("/"):
         return Fragment(None, text)
-    found = find_code(text)
-    if found is not None and len(str(found)) == len(text):
-        return Fragment(found.key, code=found.code)
     head, slash, tail = text.partition("/")
     if (view_key := find_view_key(head)) and str(view_key) == head.lower():
         return Fragment(None, slash + tail or "/", view_key=view_key)
@@ -91,8 +85,6 @@ def repair_link(query: str, fragment: str) -> str | None:
     if fragment.removeprefix("#") and not parsed.invalid:
         return fragment
     _, mark, text = unescape(query + fragment).partition("#")
-    if found := find_code(text):
-        return format_code(*found)
     if view_key := find_view_key(text):
         return format_fragment(str(view_key), "/")
     try:
@@ -115,11 +107,6 @@ def format_fragment(key: str, route: str) -> str:
     if not route.startswith("/"):
         raise ValueError(f"route: {route!r} must start with a slash")
     return f"#{key}{route}"
-
-
-def format_code(key: str, code: str) -> str:
-    """The fragment of a connection code."""
-    return f"#{CodeText(key, code)}"
 
 
 # --- links and introducers ------------------------------------------------------------------------
@@ -171,11 +158,6 @@ def other_links(address: PageAddress, hosts: Sequence[str], key: str) -> list[Me
         return []
     others = dict.fromkeys(host for host in normal if host != own)
     return [MemberLink(host, _url(address, host, key)) for host in others]
-
-
-def code_link(address: PageAddress, key: str, code: str) -> str:
-    """The link that gives a connection code to the page of another device."""
-    return f"{address.protocol}//{address.host}{address.path}{LINK_QUERY}{format_code(key, code)}"
 
 
 def introducer_urls(setting: str | Sequence[str], address: PageAddress) -> tuple[str, ...]:

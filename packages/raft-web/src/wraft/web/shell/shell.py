@@ -18,19 +18,11 @@ from wraft.transport.common.decoding import JsonDecoder
 from wraft.web.app import Page
 from wraft.web.dom import JsElement
 from wraft.web.elements import listen, make
-from wraft.web.notices.errors import (
-    CODE_PASSED_ON,
-    STOPPED,
-    ErrorScreen,
-    error_screen,
-    moved_screen,
-)
+from wraft.web.notices.errors import STOPPED, ErrorScreen, error_screen, moved_screen
 from wraft.web.page.document import ShellDocument
-from wraft.web.page.qr_scanner import QrScanner
 from wraft.web.page.settings import Settings
 from wraft.web.page.urls import OVERVIEW, format_fragment, parse_fragment, repair_link
 from wraft.web.runtime.pyodide_event_loop import install
-from wraft.web.shell.code_dialog import CodeDialog
 from wraft.web.shell.overview import Overview
 from wraft.web.shell.tab import Ending, Tab, js_object, last_or_new
 
@@ -63,12 +55,6 @@ class Shell:
         self._tab = Tab(settings, shell_document)
         self._services = self._tab.services
         self._messages = self._services.messages
-        self._codes = CodeDialog(
-            self._services,
-            lambda: self._tab.runner,
-            follow=shell_document.follow,
-            scanner=QrScanner(),
-        )
         self._area: Area
         self._browser: Browser
         self._overview: Overview | None = None
@@ -79,7 +65,7 @@ class Shell:
         self._document.on_action(self._act)
         listen(window, "hashchange", self._on_hash_change)
         listen(window, "pageshow", self._on_page_show)
-        self._tab.open(on_poll=self._codes.poll, on_code=self._codes.use)
+        self._tab.open()
         self._services.spawn(self._begin())
 
     async def _begin(self) -> None:
@@ -98,9 +84,7 @@ class Shell:
         fragment = parse_fragment(text)
         if fragment.key is not None:
             history.replaceState(None, "", _with_query(text))
-            await self._run(
-                fragment.key, fragment.route, bootstrap=False, entered=self._use_code_in_address
-            )
+            await self._run(fragment.key, fragment.route, bootstrap=False)
         elif fragment.view_key is not None:
             history.replaceState(None, "", _with_query(text))
             await self._tab.view(_load(self._settings.entry), fragment.view_key, fragment.route)
@@ -165,11 +149,6 @@ class Shell:
         try:
             ending = await self._tab.run(page, key, route, bootstrap=bootstrap, entered=entered)
         except StorageInUse as error:
-            if parse_fragment(text := str(location.hash)).code:
-                self._tab.other_tabs.pass_on(text)
-                self._document.show_error(*CODE_PASSED_ON, title="Almost there", button="Close")
-                self._document.find("testid", "try-again").dataset.action = "close-tab"
-                return
             self._offer_to_take_over(error_screen(error, self._settings.noun))
             return
         if ending is Ending.RESTART:
@@ -197,14 +176,6 @@ class Shell:
         else:
             self._messages.show("The other tab does not answer. Close it, then try again.", "note")
 
-    def _use_code_in_address(self) -> None:
-        """Use the connection code in the address, if any. It works once, so it is removed there."""
-        text = str(location.hash)
-        fragment = parse_fragment(text)
-        if fragment.key is not None and fragment.code:
-            history.replaceState(None, "", format_fragment(fragment.key, fragment.route))
-            self._codes.use(text)
-
     # --- events ---------------------------------------------------------------------------------
 
     def _on_hash_change(self, _event: Any) -> None:
@@ -216,8 +187,6 @@ class Shell:
             viewing.set_route(fragment.route)
         elif runner is None or fragment.view_key or fragment.key not in {None, runner.key}:
             location.reload()
-        elif fragment.code:
-            self._use_code_in_address()
         elif fragment.key is not None:
             runner.set_route(fragment.route)
         elif fragment.overview:
@@ -238,11 +207,9 @@ class Shell:
             location.reload()
 
     def _act(self, action: str, target: JsElement) -> None:
-        if action == "close-tab":
-            window.close()
-        elif action == "take-over":
+        if action == "take-over":
             self._services.spawn(self._take_over())
-        elif not (self._codes.act(action) or self._tab.act(action, target)) and self._overview:
+        elif not self._tab.act(action, target) and self._overview:
             self._overview.act(action, target)
 
 

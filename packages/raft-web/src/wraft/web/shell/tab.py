@@ -107,18 +107,14 @@ class Tab:
         self._old_versions: OldVersions | None = None
         """Those of the last runner: the user can save them also if it has failed."""
         self._on_poll: Callable[[], None]
-        self._on_code: Callable[[str], None]
         self._next_poll: asyncio.TimerHandle
 
-    def open(
-        self, *, on_poll: Callable[[], None], on_code: Callable[[str], None] = lambda _: None
-    ) -> None:
+    def open(self, *, on_poll: Callable[[], None] = lambda: None) -> None:
         """Listen to the page's events.
 
         :param on_poll: called about once a second while a member runs
-        :param on_code: called with the connection code that another tab was opened with
         """
-        self._on_poll, self._on_code = on_poll, on_code
+        self._on_poll = on_poll
         # Firefox may abort the first listener of a tab that is being closed, without an exception.
         # The second one then does the work; to do it twice is harmless.
         for _ in range(2):
@@ -150,7 +146,7 @@ class Tab:
         """
         settings = self.services.settings
         store = ClusterStore(local_area(), this_browser(), settings.name, key)
-        self.other_tabs = OtherTabs(store.app, store.name, self._leave_to_other_tab, self._on_code)
+        self.other_tabs = OtherTabs(store.app, store.name, self._leave_to_other_tab)
         # Lock the cluster before looking for a journal: two tabs that open at once would both find
         # none, and both create one.
         taken = await self.other_tabs.take_over() if take_over else None
@@ -290,25 +286,13 @@ class OtherTabs:
 
     :param name: the cluster name
     :param release: called when another tab wants to go on: stop the member and release its lock
-    :param use_code: called with the connection code that another tab was opened with
     """
 
-    def __init__(
-        self,
-        app: str,
-        name: str,
-        release: Callable[[], None],
-        use_code: Callable[[str], None],
-    ) -> None:
+    def __init__(self, app: str, name: str, release: Callable[[], None]) -> None:
         self._names = (app, name, name)  # those of a member with the cluster name
         self._channel = BroadcastChannel.new(f"raft-web/{app}/{name}")
-
-        def take(event: Any) -> None:
-            text = str(event.data)
-            release() if text == _RELEASE else use_code(text)
-
         self._listeners = Listeners()
-        self._listeners.add(self._channel, "message", take)
+        self._listeners.add(self._channel, "message", lambda _event: release())
 
     async def lock(self) -> MemberLock:
         """Lock the cluster for this tab.
@@ -322,10 +306,6 @@ class OtherTabs:
         """Ask the other tab to stop, then lock the cluster; None if it does not stop."""
         self._channel.postMessage(_RELEASE)
         return await _lock_soon(self._names)
-
-    def pass_on(self, code: str) -> None:
-        """Give a connection code to the tab that runs the member."""
-        self._channel.postMessage(code)
 
     def close(self) -> None:
         """Do not listen to the other tabs any more."""

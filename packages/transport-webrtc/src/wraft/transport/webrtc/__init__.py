@@ -4,15 +4,13 @@ These modules are public, too. They are not imported here, because they take lon
 
 - `browser.transport` has the transport of a browser window, and needs Pyodide.
 - `native.transport` has the transport of a process, and needs aiortc.
-- `connection_codes` connects members without an introducer.
 - `signalling` has the addresses and the frames of introducers.
 - `browser.event_handlers` sets Python functions as JavaScript event handlers.
 
 `wraft.transport.common` has the events and settings that all transports share.
 """
 
-from wraft.transport.webrtc.code_text import CodeText, find_code
-from wraft.transport.webrtc.errors import CodeFault, CodeRefused, TransportError, WebRTCUnavailable
+from wraft.transport.webrtc.errors import TransportError, WebRTCUnavailable
 from wraft.transport.webrtc.events import (
     IntroducerChanged,
     IntroducerRefused,
@@ -38,9 +36,6 @@ __all__ = [
     "SERVING_VIEWERS",
     "TURN_ERRORS",
     "VIEWING",
-    "CodeFault",
-    "CodeRefused",
-    "CodeText",
     "IceServer",
     "IntroducerChanged",
     "IntroducerRefused",
@@ -58,6 +53,5 @@ __all__ = [
     "TransportError",
     "TransportEvent",
     "WebRTCUnavailable",
-    "find_code",
     "usable_servers",
 ]

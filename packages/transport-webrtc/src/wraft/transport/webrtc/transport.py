@@ -14,7 +14,6 @@ from typing import Generic, TypeVar
 from wraft.transport.common import PeerStats
 from wraft.transport.common.link import Link
 from wraft.transport.common.member_transport import MemberTransport
-from wraft.transport.webrtc.connection_codes import CodeExchange
 from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus, TransportEvent
 from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.backend import Peering, WebRTCConnection
@@ -124,7 +123,6 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
         self._needed: frozenset[str] | None = None
         self._accepts_others = True
         self._excluded: frozenset[str] = frozenset()
-        self._codes: CodeExchange | None = None
 
     @abstractmethod
     def _make_backend(self) -> BackendT:
@@ -181,22 +179,6 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
         if self._mesh is not None:
             self._mesh.exclude_peers(peers)
 
-    @property
-    def cluster_key(self) -> str:
-        """The secret that all members share. Codes are copied together with it."""
-        return self._cluster_key
-
-    def codes(self) -> CodeExchange:
-        """Return what connects this member without an introducer. The transport has been started.
-
-        :raises RuntimeError: it has not.
-        """
-        if self._mesh is None:
-            raise RuntimeError("the transport was not started")
-        if self._codes is None:
-            self._codes = CodeExchange(self._mesh)
-        return self._codes
-
     def on_linked(self, link: Link) -> None:
         """Find members through a link of another transport: see `LinkObserver`."""
         if self._mesh is not None:
@@ -230,8 +212,6 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
 
         What takes longer is done by the event loop, if it continues to run.
         """
-        if self._codes is not None:
-            self._codes.close()
         if self._mesh is not None and self._backend is not None:
             self._mesh.stop()
             self._backend.stop()

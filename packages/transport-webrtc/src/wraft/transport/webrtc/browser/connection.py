@@ -114,10 +114,7 @@ class BrowserConnection:
 
     def _on_candidate(self, event: IceEvent) -> None:
         found = event.candidate
-        if not found:
-            self._peering.on_gathered()
-            return
-        if not found.candidate:  # the end of one kind of them
+        if not found or not found.candidate:  # the end of all candidates, or of one kind
             return
         mid, index = found.sdpMid, found.sdpMLineIndex
         self._peering.on_local_candidate(

@@ -107,9 +107,6 @@ class Peering:
         """Take an ICE candidate of this side."""
         self._owner.on_local_candidate(self, Candidate(self.offer, candidate, mid, index))
 
-    def on_gathered(self) -> None:
-        """All ICE candidates of this side are found. Signals have no need to know."""
-
     def on_opened(self) -> None:
         """The channel is open."""
         self.link.on_opened()

@@ -85,7 +85,7 @@ class Mesh:
         self._callbacks, self._clock = callbacks, clock
         self._own_ice_servers = tuple(ice_servers)
         self._report_limiter = ReportLimiter()
-        self.authenticator = Authenticator(member, cluster_key)
+        self._authenticator = Authenticator(member, cluster_key)
         self._fence = Fence(member, history, callbacks, self._on_superseded)
         self.introducers = Introducers(
             member,
@@ -148,32 +148,6 @@ class Mesh:
         if link is not None:
             link.end(LossReason.CLOSED, "dropped on request")
         return link is not None
-
-    def new_offer_id(self) -> str:
-        """Make the id of an offer to a peer that is not known yet."""
-        return self._negotiator.new_offer_id()
-
-    def open_connection(self, peering: Peering) -> WebRTCConnection:
-        """Make a connection that this mesh does not negotiate. `adopt` makes it a part of the mesh.
-
-        :raises OSError: no connection can be made; the message says why.
-        """
-        return self._backend.connect(peering, self._ice_servers())
-
-    def adopt(self, peering: Peering, connection: WebRTCConnection, *, within: float) -> bool:
-        """Take a connection to `peering.peer`, whose offer or answer is authentic.
-
-        From now on it is like any other. False: the peer is connected already.
-
-        :param within: seconds until it must be connected
-        """
-        actions = self._negotiator.adopt(self._clock(), peering.peer, peering.offer, within=within)
-        if actions is None:
-            return False
-        self._execute(actions)
-        self._links.add(peering, connection)
-        self.schedule()
-        return True
 
     def connections(self) -> dict[str, WebRTCConnection]:
         """Return the connections to connected peers."""
@@ -306,7 +280,7 @@ class Mesh:
         except ValueError as error:
             self._callbacks.emit(SignalIgnored(sender, f"an invalid signal: {error}"))
             return
-        if self.authenticator.verify(sender, body):
+        if self._authenticator.verify(sender, body):
             if self._is_hub and isinstance(body, Offer | Wanted) and not self._requests.allows(now):
                 return
             self.introductions.on_heard(sender)
@@ -323,7 +297,7 @@ class Mesh:
 
     def on_hint(self, route: MemberRoute, peer: str) -> None:
         """See `IntroductionsOwner`."""
-        route.signal(peer, write_body(self.authenticator.sign(peer, Check(_NO_OFFER))))
+        route.signal(peer, write_body(self._authenticator.sign(peer, Check(_NO_OFFER))))
 
     def on_relayed(self, route: MemberRoute, sender: str, body: object) -> None:
         """See `IntroductionsOwner`."""
@@ -345,7 +319,7 @@ class Mesh:
                     if peering is not None:
                         peering.connection.make_answer(sdp)
                 case negotiation.SendBody(peer, body):
-                    signed = write_body(self.authenticator.sign(peer, body))
+                    signed = write_body(self._authenticator.sign(peer, body))
                     self.introducers.signal(peer, signed)
                 case negotiation.Ignored(peer, reason):
                     self._callbacks.emit(SignalIgnored(peer, reason))

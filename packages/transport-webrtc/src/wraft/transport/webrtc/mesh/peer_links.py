@@ -90,11 +90,6 @@ class PeerLinks(LinkTable[Peering]):
             self._negotiator.on_lost(self._clock(), peer, offer)
             self._callbacks.emit(ConnectionFailed(peer, LossReason.CLOSED, str(error)))
             return None
-        self.add(peering, connection)
-        return peering
-
-    def add(self, peering: Peering, connection: WebRTCConnection) -> None:
-        """Make the link over a connection to `peering.peer`, which has no other attempt."""
         peering.attach(connection, self._make_link(peering.peer, connection))
         if self._limits_peers:
             limit = RateLimit(self._clock(), *_LIMITED_FRAMES)
@@ -102,6 +97,7 @@ class PeerLinks(LinkTable[Peering]):
         self._attempts[peering.peer] = peering
         if self.deadline is None:
             self.deadline = self._clock() + self._settings.ping_interval
+        return peering
 
     def find(self, peer: str, offer: str) -> Peering | None:
         """Return the connection of this offer, unless it has ended."""

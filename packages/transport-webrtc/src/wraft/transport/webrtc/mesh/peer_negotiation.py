@@ -240,17 +240,6 @@ class PeerNegotiation:
 
     # ------------------------------------------------------------------------------- the connection
 
-    def adopt(self, now: float, offer: str, within: float) -> list[Action]:
-        """Take a connection that others negotiate, in place of an attempt.
-
-        :param within: seconds until it must be connected
-        """
-        attempt = self.stage is not Stage.IDLE
-        dropped = [self._drop(LossReason.RESTARTED, "another way was found")] if attempt else []
-        self._begin(now, Stage.CONNECTING, offer)
-        self.deadline = now + within
-        return [*dropped]
-
     def on_local_description(self, offer: str, sdp: str) -> list[Action]:
         """Send the connection's offer or answer."""
         if self.offer != offer or self.stage is Stage.IDLE:

@@ -11,7 +11,6 @@ peer sends, none raises.
 """
 
 from collections.abc import Iterable
-from math import inf
 from random import Random
 
 from wraft.transport.webrtc.mesh.peer_negotiation import (
@@ -219,21 +218,6 @@ class Negotiator:
         return actions
 
     # ------------------------------------------------------------------------------ the connections
-
-    def new_offer_id(self) -> str:
-        """Make the id of an offer to a peer that is not known yet."""
-        return self._ids.next()
-
-    def adopt(self, now: float, peer: str, offer: str, *, within: float) -> list[Action] | None:
-        """Take a connection that was negotiated without signals. None: the peer is connected.
-
-        :param within: seconds until it must be connected
-        """
-        known = self._find_or_add(peer)
-        if known is None or known.stage is Stage.CONNECTED:
-            return None
-        self._guests[peer] = inf  # people have made the connection
-        return known.adopt(now, offer, within)
 
     def on_local_description(self, peer: str, offer: str, sdp: str) -> list[Action]:
         """Send a connection's offer or answer."""

@@ -162,7 +162,6 @@ class NativeConnection:
                 " the credentials."
             )
         self._peering.on_local_description(sdp)
-        self._peering.on_gathered()
 
     async def _take_description(self, kind: str, sdp: str) -> None:
         description = RTCSessionDescription(clean_description(sdp), kind)

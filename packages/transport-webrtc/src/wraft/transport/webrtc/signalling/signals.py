@@ -118,14 +118,11 @@ class Authenticator:
         """Return the body with the MAC for `receiver`."""
         return msgspec.structs.replace(body, mac=self._mac(self._member, receiver, body))
 
-    def verify(self, sender: str, body: Body, receiver: str | None = None) -> bool:
-        """Whether a holder of the cluster key sent this body to `receiver`, as `sender`.
-
-        :param receiver: None: `member`
-        """
+    def verify(self, sender: str, body: Body) -> bool:
+        """Whether a holder of the cluster key sent this body to `member`, as `sender`."""
         if body.mac is None:
             return False
-        expected = self._mac(sender, self._member if receiver is None else receiver, body)
+        expected = self._mac(sender, self._member, body)
         return hmac.compare_digest(_utf8(body.mac), _utf8(expected))
 
     def _mac(self, sender: str, receiver: str, body: Body) -> str:
