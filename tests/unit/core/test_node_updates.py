@@ -7,7 +7,6 @@ from typing import Any, ClassVar, TypeAlias
 
 import pytest
 from msgspec import Struct
-from msgspec.structs import asdict
 
 from tests.unit.core.cluster import QUICK, A, B, C
 from tests.waiting import eventually
@@ -15,7 +14,6 @@ from wraft.core import Context
 from wraft.core.config import Config
 from wraft.core.errors import (
     ClusterVersionTooLow,
-    OperationRefused,
     StateFailed,
 )
 from wraft.core.interfaces import State
@@ -208,19 +206,6 @@ async def test_a_command_that_recurses_endlessly_waits_for_a_program_that_can_ap
             assert cluster.is_blocked(name)
             await cluster.start(name, New())
         await eventually(lambda: cluster.totals() == [3, 3, 3])
-
-
-async def test_an_operator_decides_when_the_cluster_uses_a_new_version() -> None:
-    async with running(Old, Config(**asdict(QUICK) | {"manual_upgrade": True})) as cluster:
-        for name in (A, B):
-            await cluster.start(name, New())
-        with pytest.raises(OperationRefused, match=f"first update {C}"):
-            await cluster.nodes[B].admin.upgrade_state()
-        await cluster.start(C, New())
-        with pytest.raises(ClusterVersionTooLow, match="all members are updated"):
-            await cluster.nodes[A].propose(Double())
-        await cluster.nodes[C].admin.upgrade_state()
-        assert await cluster.nodes[A].propose(Double()) == 0
 
 
 async def test_an_outdated_member_goes_on_storing_and_voting() -> None:

@@ -71,7 +71,7 @@ FORMS: list[tuple[AnyMessage, object]] = [
     (TransferRequest("me.1", 2, "b"), [12, "me.1", 2, "b"]),
     (
         ForwardedChange("me.1", 2, MembersChange(("d",), remove=("c",)), "you.7"),
-        [13, "me.1", 2, [["d"], [], [], [], ["c"], None, [], 0, False, None, [], ""], "you.7", 0],
+        [13, "me.1", 2, [["d"], [], [], [], ["c"], None, [], 0, None, [], ""], "you.7", 0],
     ),
     (
         OperationReply("me.1", 2, STALE, "too late", 9, "you.8"),

@@ -285,7 +285,6 @@ def requests_of(cluster: Cluster) -> list[Any]:
         requests.ChangeMembers(1.0, promote=(MEMBERS[0],), target_size=3),
         requests.ReplaceCluster(1.0, "other"),
         requests.Transfer(1.0, "nobody"),
-        requests.UpgradeState(1.0),
         requests.Keep(1.0),
     )
     return [

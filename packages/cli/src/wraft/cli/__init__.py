@@ -33,7 +33,6 @@ COMMANDS: Final = {
         "key": "replace the cluster key",
         "transfer": "make another voter the leader",
         "replace-cluster": "choose this of two clusters with the same key",
-        "upgrade": "use a new version of the state",
         "snapshot": "compact the journal now",
         "force-new-cluster": "continue without a lost majority",
         "skip-entry": "continue without an entry that no member can apply",

@@ -250,23 +250,6 @@ class Admin:
         index = await self._operate(lambda done: driver.replace_cluster(cluster, seconds, done, by))
         return int(index)
 
-    async def upgrade_state(
-        self,
-        *,
-        by: str = "",
-        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
-    ) -> Index:
-        """Let the cluster use the latest version of the state that all members can apply.
-
-        Only needed with ``Config.manual_upgrade``. Any member can request this. It cannot be
-        undone. Returns the index of the configuration with the version.
-
-        :param timeout: in seconds; the default is ``Config.change_timeout``
-        :raises OperationRefused: a member must be updated first; the message names it
-        :raises NoLeader, OutcomeUnknown, Stopped: see ``change_members``
-        """
-        return await self._change(MembersChange(upgrade_state=True, by=requester(by)), timeout)
-
     async def transfer_leadership(
         self,
         to: NodeId | None = None,

@@ -118,9 +118,6 @@ class Config(Struct, frozen=True, kw_only=True):
     it."""
     catch_up_timeout: float = 20.0
     """How long a new voter may take to receive the log, before the leader gives up the change."""
-    manual_upgrade: bool = False
-    """Whether the cluster uses a newer version of the state only after ``Admin.upgrade_state``.
-    Otherwise it does so as soon as every member can apply it (``interfaces.VersionedState``)."""
     compare_interval: float = 2.0
     """How long after a change the members compare digests of their states (``driver.corruption``).
     A large state is compared less often: a second for each 50 kB. ``math.inf``: never."""

@@ -146,7 +146,7 @@ class ClusterVersionTooLow(RaftError):
         elif names:
             advice = f"update {names}"
         else:
-            advice = "all members are updated: try again, or upgrade the state if that is manual"
+            advice = "all members are updated: try again"
         super().__init__(
             f"the command needs version {needed} of the state, but the cluster uses version "
             f"{version}: {advice}"

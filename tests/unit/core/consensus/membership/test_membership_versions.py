@@ -2,13 +2,13 @@
 
 from msgspec.structs import replace
 
-from tests.unit.core.changes import HEARTBEAT, connect, reply
+from tests.unit.core.changes import HEARTBEAT, connect
 from tests.unit.core.support import ABC, Member
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, decode_configuration
-from wraft.core.consensus.effects import HeaderReceived, OperationRequested, Output
+from wraft.core.consensus.effects import HeaderReceived, Output
 from wraft.core.wire.entries import CONFIGURATION
-from wraft.core.wire.messages import DONE, REFUSED, ForwardedChange, Header, MembersChange
+from wraft.core.wire.messages import Header
 
 
 def leader(version: int = 2, config: Config | None = None, peers: str = "bc") -> Member:
@@ -69,21 +69,3 @@ def test_a_learner_that_could_not_lead_does_not_become_a_voter() -> None:
     assert "c" not in member.raft.configuration.voters
     member.step(HeaderReceived("c", Header(state_version=1)))
     assert "c" in member.raft.configuration.voters
-
-
-def upgrade(member: Member) -> Output:
-    change = ForwardedChange("me.1", 1, MembersChange(upgrade_state=True), "")
-    return member.step(OperationRequested(change))
-
-
-def test_an_operator_raises_the_version_once_every_member_is_updated() -> None:
-    member = leader(config=Config(manual_upgrade=True))
-    hear(member, b=2, c=1)
-    answer = reply(upgrade(member))
-    assert answer.status == REFUSED
-    assert answer.sentence == "the cluster uses version 1 of the state: first update c (version 1)"
-    hear(member, c=2)
-    assert raised(upgrade(member)) == [2]
-    assert reply(member.accept("b")).status == DONE
-    assert raised(upgrade(member)) == []
-    assert member.raft.configuration.state_version == 2

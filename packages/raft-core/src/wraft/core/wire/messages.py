@@ -303,8 +303,8 @@ class MembersChange(Struct, frozen=True, array_like=True):
     ``remove``: members that are removed for ever. ``target_size``: the number of voters up to which
     the cluster grows by itself; 0: the leader's ``Config.target_size``; None: unchanged, but at
     most the new number of voters if this change lowers it. ``replace_clusters``: the ids of other
-    clusters in whose place this one goes on, with at least this ``precedence``. ``upgrade_state``:
-    use the latest version of the state that all members can apply. ``keepers``: these become the
+    clusters in whose place this one goes on, with at least this ``precedence``.
+    ``keepers``: these become the
     only voters; if there are none, those in ``add`` take the place of all keepers; None: unchanged.
     ``metadata``: names with their new values; None deletes one. ``by``: who asks, for the log.
     """
@@ -317,7 +317,6 @@ class MembersChange(Struct, frozen=True, array_like=True):
     target_size: Count | None = None
     replace_clusters: tuple[Name, ...] = ()
     precedence: Count = 0
-    upgrade_state: bool = False
     keepers: tuple[NodeId, ...] | None = None
     metadata: tuple[tuple[Name, bytes | None], ...] = ()
     by: Requester = ""

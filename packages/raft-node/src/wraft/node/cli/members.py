@@ -25,7 +25,6 @@ from wraft.node.service.requests import (
     Report,
     TakeSnapshot,
     Transfer,
-    UpgradeState,
 )
 
 CHANGE_TIMEOUT: Final = 60.0
@@ -166,17 +165,6 @@ def replace_cluster(options: argparse.Namespace) -> ExitCode:
             "Done. The members of the other cluster join this one as new members. They keep their "
             "old data in a subdirectory, but do not use it."
         )
-    return ExitCode.DONE
-
-
-@subcommand("upgrade", partial(add_request_options, timeout=CHANGE_TIMEOUT))
-def upgrade(options: argparse.Namespace) -> ExitCode:
-    """Let the cluster use the latest version of the state."""
-    index = call_member(find_member(options), UpgradeState(options.timeout), int)
-    if options.json:
-        write_json({"configuration_index": index})
-    else:
-        write_line("The cluster uses the latest version of the state that all members support.")
     return ExitCode.DONE
 
 

@@ -69,12 +69,6 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="voters that the cluster grows to by itself, an odd number (default: %(default)s)",
     )
     parser.add_argument(
-        "--manual-upgrade",
-        action="store_true",
-        help="use a new version of the state only after `wraft upgrade`, not as soon as all "
-        "members support it. Give this to all members",
-    )
-    parser.add_argument(
         "--quota",
         type=_quota,
         default=0,
@@ -199,7 +193,6 @@ def run(options: argparse.Namespace) -> ExitCode:
 def _config(options: argparse.Namespace) -> Config:
     return Config(
         target_size=options.target_size,
-        manual_upgrade=options.manual_upgrade,
         heartbeat_interval=options.heartbeat_interval,
         election_timeout=options.election_timeout,
         election_timeout_max=1.5 * options.election_timeout,

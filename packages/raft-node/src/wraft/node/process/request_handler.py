@@ -37,7 +37,6 @@ from wraft.node.service.requests import (
     RotateKey,
     TakeSnapshot,
     Transfer,
-    UpgradeState,
 )
 from wraft.transport.common.decoding import JsonDecoder
 from wraft.transport.keeper import OtherCopy
@@ -89,8 +88,6 @@ class RequestHandler:
                 )
             case Transfer(timeout, to):
                 return await self._member.node.admin.transfer_leadership(to, by=by, timeout=timeout)
-            case UpgradeState(timeout):
-                return await self._member.node.admin.upgrade_state(by=by, timeout=timeout)
             case TakeSnapshot(timeout):
                 return await self._take_snapshot(timeout)
             case CreateToken() | ListTokens() | RevokeToken():

@@ -88,12 +88,6 @@ class Transfer(msgspec.Struct, frozen=True, tag="transfer"):
     """None: the voter with the most complete log."""
 
 
-class UpgradeState(msgspec.Struct, frozen=True, tag="upgrade"):
-    """Calls `Admin.upgrade_state`. Returns the log index of the new configuration."""
-
-    timeout: Seconds
-
-
 class TakeSnapshot(msgspec.Struct, frozen=True, tag="snapshot"):
     """Stores a snapshot now. Returns the index of the last entry in it."""
 
@@ -176,7 +170,6 @@ Request = (
     | Keep
     | ReplaceCluster
     | Transfer
-    | UpgradeState
     | TakeSnapshot
     | CreateToken
     | ListTokens
@@ -193,7 +186,6 @@ FOR_ADMINS: Final[tuple[type, ...]] = (
     Keep,
     ReplaceCluster,
     Transfer,
-    UpgradeState,
     TakeSnapshot,
     CreateToken,
     ListTokens,

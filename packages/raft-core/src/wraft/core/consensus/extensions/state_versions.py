@@ -80,16 +80,6 @@ def common_version(raft: RaftState) -> int:
     return min(members_versions(raft).values(), default=0)
 
 
-def why_no_upgrade(raft: RaftState) -> str | None:
-    """Return which members prevent a newer version of the state; None: the newest can be used."""
-    versions = members_versions(raft)
-    newest, used = max(versions.values(), default=0), raft.configuration.state_version
-    if common_version(raft) > used or newest <= used:
-        return None
-    names = ", ".join(f"{name} (version {of})" for name, of in versions.items() if of <= used)
-    return f"the cluster uses version {used} of the state: first update {names}"
-
-
 def members_versions(raft: RaftState) -> dict[NodeId, int]:
     """Return the latest version that each member can apply, as far as this leader knows."""
     return {member: version_of(raft, member) for member in sorted(raft.configuration.replicas)}

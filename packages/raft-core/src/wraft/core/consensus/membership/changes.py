@@ -20,7 +20,7 @@ from wraft.core.consensus.configuration import (
     encoded_size,
 )
 from wraft.core.consensus.extensions import amnesia
-from wraft.core.consensus.extensions.state_versions import common_version, why_no_upgrade
+from wraft.core.consensus.extensions.state_versions import common_version
 from wraft.core.consensus.leadership import CatchUpRound, Leadership, PendingChange
 from wraft.core.consensus.membership.automatic import next_configuration, next_learners
 from wraft.core.consensus.progress import PeerProgress
@@ -71,8 +71,6 @@ def on_change(
         _reply(raft, origin, request, TRY_AGAIN, reason)
         return
     impossible = why_impossible(configuration, request.change)
-    if impossible is None and request.change.upgrade_state:
-        impossible = why_no_upgrade(raft)
     if impossible is not None:
         _reply(raft, origin, request, REFUSED, impossible)
         return
@@ -124,9 +122,6 @@ def _advance_change(raft: RaftState, leadership: Leadership, change: PendingChan
     name = change.request.name
     configuration = raft.configuration
     target = apply_change(configuration, change.request.change, name)
-    if change.request.change.upgrade_state:
-        version = max(configuration.state_version, common_version(raft))
-        target = replace(target, state_version=version)
     if replace(target, change=configuration.change) == configuration:
         _finish_change(raft, leadership, change, DONE)
         return
@@ -207,7 +202,6 @@ def _raise_state_version(raft: RaftState, leadership: Leadership) -> None:
     if (
         configuration.state_version < raft.state_version
         and raft.commit_index >= raft.configuration_index
-        and not raft.config.manual_upgrade
         and not configuration.is_closed  # All members begin its successor with one version.
     ):
         version = common_version(raft)
@@ -361,7 +355,7 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
     A change that is already made is possible: the client may have repeated its request.
     """
     named = Counter([*change.add, *change.promote, *change.demote, *change.learn, *change.remove])
-    others = change.target_size is not None or change.replace_clusters or change.upgrade_state
+    others = change.target_size is not None or change.replace_clusters
     if not named and not others and not change.metadata and change.keepers is None:
         return "the change is empty"
     # A keeper can have a copy from a change that was lost, and so be in no configuration.
