@@ -140,13 +140,6 @@ MUTANTS: tuple[Mutant, ...] = (
         "client=request.client or session_name(",
     ),
     Mutant(
-        "the right to propose covers a named Coordination",
-        "test_each_of_the_named_states_has_its_own_rule",
-        "node/service/guard.py",
-        "elif isinstance(state, NamedStates):",
-        "elif isinstance(state, NamedStates) and not self._rights.propose:",
-    ),
-    Mutant(
         "a token with all rights gets the cluster key",
         "test_only_an_admin_administers_and_no_token_gets_at_the_cluster_key",
         "node/service/client_server.py",
@@ -453,10 +446,10 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a result that overflows fails its applied command",
-        "test_a_result_that_cannot_be_sent_is_no_failure_of_its_command",
-        "coordination/named_states.py",
-        "(TypeError, ValueError, OverflowError)",
-        "(TypeError, ValueError)",
+        "test_a_result_that_cannot_be_encoded_is_lost_but_no_failure",
+        "core/state_machine/state_machine.py",
+        "encode(result)\n                except (TypeError, ValueError, OverflowError)",
+        "encode(result)\n                except (TypeError, ValueError)",
     ),
     Mutant(
         "the children of a script outlive its lock",

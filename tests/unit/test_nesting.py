@@ -10,7 +10,6 @@ from typing import Any
 import pytest
 
 from wraft.coordination import Coordination
-from wraft.coordination.named_states import NamedStates
 from wraft.core import RaftError, UnsupportedVersion
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import decode_session_commands
@@ -69,9 +68,6 @@ DECODERS: dict[str, Callable[[int], object]] = {
         array_with(levels, b"\x80", b"\xc4\x01\x80")
     ),
     "snapshot of Coordination": lambda levels: Coordination().restore(map_with(levels)),
-    "snapshot of a named state": lambda levels: NamedStates({"a": Coordination()}).restore(
-        b"\x81\xa1a\xc5" + len(map_with(levels)).to_bytes(2, "big") + map_with(levels)
-    ),
 }
 
 

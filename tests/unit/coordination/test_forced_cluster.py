@@ -21,7 +21,6 @@ from wraft.coordination import (
     Coordination,
     Holds,
     LockLost,
-    NamedStates,
 )
 from wraft.core import Node
 from wraft.core.journal.forcing import force_new_cluster
@@ -59,20 +58,16 @@ async def token_of(cluster: Cluster) -> int:
         return lock.token
 
 
-@pytest.mark.parametrize("name", [None, "locks"])
-async def test_tokens_rise_also_if_one_backup_is_restored_twice(name: str | None) -> None:
-    def state() -> Any:
-        return Coordination() if name is None else NamedStates({name: Coordination()})
-
+async def test_tokens_rise_also_if_one_backup_is_restored_twice() -> None:
     storage, tokens = MemoryStorage(), []
-    async with node_of(storage, state()) as node:
-        cluster = Cluster(node, name=name)
+    async with node_of(storage) as node:
+        cluster = Cluster(node)
         tokens.append(await token_of(cluster))
         backup = copy_of(storage)
         tokens += [await token_of(cluster) for _ in range(10)]
     for _ in range(2):
-        async with node_of(await forced(backup), state()) as node:
-            tokens += [await token_of(Cluster(node, name=name)) for _ in range(10)]
+        async with node_of(await forced(backup)) as node:
+            tokens += [await token_of(Cluster(node)) for _ in range(10)]
     assert tokens == sorted(set(tokens))
     assert tokens[-1] < 2**53, "JavaScript and jq read it exactly"
 

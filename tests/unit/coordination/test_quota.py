@@ -14,12 +14,11 @@ from hypothesis import strategies as st
 from tests.unit.coordination.state.rules import State
 from tests.unit.core.cluster import QUICK, A, B, C
 from tests.waiting import eventually
-from wraft.coordination import Cluster, Coordination, Delete, NamedNode, NamedStates, Put
+from wraft.coordination import Cluster, Coordination, Delete, Put
 from wraft.coordination.state import commands, sizes
 from wraft.core import Node, QuotaExceeded
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.observability.metrics import Metrics, prometheus_text
-from wraft.core.state_machine import keyvalue
 
 QUOTA = 10_000
 
@@ -115,19 +114,6 @@ async def test_members_with_different_quotas_decide_alike() -> None:
         async with member(C, 1024, network, storage) as c:
             await c.read(id)
             assert c.state == a.state, "a restart applies the log as before"
-
-
-async def test_named_states_share_the_quota_and_other_parts_count_for_the_alarm() -> None:
-    state = NamedStates({"one": Coordination(), "two": Coordination(), "own": keyvalue.KeyValue()})
-    async with member(state=state) as node:
-        await fill(node, Cluster(node, name="one"))
-        with pytest.raises(QuotaExceeded):
-            await Cluster(node, name="two").put("a", "1")
-        await Cluster(node, name="one").delete_prefix("")
-        own: NamedNode[Any, Any] = NamedNode(node, "own")
-        for _ in range(10):
-            await own.propose(keyvalue.Put("large", "x" * QUOTA))
-        assert (node.status().quota.alarm, node.status().quota.refuses_growth) == (True, False)
 
 
 async def test_a_prefix_is_deleted_in_parts() -> None:

@@ -32,7 +32,7 @@ class LosesAnswer(NodeConnection):
     """The first command that gives something back gets no answer."""
 
     def __init__(self, node: Node[Any, Any], *, is_applied: bool = True) -> None:
-        super().__init__(node, None)
+        super().__init__(node)
         self.node = node
         self.is_applied = is_applied
         self.has_lost = False
@@ -48,7 +48,7 @@ class LosesAnswer(NodeConnection):
 @pytest.mark.parametrize("error", [NoLeader("none"), OutcomeUnknown("none"), Stopped("stopped")])
 async def test_an_item_that_may_not_be_removed_is_an_error(error: Exception) -> None:
     async with member() as node:
-        connection = Failing(node, None)
+        connection = Failing(node)
         await Cluster(node).queue("mail").put("a")
         with pytest.raises(LockLost, match="may be delivered again"):
             async with Cluster(connection, ttl=0.3).queue("mail").take():
@@ -58,7 +58,7 @@ async def test_an_item_that_may_not_be_removed_is_an_error(error: Exception) -> 
 
 async def test_a_lock_that_was_held_to_the_end_is_no_error_without_a_majority() -> None:
     async with member() as node:
-        connection = Failing(node, None)
+        connection = Failing(node)
         cluster = Cluster(connection)
         async with cluster.lock("lock"), cluster.lease():
             connection.error = Stopped("stopped")
@@ -121,7 +121,7 @@ async def test_a_block_is_cancelled_whatever_ends_the_renewals() -> None:
 
     async with member() as node:
         with pytest.raises(LeaseLost):
-            async with asyncio.timeout(10), Cluster(Broken(node, None)).lease(0.3):
+            async with asyncio.timeout(10), Cluster(Broken(node)).lease(0.3):
                 await asyncio.Event().wait()
 
 

@@ -85,7 +85,7 @@ class Interrupted(NodeConnection):
     """The user interrupts each call, which goes on in the thread of the member."""
 
     def __init__(self, node: Node[Any, Any]) -> None:
-        super().__init__(node, None)
+        super().__init__(node)
         self._loop = asyncio.get_running_loop()
         self.calls: list[asyncio.Future[Any]] = []
 
@@ -116,7 +116,7 @@ class Alarm(NodeConnection):
     """The handler of a signal raises in the first call: while it waits, or just at its end."""
 
     def __init__(self, node: Node[Any, Any], *, is_late: bool) -> None:
-        super().__init__(node, None)
+        super().__init__(node)
         self._loop = asyncio.get_running_loop()
         self._is_late = is_late
 

@@ -19,7 +19,7 @@ class Unreliable(NodeConnection):
     """Finds no leader for the first commands of some types."""
 
     def __init__(self, node: Node[Any, Any], *failing: type) -> None:
-        super().__init__(node, None)
+        super().__init__(node)
         self.failing = [*failing]
 
     async def propose(self, command: Command, /) -> int:

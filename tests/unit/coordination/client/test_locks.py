@@ -56,7 +56,7 @@ async def test_a_program_that_is_cut_off_loses_its_lock_and_learns_it() -> None:
             assert new.token > old.token
 
     async with three() as members:
-        old = Cluster(CutOff(members.nodes[2], None), ttl=ttl).lock("lock")
+        old = Cluster(CutOff(members.nodes[2]), ttl=ttl).lock("lock")
         with pytest.raises(LockLost):  # noqa: PT012 - the block is cancelled
             async with old:
                 successor = asyncio.create_task(succeed())

@@ -96,7 +96,7 @@ async def test_reads_fail_as_long_as_it_cannot_follow(
 ) -> None:
     monkeypatch.setattr(watches, "_RETRY_DELAY", 0.01)
     async with member() as node:
-        connection = Failing(node, None)
+        connection = Failing(node)
         async with Cluster(connection).mirror() as copy:
             connection.error = error
             await Cluster(node).put("a", "1")

@@ -60,7 +60,7 @@ class Breaking(NodeConnection):
     """Asks the latest question again after `reconnect`, as a client does at another member."""
 
     def __init__(self, node: Node[Any, Any]) -> None:
-        super().__init__(node, None)
+        super().__init__(node)
         self.asked: list[Any] = []
         self._answer: asyncio.Future[Any] | None = None
 
@@ -129,7 +129,7 @@ class WithoutLeaderOnce(NodeConnection):
 async def test_the_watch_of_a_thread_goes_on_after_an_error() -> None:
     """A generator would end, and a loop over it as well, without an error."""
     async with member() as node:
-        flaky = WithoutLeaderOnce(node, None)
+        flaky = WithoutLeaderOnce(node)
         watch = BlockingCluster(flaky).watch("a")
         with pytest.raises(NoLeader):
             await asyncio.to_thread(next, watch)

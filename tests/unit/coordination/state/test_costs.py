@@ -109,7 +109,7 @@ async def test_a_write_costs_nothing_for_the_watches_of_other_keys() -> None:
         for count in (10, 1000):
             for number in range(count):
                 query = GetChanges(f"{count}/{number}/", revision)
-                watches.append(asyncio.create_task(NodeConnection(node, None).wait(query)))
+                watches.append(asyncio.create_task(NodeConnection(node).wait(query)))
             await asyncio.sleep(0)
             costs.append(lines_run(lambda: node.submit(Put("a", "v"), lambda _: None)))
         assert node.state.revision == revision + 2, "the writes were counted"

@@ -124,7 +124,10 @@ def test_the_message_of_an_error_is_shortened() -> None:
     assert (outcome.status, len(outcome.data)) == (FAILED, MAX_ERROR_CHARACTERS)
 
 
-@pytest.mark.parametrize("result,error", [(object(), "TypeError"), ("\ud800", "UnicodeEncodeErr")])
+@pytest.mark.parametrize(
+    "result,error",
+    [(object(), "TypeError"), ("\ud800", "UnicodeEncodeErr"), (2**64, "OverflowError")],
+)
 def test_a_result_that_cannot_be_encoded_is_lost_but_no_failure(result: object, error: str) -> None:
     class Wrong(Struct):
         def apply(self, command: int) -> Any:

@@ -20,7 +20,6 @@ from wraft.coordination import (
     Conflict,
     Coordination,
     Entry,
-    NamedStates,
     Put,
 )
 from wraft.core import (
@@ -180,20 +179,6 @@ async def test_without_a_block_a_client_connects_with_its_first_blocking_call() 
         calls = (asyncio.to_thread(program.add, "n") for _ in range(2))
         assert sorted(await asyncio.gather(*calls)) == [1, 2]
         await asyncio.to_thread(client.__exit__, None, None, None)
-
-
-async def test_one_of_several_states_has_a_name() -> None:
-    def states() -> NamedStates:
-        return NamedStates({"shop": KeyValue(), "locks": Coordination()})
-
-    async with cluster(state=states) as members:
-        async with members.client(name="locks") as client:
-            assert await Cluster(client).add("n", 7) == 7
-            assert await Cluster(client).get("n") == "7"
-            with pytest.raises(TypeError, match="give the name to the Client"):
-                Cluster(client, name="locks")
-        state: Any = members.members[0].node.state
-        assert state["locks"].store.entries["n"].value == "7"
 
 
 async def test_members_with_certificates_of_their_own_demand_one_of_the_client(

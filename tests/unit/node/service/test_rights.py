@@ -17,7 +17,7 @@ import pytest
 from tests.unit.coordination.client.members import member, three
 from tests.unit.node.client.memory_links import MemoryConnector
 from tests.waiting import eventually
-from wraft.coordination import Cluster, Coordination, NamedStates
+from wraft.coordination import Cluster, Coordination
 from wraft.coordination.remote import Access
 from wraft.coordination.state import commands as c
 from wraft.coordination.state import queries as q
@@ -45,16 +45,12 @@ class Shop(msgspec.Struct):
         self.buyers.append(context.sender)
 
 
-def shop_and_keys() -> NamedStates:
-    return NamedStates({"shop": Shop(), "keys": Coordination()})
-
-
 @asynccontextmanager
 async def program(
-    node: Node[Any, Any], rights: Rights = WORKER, token: str = "ann", name: str | None = None
+    node: Node[Any, Any], rights: Rights = WORKER, token: str = "ann"
 ) -> AsyncIterator[Cluster]:
     """An unchanged client."""
-    client = Client(data_directory="", name=name, timeout=60)
+    client = Client(data_directory="", timeout=60)
     client._connector = MemoryConnector([node], Random(0), Caller(token, "a test", rights))
     async with client:
         yield Cluster(client, ttl=600)
@@ -353,21 +349,6 @@ async def test_a_state_of_ones_own_needs_propose_and_knows_the_token() -> None:
             assert not await without.may_call(request)
             assert await Attacker(node, Rights(propose=True)).may_call(request)
         assert node.state.buyers == ["client:eve/"]
-
-
-async def test_each_of_the_named_states_has_its_own_rule() -> None:
-    async with member(shop_and_keys()) as node:
-        buy, put = ("shop", {"type": "buy"}), ("keys", c.Put("jobs/a", "1"))
-        writer = Attacker(node, Rights(write=("",)), hello=m.Hello("x", "keys"))
-        buyer = Attacker(node, Rights(propose=True), token="ben", hello=m.Hello("x", "keys"))
-        for caller, allowed, refused in ((writer, put, buy), (buyer, buy, put)):
-            assert await caller.propose(refused) == ["denied"]
-            assert not await caller.may_call(r.Propose(msgspec.json.encode(refused), 60))
-            assert not await caller.may_call(r.GetState(60))
-            assert await caller.propose(allowed) != ["denied"]
-        assert node.state["shop"].buyers == ["client:ben/x"]
-        async with program(node, name="keys") as ann, ann.lock("jobs/lock"):
-            assert await ann.get("jobs/a") == "1"
 
 
 # --- an unchanged client --------------------------------------------------------------------------

@@ -18,7 +18,6 @@ from wraft.coordination.errors import (
     MirrorStopped,
     PermissionDenied,
 )
-from wraft.coordination.named_states import NamedNode, NamedStates
 from wraft.coordination.state.commands import Check, Delete, Holds, Put
 from wraft.coordination.state.coordination import Coordination
 from wraft.coordination.state.queries import Entries, Holder
@@ -44,8 +43,6 @@ __all__ = [
     "MemberConnection",
     "Mirror",
     "MirrorStopped",
-    "NamedNode",
-    "NamedStates",
     "PermissionDenied",
     "Put",
     "Queue",

@@ -411,9 +411,6 @@ class SizedState(Protocol):
 
     Any other State only gets the alarm, when its snapshot is too large. Both methods must be
     deterministic like ``apply``, and must change nothing.
-
-    If ``state_size`` leaves out a large part, say how large that is in an attribute
-    ``uncounted_size``. It counts only for the alarm, so it may differ between members.
     """
 
     def state_size(self) -> int:

@@ -100,10 +100,8 @@ class BlockingCluster:
     item is taken only if it is free.
     """
 
-    def __init__(
-        self, node: Node[Any, Any] | MemberConnection, *, name: str | None = None, ttl: float = 10.0
-    ) -> None:
-        self._connection = connect(node, name)
+    def __init__(self, node: Node[Any, Any] | MemberConnection, *, ttl: float = 10.0) -> None:
+        self._connection = connect(node)
         self._cluster = Cluster(self._connection, ttl=ttl)
 
     def get(self, key: str) -> str | None:

@@ -41,15 +41,12 @@ class Cluster:
     for a key, prefix, lock or queue beyond its rights.
 
     :param node: the member, or any other `MemberConnection`
-    :param name: that of the `Coordination`, if the member has `NamedStates`
     :param ttl: seconds without a renewal after which this program loses its locks. It must be
         longer than three writes take; otherwise a wait for a lock can end with `NoLeader`
     """
 
-    def __init__(
-        self, node: Node[Any, Any] | MemberConnection, *, name: str | None = None, ttl: float = 10.0
-    ) -> None:
-        self._connection = connect(node, name)
+    def __init__(self, node: Node[Any, Any] | MemberConnection, *, ttl: float = 10.0) -> None:
+        self._connection = connect(node)
         self._ttl = ttl
         self._shared = SharedLease(self._connection, ttl)
 

@@ -7,7 +7,6 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Protocol, TypeVar, cast, runtime_checkable
 
 from wraft.coordination.client.waiting import ChangesOrProgress, wait_for_answer
-from wraft.coordination.named_states import NamedNode
 from wraft.coordination.state.commands import Command
 from wraft.coordination.state.coordination import Coordination
 from wraft.coordination.state.queries import Changes, GetChanges, GetRevision, Query
@@ -55,28 +54,20 @@ class MemberConnection(Protocol):
         ...
 
 
-def connect(node: Node[Any, Any] | MemberConnection, name: str | None) -> MemberConnection:
+def connect(node: Node[Any, Any] | MemberConnection) -> MemberConnection:
     """Return the connection to a member in this program, or one that was made before."""
-    if not isinstance(node, MemberConnection):
-        return NodeConnection(node, name)
-    if name is not None:
-        raise TypeError(f"give the name to the {type(node).__name__}, not here")
-    return node
+    return node if isinstance(node, MemberConnection) else NodeConnection(node)
 
 
 class NodeConnection:
     """Uses a member in this program.
 
-    :param name: that of the `Coordination` in `NamedStates`; None: it is the whole state
     :raises TypeError: the member has another state
     """
 
-    def __init__(self, node: Node[Any, Any], name: str | None) -> None:
+    def __init__(self, node: Node[Any, Any]) -> None:
         self._node = node
-        self._part: Node[Any, Any] | NamedNode[Command, int] = (
-            node if name is None else NamedNode(node, name)
-        )
-        state = self._part.state
+        state = node.state
         if not isinstance(state, Coordination):
             raise TypeError(f"the state of this member is {type(state).__name__}, not Coordination")
         self._state = state
@@ -88,17 +79,17 @@ class NodeConnection:
 
     async def propose(self, command: Command, /) -> int:
         """See `MemberConnection`."""
-        result: int = await self._part.propose(command)
+        result: int = await self._node.propose(command)
         return result
 
     async def propose_many(self, commands: Sequence[Command], /) -> list[int | RaftError]:
         """See `MemberConnection`."""
-        results: list[int | RaftError] = await self._part.propose_many(commands)
+        results: list[int | RaftError] = await self._node.propose_many(commands)
         return results
 
     async def query(self, query: Query[T], /) -> T:
         """See `MemberConnection`."""
-        return await self._part.read(query.answer)
+        return await self._node.read(query.answer)
 
     async def wait(self, query: Query[T | None], /) -> T:
         """See `MemberConnection`."""

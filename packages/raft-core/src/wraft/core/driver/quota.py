@@ -82,5 +82,4 @@ class QuotaAlarm:
         counted = machine.counted_size()
         if counted is None:
             return 0 if snapshot is None else len(snapshot.data)
-        uncounted: int = getattr(machine.sized, "uncounted_size", 0)
-        return counted + uncounted
+        return counted

@@ -39,10 +39,6 @@ class Digest(Struct, frozen=True):
     """How many bytes were hashed."""
 
 
-class Parts(dict[str, object]):
-    """What ``compared`` returns for a State that consists of other States, by their names."""
-
-
 def is_compared(state: object) -> bool:
     """Whether this State has a digest. A ``snapshot`` of its own may give any order."""
     return isinstance(state, ComparedState) or not isinstance(state, SnapshotState)
@@ -57,26 +53,18 @@ def digest_of(
     :param commands: the type of its commands
     :param beside: what else all members must have alike
     """
+    kind: Any = type(state)
     layout: list[object] = [version, sorted(_names_in(commands))]
-    data = _encode([_canonical(beside), _compared(state, layout)])
+    value = None
+    if is_compared(state):
+        layout.append(sorted(_names_in(kind)))
+        value = state.compared() if isinstance(state, ComparedState) else state
+    data = _encode([_canonical(beside), _canonical(value)])
     return Digest(_hash(_encode(layout)), _hash(data), len(data))
 
 
 def _hash(data: bytes) -> bytes:
     return sha256(data).digest()[:DIGEST_BYTES]
-
-
-def _compared(state: object, layout: list[object]) -> object:
-    """Return what to hash of a State, and add to ``layout``."""
-    if not is_compared(state):
-        return None
-    kind: Any = type(state)
-    layout.append(sorted(_names_in(kind)))
-    value = state.compared() if isinstance(state, ComparedState) else state
-    if isinstance(value, Parts):
-        layout.append(sorted(value))
-        return [_compared(value[name], layout) for name in sorted(value)]
-    return _canonical(value)
 
 
 def _canonical(value: Any) -> object:  # noqa: PLR0911 - one for each kind of value

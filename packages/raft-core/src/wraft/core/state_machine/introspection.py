@@ -173,10 +173,9 @@ class _Fields:
             setattr(self._state, name, getattr(other, name))
 
 
-def serializer_of(state: Any, version: int | None = None) -> Serializer:
+def serializer_of(state: Any) -> Serializer:
     """Return the serializer for this state.
 
-    :param version: in place of its ``state_version``, if it is a part of another State
     :raises InvalidState: the state cannot be saved; the message says what to add
     """
     if isinstance(state, SnapshotState):
@@ -198,7 +197,7 @@ def serializer_of(state: Any, version: int | None = None) -> Serializer:
             f"fields, or define {_OWN_METHODS}"
         )
     try:
-        serializer = _Fields(state, names, supported_version(state) if version is None else version)
+        serializer = _Fields(state, names, supported_version(state))
         serializer.check()
     except (TypeError, ValueError, AttributeError, NotImplementedError) as error:
         raise InvalidState(

@@ -91,7 +91,6 @@ class Client:
     :param token: from `wraft token create` or `Member.tokens` (not the name of its file)
     :param data_directory: the member of this directory on this machine, in place of an address
     :param certificates: as for `Member`, if the members have certificates of their own
-    :param name: that of the `Coordination`, if the members have `NamedStates`
     :param owner: the name under which this program has locks; the default is "host:process id"
     :param timeout: seconds that each call may take, also the first connection. A large answer
         comes in pages, and each has this time
@@ -123,7 +122,6 @@ class Client:
         *,
         data_directory: str | os.PathLike[str] | None = None,
         certificates: Sequence[str | os.PathLike[str]] | None = None,
-        name: str | None = None,
         owner: str | None = None,
         timeout: float = 10.0,
     ) -> None:
@@ -135,7 +133,6 @@ class Client:
         else:
             raise ValueError("give either server and token, or data_directory")
         self._owner = owner
-        self._name = name
         self._timeout = timeout
         self._starting: dict[int, threading.Lock] = {}
         """One for each process: a lock that is held at a fork stays so in the child."""
@@ -163,7 +160,7 @@ class Client:
         self._queries = PendingQueries(self._send)
         self._reconnection = Reconnection(
             self._connector,
-            encode(Hello(self._batches.client, self._name)),
+            encode(Hello(self._batches.client)),
             on_message=self._on_message,
             on_lost=self._on_lost,
             on_failed=self._on_failed,
@@ -266,8 +263,8 @@ class Client:
         except (OverflowError, DecodeError) as error:
             raise TypeError(f"this {type(command).__name__} is invalid: {error}") from error
         if self._access is not None and (prepared := self._access.prepare(decoded)) is not decoded:
-            command, data = prepared, encode(prepared)
-        return data if self._name is None else encode((self._name, command))
+            return encode(prepared)
+        return data
 
     async def _explained(self, proposing: Awaitable[T]) -> T:
         try:

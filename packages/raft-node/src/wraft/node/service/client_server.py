@@ -317,10 +317,10 @@ class ServedClient:
 
     def _handle(self, data: bytes) -> None:
         match decode_from_client(data):
-            case Hello(client, name) if self._port is None and self._node is not None:
+            case Hello(client) if self._port is None and self._node is not None:
                 try:
-                    self._connection = NodeConnection(self._node, name)
-                except (TypeError, LookupError) as error:  # It has another state.
+                    self._connection = NodeConnection(self._node)
+                except TypeError as error:  # It has another state.
                     self.send(Rejected(str(error)))
                     return
                 self._port = port = self._node.serve_client(

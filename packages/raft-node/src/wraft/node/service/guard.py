@@ -5,12 +5,11 @@ docs/reference/security.md has the rules. What has no rule is refused.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from typing import Any
 
 import msgspec
 
-from wraft.coordination import Coordination, NamedStates, PermissionDenied
+from wraft.coordination import Coordination, PermissionDenied
 from wraft.coordination.remote import Access
 from wraft.core import UnsupportedVersion
 from wraft.core.clients import ClientPort, RequestId, SessionCommands
@@ -51,7 +50,7 @@ class Guard:
         if not commands:
             raise PermissionDenied("this token may not propose an empty batch")
         for command in commands:
-            self._check_command(self._state, command)
+            self._check_command(command)
 
     def admit_request(self, request: Request) -> Request:
         """Check the request of a command, and return what to carry out."""
@@ -63,15 +62,14 @@ class Guard:
                 return msgspec.structs.replace(request, creator=self._id)
         elif isinstance(request, Propose):
             if not self._rights.is_all:
-                self._check_command(self._state, self._decode(request.command))
+                self._check_command(self._decode(request.command))
             # The State must not take it for a command of this member.
             return msgspec.structs.replace(request, client=session_name(self._id, ""))
         elif isinstance(request, GetState):
-            for part in _parts_of(self._state):
-                if isinstance(part, Coordination):
-                    self._access.check_read("")
-                else:
-                    self._require_propose(part)
+            if isinstance(self._state, Coordination):
+                self._access.check_read("")
+            else:
+                self._require_propose()
         elif isinstance(request, FOR_KEY_HOLDERS):
             raise PermissionDenied(f"no token allows {name}: give --key-file or --data")
         else:
@@ -85,23 +83,13 @@ class Guard:
         except msgspec.MsgspecError as error:
             raise ValueError(f"not a command of {type(self._state).__name__}: {error}") from error
 
-    def _check_command(self, state: Any, command: Any) -> None:
-        if isinstance(state, Coordination):
+    def _check_command(self, command: Any) -> None:
+        if isinstance(self._state, Coordination):
             self._access.check_command(command)
-        elif isinstance(state, NamedStates):
-            self._check_command(*state.unwrap(command))
         else:
-            self._require_propose(state)
+            self._require_propose()
 
-    def _require_propose(self, state: object) -> None:
+    def _require_propose(self) -> None:
         if not self._rights.propose:
-            name = type(state).__name__
+            name = type(self._state).__name__
             raise PermissionDenied(f"this token may not use the state {name}: it needs --propose")
-
-
-def _parts_of(state: object) -> Iterator[object]:
-    if isinstance(state, NamedStates):
-        for part in state.states.values():
-            yield from _parts_of(part)
-    else:
-        yield state

@@ -24,8 +24,6 @@ class Hello(msgspec.Struct, frozen=True, array_like=True, tag=1):
 
     client: Name
     """A random name. It stays the same at another member. See `session_name`."""
-    name: str | None = None
-    """Which of the `NamedStates` the client uses."""
 
 
 class Propose(msgspec.Struct, frozen=True, array_like=True, tag=2, gc=False):
