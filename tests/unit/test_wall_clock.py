@@ -20,7 +20,6 @@ ALLOWED = {
     "node/member/member.py": "passes it to its node",
     "node/testing/cluster.py": "puts it forward for the timers of a test",
     "node/process/log.py": "the time in log lines",
-    "web/administration/device_keys.py": "since when a device is known, for a person",
     "web/administration/new_link.py": "the time of a bookmark",
     "web/shell/member_runner.py": "the time of a bookmark",
     "web/shell/shell.py": "the age of a bookmark",

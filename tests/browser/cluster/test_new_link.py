@@ -1,4 +1,4 @@
-"""A person makes a new link: the chosen devices move along, and the old link says why it ends."""
+"""A person makes a new link: those who are sent it continue, and the old link says why it ends."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ HAS_TOLD_KEEPER = """() => Object.entries(localStorage).every(([name, text]) =>
     !name.startsWith("raft-web-link/") || !Object.keys(JSON.parse(text).old_keys).length)"""
 
 
-def test_after_a_removal_the_other_device_moves_along_to_a_new_link(
+def test_after_a_removal_the_other_device_is_sent_a_new_link(
     windows: list[Window], introducer: IntroducerProcess
 ) -> None:
     cluster = Cluster(windows, introducer)
@@ -35,17 +35,19 @@ def test_after_a_removal_the_other_device_moves_along_to_a_new_link(
     expect(ann.by_id("link-offer")).to_be_visible()
     ann.picture("offer")
     ann.by_id("offered-new-link").click()
-    ann.by_id("mover").check()
     ann.picture("dialog")
     assert violations(ann.page, 360, "dark") == []
     ann.by_id("make-link").click()
 
     expect(ann.by_id("message")).to_contain_text("This is the new link.")
-    expect(bob.by_id("message")).to_contain_text("this device uses it now")
+    expect(bob.by_id("old-link")).to_contain_text("Ask for the new link.")
+    bob.picture("shut-out")
+    bob.close()
+    bob.open(ann.fragment)
+    bob.expect_titles("before")
     assert ann.fragment == bob.fragment != cluster.fragment
     bob.add("after")
     ann.expect_titles("before", "after")
-    bob.picture("moved")
     ann.by_id("overview").click()
     expect(ann.by_id("continue")).to_have_count(2)
     ann.picture("overview")
@@ -85,7 +87,7 @@ def test_the_keeper_stores_the_new_link_and_tells_visitors_of_the_old_one(
     world.open(away)
     expect(away.by_id("old-link")).to_contain_text("Ask for the new link.")
     away.type("left behind")
-    expect(away.by_id("old-link")).to_contain_text("add your changes that wait")
+    expect(away.by_id("old-link")).to_contain_text("add your pending changes")
     expect(away.items).to_have_text(["before", "left behind"])
     away.picture("away")
     away.close()

@@ -1,4 +1,4 @@
-"""A closed cluster takes no command, and its members begin another one from its state."""
+"""A closed cluster takes no command, and one of its members begins another one from its state."""
 
 from contextlib import AsyncExitStack
 from typing import Any
@@ -40,9 +40,7 @@ class World:
 
 
 async def prepare(node: Node[str, None], storage: MemoryStorage) -> None:
-    await node.admin.prepare_successor(
-        storage, cluster="next", founder="a", members=["a", "b"], metadata={}
-    )
+    await node.admin.prepare_successor(storage, cluster="next", metadata={})
 
 
 async def test_no_command_follows_the_closing() -> None:
@@ -60,7 +58,7 @@ async def test_no_command_follows_the_closing() -> None:
 
 async def test_the_successor_has_the_timers_and_applies_each_queued_command_once() -> None:
     queue: dict[int, bytes] = {}
-    storages = {"a": MemoryStorage(), "b": MemoryStorage()}
+    storage = MemoryStorage()
     async with AsyncExitStack() as stack:
         old = World(stack)
         a, b = await old.start("a", bootstrap=True), await old.start("b", queue=queue)
@@ -73,13 +71,12 @@ async def test_the_successor_has_the_timers_and_applies_each_queued_command_once
         b.enqueue("waits")
         queue.update(applied)  # as after a crash
         await eventually(lambda: b.status().closed)
-        for node in a, b:
-            await prepare(node, storages[node.node_id])
+        await prepare(a, storage)
     async with AsyncExitStack() as stack:
         new = World(stack)
-        b = await new.start("b", storage=storages["b"], queue=queue)
-        assert b.state.notes == ["a:later", "b:applied"], "it needs nobody for that"
-        a = await new.start("a", storage=storages["a"])
+        a = await new.start("a", storage=storage)
+        assert a.state.notes == ["a:later", "b:applied"]
+        b = await new.start("b", queue=queue)
         await eventually(lambda: "b:waits" in a.state.notes)
         new.now = 2000
         await b.propose("last")

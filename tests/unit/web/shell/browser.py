@@ -9,8 +9,6 @@ from types import SimpleNamespace
 from typing import Any
 
 import msgspec
-from cryptography.hazmat.primitives import serialization as forms
-from cryptography.hazmat.primitives.asymmetric import ec
 
 from tests.unit.web.fake_page import FakePage
 from tests.waiting import eventually
@@ -22,7 +20,6 @@ from wraft.transport.common import PeerStats
 from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.transport.keeper.feed import Feed
 from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
-from wraft.transport.keeper.platform import Cipher
 from wraft.web.page.settings import Settings
 from wraft.web.page.urls import PageAddress
 from wraft.web.services import Services
@@ -95,27 +92,6 @@ class PartTransport(Transport):
     def choose_peers(self, *_: object, accept_others: bool) -> None: ...
 
 
-class Crypto:
-    """What a page has from WebCrypto."""
-
-    async def generate(self) -> tuple[bytes, bytes]:
-        key = ec.generate_private_key(ec.SECP256R1())
-        return (
-            key.private_bytes(forms.Encoding.DER, forms.PrivateFormat.PKCS8, forms.NoEncryption()),
-            key.public_key().public_bytes(
-                forms.Encoding.X962, forms.PublicFormat.UncompressedPoint
-            ),
-        )
-
-    async def agree(self, private: bytes, public: bytes, info: bytes) -> Cipher | None:
-        own: Any = forms.load_der_private_key(private, None)
-        try:
-            peer = ec.EllipticCurvePublicKey.from_encoded_point(ec.SECP256R1(), public)
-        except ValueError:
-            return None
-        return NativePlatform().cipher(own.exchange(ec.ECDH(), peer), info)
-
-
 class Browser:
     """A browser's storages, and the page that is open in it."""
 
@@ -157,7 +133,6 @@ class Browser:
             connect=self._connect,
             connect_keepers=NativeKeeperTransport,
             make_feed=lambda node: Feed(node, self.key, self._connect_viewers, NativePlatform()),
-            crypto=Crypto(),
         )
 
     def _connect_viewers(self, key: str, /, *, on_event: Callable[[Any], None]) -> Any:

@@ -1,75 +1,22 @@
-"""Making a new link: who gets it, what moves along, and what an interruption leaves."""
+"""Making a new link: who is shut out, what is carried over, and what an interruption leaves."""
 
 from __future__ import annotations
 
 import asyncio
-import secrets
 from functools import partial
 from pathlib import Path
 from typing import Any
 
 import pytest
-from msgspec.structs import replace
 
 from tests.unit.transport.keeper.keepers import TappedKeeper
-from tests.unit.web.shell.browser import Add, Browser, Crypto, Devices
+from tests.unit.web.shell.browser import Add, Browser, Devices
 from wraft.core import CLOSED, Admin, Stopped
 from wraft.transport.common.cluster_key import Durability, durability_of, new_key
 from wraft.transport.keeper.native import NativeKeeperTransport
-from wraft.web.administration import lost_majority, new_link
-from wraft.web.administration.device_keys import DeviceKeys, decode_closing
+from wraft.web.administration import lost_majority
 from wraft.web.administration.new_link import NewLink
-from wraft.web.storage.cluster_store import LINK_NOTES, last_bookmark
-
-ANN, BOB, EVE = (f"{name}-00000000" for name in ("ann", "bob", "eve"))
-
-
-async def keys_of_three() -> list[DeviceKeys]:
-    stores = [Browser().store for _ in range(3)]
-    found = [DeviceKeys(store.with_key(stores[0].key), Crypto()) for store in stores]
-    for keys, member in zip(found, (ANN, BOB, EVE), strict=True):
-        await keys.start()
-        for other in found:
-            other.learn(member, keys.public)
-    return found
-
-
-async def test_only_the_chosen_devices_can_open_the_new_key() -> None:
-    ann, bob, eve = await keys_of_three()
-    ann.learn(BOB, eve.public)  # Eve claims his id, and has the old key.
-    data = await ann.seal(ANN, [BOB])
-    closing = decode_closing(data)
-    key = await ann.open(closing, ANN)
-    assert key
-    assert bytes.fromhex(key) not in data
-    assert await bob.open(closing, BOB) == key
-    assert await bob.open(decode_closing(await ann.seal(ANN, [BOB])), BOB) != key
-    assert [await eve.open(closing, member) for member in (ANN, BOB, EVE)] == [None] * 3
-
-
-async def test_nobody_makes_a_link_in_the_name_of_another_device_or_changes_who_moves() -> None:
-    ann, bob, eve = await keys_of_three()
-    assert await bob.open(decode_closing(await eve.seal(ANN, [BOB])), BOB) is None
-    closing = decode_closing(await ann.seal(ANN, [BOB]))
-    assert await bob.open(replace(closing, sealed={**closing.sealed, EVE: b""}), BOB) is None
-    assert await bob.open(decode_closing(b"\xc1"), BOB) is None
-
-
-@pytest.mark.parametrize("durability", Durability)
-async def test_a_founder_cannot_lead_a_device_into_a_list_that_exists(
-    monkeypatch: pytest.MonkeyPatch, durability: Durability
-) -> None:
-    (_, bob, eve), other = await keys_of_three(), new_key(durability)
-    _, bob_elsewhere, eve_elsewhere = await keys_of_three()
-    monkeypatch.setattr(secrets, "token_bytes", lambda size: bytes.fromhex(other)[:size])
-    key = await bob.open(decode_closing(await eve.seal(EVE, [BOB])), BOB)
-    assert key
-    assert key[1:] != other[1:]
-    # The founder knows the seed of every link that it has made for another list.
-    assert key != await bob_elsewhere.open(
-        decode_closing(await eve_elsewhere.seal(EVE, [BOB])), BOB
-    )
-    assert durability_of(key) is bob._store.durability
+from wraft.web.storage.cluster_store import last_bookmark
 
 
 async def meet(devices: Devices, count: int, *, target_size: int = 1) -> list[Browser]:
@@ -87,10 +34,8 @@ async def meet(devices: Devices, count: int, *, target_size: int = 1) -> list[Br
     return made
 
 
-def make_link(founder: Browser, *movers: Browser) -> None:
+def make_link(founder: Browser) -> None:
     founder.click("new-link")
-    for mover in movers:
-        founder.runner._new_link._boxes[mover.app.member.me.id].checked = True
     founder.click("make-link")
 
 
@@ -101,36 +46,50 @@ async def has_total(browser: Browser, total: int) -> None:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("durability", Durability)
-async def test_chosen_devices_move_with_their_ids_and_changes_and_the_others_read_why(
+async def test_only_the_founder_gets_the_new_link_and_the_others_read_why(
     devices: Devices, durability: Durability
 ) -> None:
     devices.key = new_key(durability)
-    eve, ann, bob = await meet(devices, 3)  # The one who stays behind leads.
-    ids = [one.app.member.me.id for one in (ann, bob)]
-    make_link(ann, bob)
-    await bob.until(lambda: bob.app.member.status.closed)
-    bob.app.member.propose(Add(1))
-    for one in ann, bob:
-        await devices.restarts(one)
-    await bob.until(lambda: bob.page.shell.screen == "running")
-    assert bob.app.member.optimistic_state.total == 8
-    await ann.app.member.propose(Add(2))
+    eve, ann, bob = await meet(devices, 3)  # The one who is shut out leads.
+    founder = ann.app.member.me
+    make_link(ann)
+    await ann.until(lambda: ann.app.member.status.closed)
+    ann.app.member.propose(Add(1))
+    await devices.restarts(ann)
+    await has_total(ann, 8)
+    assert ann.app.member.me.id == founder.id
+    assert ann.key != eve.key
+    assert durability_of(ann.key) is durability
+    for one in bob, eve:
+        await one.shows("old-link", f"{founder.name} made a new link")
+        assert not one.page.shell.is_shown("open-new-link")
+    assert ann.key not in str([eve.area.items, eve.runner._node.admin.metadata])
+
+    bob.app.member.propose(Add(2))
+    await bob.shows("old-link", "Open it in this browser to add your pending changes.")
+    await devices.open(bob, ann.key)
+    await bob.until(lambda: bob.page.shell.is_shown("left-behind"))
+    bob.click("add-left-behind")
+    await devices.restarts(bob)
     for one in ann, bob:
         await has_total(one, 10)
-    assert [one.app.member.me.id for one in (ann, bob)] == ids
-    assert ann.key == bob.key != eve.key
-    assert durability_of(ann.key) is durability
-    await eve.shows("old-link", "This one shows nothing newer. Ask for the new link.")
     assert eve.app.member.state.total == 7
-    assert not any(ann.key in text for text in eve.area.items.values())
 
-    await devices.open(bob, devices.key)  # The old copy is still there, whoever made the link.
-    await bob.shows("old-link", "This is the old link.")
-    assert (bob.app.member.state.total, bob.app.member.changes) == (7, ())
-    assert getattr(last_bookmark(bob.area, "counter"), "key", "") == ann.key
-    bob.click("open-new-link")
-    await devices.restarts(bob)
-    await has_total(bob, 10)
+    await devices.open(ann, devices.key)  # The old copy is still there.
+    await ann.shows("old-link", "This is the old link.")
+    assert (ann.app.member.state.total, ann.app.member.changes) == (7, ())
+    assert getattr(last_bookmark(ann.area, "counter"), "key", "") == bob.key
+    ann.click("open-new-link")
+    await devices.restarts(ann)
+    await has_total(ann, 10)
+
+
+@pytest.mark.slow
+async def test_a_closing_in_the_name_of_another_device_does_not_move_it(devices: Devices) -> None:
+    eve, ann = await meet(devices, 2)
+    await eve.runner._node.admin.set_metadata({CLOSED: ann.app.member.me.id.encode()})
+    await ann.shows("old-link", "Ask for the new link.")
+    assert not ann.page.shell.is_shown("open-new-link")
 
 
 @pytest.mark.slow
@@ -154,17 +113,14 @@ async def test_of_two_who_make_a_link_at_once_one_wins(devices: Devices) -> None
     ann, bob = await meet(devices, 2)
     leader, closings = ann.runner._node, set[bytes | None]()
     leader.observe_status(lambda _: closings.add(leader.admin.metadata.get(CLOSED)))
-    make_link(bob, ann)
-    make_link(ann, bob)
-    for one in ann, bob:
-        await devices.restarts(one)
-    assert len(closings - {None}) == 1, "a device that came later would follow the other link"
-    assert ann.key == bob.key
-    await bob.app.member.propose(Add(1))
-    await has_total(ann, 8)
-    for one in ann, bob:
-        one.runner.poll()
-    assert "".join(ann.messages + bob.messages).count("Yours came too late") == 1
+    make_link(bob)
+    make_link(ann)
+    await ann.until(lambda: devices.tasks[ann].done() or devices.tasks[bob].done())
+    assert len(closings - {None}) == 1, "there would be two new links"
+    winner, loser = (ann, bob) if devices.tasks[ann].done() else (bob, ann)
+    await loser.shows("old-link", "Ask for the new link.")
+    await devices.restarts(winner)
+    await has_total(winner, 7)
 
 
 @pytest.mark.slow
@@ -196,13 +152,14 @@ async def test_a_founder_that_crashes_after_a_step_goes_on_at_its_next_start(
         await asyncio.Event().wait()
 
     monkeypatch.setattr(owner, step, crash)
-    make_link(ann, bob, cat)
+    make_link(ann)
     await asyncio.wait([devices.tasks[ann]])
     del devices.tasks[ann]
     await bob.until(lambda: CLOSED in bob.runner._node.admin.metadata)
     await devices.reload(ann)
-    for one in ann, bob, cat:
-        await devices.restarts(one)
+    await devices.restarts(ann)
+    await devices.open(cat, ann.key)
+    await has_total(cat, 7)
     await cat.app.member.propose(Add(1))
     await has_total(ann, 8)
 
@@ -269,83 +226,6 @@ async def test_the_keeper_follows_also_if_it_is_away_at_first(
         await devices.close(ann)
     finally:
         await keeper.stop()
-
-
-def has_message(browser: Browser, text: str) -> bool:
-    return any(text in message for message in browser.messages)
-
-
-@pytest.mark.slow
-@pytest.mark.real_clock
-async def test_a_device_that_moves_has_the_old_copy_deleted_if_the_founder_leaves_at_once(
-    devices: Devices, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    keeper = TappedKeeper(tmp_path)
-    await keeper.start()
-    try:
-        devices.keepers = (keeper.url,)
-        ann, bob = await meet(devices, 2)
-        await ann.runner.keep()
-        await bob.until(lambda: bool(bob.app.member.status.keepers))
-        make_link(ann, bob)
-        for one in ann, bob:
-            await one.until(devices.tasks[one].done)
-        monkeypatch.setattr(new_link, "_PATIENCE", 0.0)
-        monkeypatch.setattr(new_link, "_RETRY_INTERVAL", 0.1)
-        await devices.restarts(bob)
-        await bob.until(lambda: has_message(bob, "Changes wait for"))
-        await bob.until(lambda: not bob.runner._new_link._notes.old_keys)
-        (old,) = await NativeKeeperTransport(devices.key, keeper.url).inspect()
-        assert (old.is_closed, old.keeper_id) == (True, None)
-
-        await devices.restarts(ann)
-        await ann.until(lambda: bool(ann.app.member.status.keepers))
-        await bob.until(lambda: not has_message(bob, "Changes wait for"))
-        await has_total(bob, 7)
-        for one in ann, bob:
-            await devices.close(one)
-    finally:
-        await keeper.stop()
-
-
-@pytest.mark.slow
-async def test_a_device_that_goes_ahead_leaves_the_old_copy_to_a_founder_that_is_not_ready(
-    devices: Devices, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    async def hang(*_: object) -> None:
-        await asyncio.Event().wait()
-
-    ann, bob = await meet(devices, 2)
-    monkeypatch.setattr(ann.runner._new_link, "_prepare", hang)
-    make_link(ann, bob)
-    await bob.shows("old-link", "is making a new link. If this lasts, ask them to open")
-    bob.click("open-new-link")
-    await bob.until(devices.tasks[bob].done)
-    notes = bob.store.with_key(bob.store.newest_key()).load(LINK_NOTES, new_link._Notes)
-    assert notes.founder
-    assert not notes.old_keys
-
-
-@pytest.mark.slow
-async def test_the_founder_reads_who_has_not_come_along(
-    devices: Devices, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    ann, bob = await meet(devices, 2)
-    missing = f"Not here yet: {bob.app.member.me.name}."
-    make_link(ann, bob)
-    for one in ann, bob:
-        await one.until(devices.tasks[one].done)
-    with monkeypatch.context() as impatient:
-        impatient.setattr(new_link, "_PATIENCE", 0.0)
-        await devices.restarts(ann)
-    await ann.until(lambda: has_message(ann, missing))
-    await devices.restarts(bob)
-    await ann.until(lambda: not has_message(ann, missing))
-
-    await bob.until(lambda: has_message(bob, "this device uses it now"))
-    make_link(ann)
-    await bob.shows("old-link", "Ask for the new link.")
-    assert not has_message(bob, "this device uses it now")
 
 
 @pytest.mark.slow

@@ -307,25 +307,18 @@ class Admin:
         driver.request_snapshot()
 
     async def prepare_successor(
-        self,
-        storage: Storage,
-        *,
-        cluster: str,
-        founder: NodeId,
-        members: Collection[NodeId],
-        metadata: Mapping[str, bytes],
+        self, storage: Storage, *, cluster: str, metadata: Mapping[str, bytes]
     ) -> None:
-        """Write this member's first journal of a cluster that goes on from this closed one.
+        """Write the first journal of a cluster that continues this closed one.
 
-        No command follows the metadata ``CLOSED``, so all members have the same state. Each that
-        calls this with the same arguments gets the same first entry. It keeps its id, and the state
-        keeps its timers and sessions: a queued command is applied once, in one of the two clusters.
+        No command follows the metadata ``CLOSED``, so the state is final. This member keeps its id
+        and is the only member at first. The state keeps its timers and sessions: a queued command
+        is applied once, in one of the two clusters.
 
         You can repeat it after a crash. Never repeat it after the new journal was used and lost.
 
         :param storage: not loaded yet. It is closed on return. If it has been used, it is unchanged
         :param cluster: the id of the new cluster
-        :param founder: its only voter at first. The other ``members`` are learners
         :param metadata: of the new cluster, which gets none of this one's
         :raises OperationRefused: this cluster is not closed
         :raises StateFailed: this member's state lacks entries, or cannot be saved
@@ -341,7 +334,7 @@ class Admin:
             quota_bytes=last.quota_bytes,
             app=last.app,
             metadata=tuple(sorted(metadata.items())),
-        ).with_members([founder], members)
+        ).with_members([driver.raft.node_id], ())
         await begin_with_snapshot(storage, driver.raft.node_id, first, driver.snapshot_of_state())
 
     def survey_logs(self) -> None:

@@ -1,60 +1,53 @@
-"""Makes a new link: the data goes on under a new cluster key, without those who lack it.
+"""Makes a new link: the data continues under a new cluster key, without those who lack it.
 
-1. One device, the *founder*, commits metadata that closes the cluster. No command follows it. It
-   has the new key, sealed for each device that moves along (`device_keys`).
-2. Each of them writes the first journal of the new cluster, from its own state and with its own id.
-3. The founder commits `READY`. Until then the others stay: after a crash it needs their votes to
-   learn of step 1.
-4. Each stops its member, takes its waiting changes along, and opens the new link.
-5. There the founder has the keepers store the new cluster. It has them replace the old one by a
-   mark, and so do the others: any of these pages may be closed too early.
+1. One device, the *founder*, stores a random key and commits metadata that closes the cluster. No
+   command follows it, so the founder's state is final.
+2. It writes the first journal of the new cluster from that state.
+3. It stops its member, takes its pending changes along, and opens the new link.
+4. There it has the keepers store the new cluster, and replace the old one by a mark.
 
-Each step can be repeated, and none deletes the old copy. So a device that was interrupted goes on
-when it opens either link.
+Each step can be repeated, and none deletes the device's old copy, so a founder that was interrupted
+continues at its next start. The new key never passes through the old cluster: people get the new
+link as they got the first, and can then add the changes that were pending under the old one.
 """
 
 from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final
 
 from msgspec import Struct
 
 from wraft.core import CLOSED, NoLeader, OperationRefused, RaftError, StorageFull, StorageInUse
-from wraft.web.administration.device_keys import decode_closing
+from wraft.transport.common.cluster_key import new_key
 from wraft.web.administration.lost_majority import is_member, needs_new_cluster
 from wraft.web.page.messages import error_text
-from wraft.web.storage.cluster_store import LINK_NOTES, StorageMismatch, WaitingChanges
+from wraft.web.storage.cluster_store import LINK_NOTES, WaitingChanges
 
 if TYPE_CHECKING:
     from wraft.core import Node, Status
     from wraft.storage.localstorage import MemberLock
     from wraft.transport.keeper import KeeperTransport
-    from wraft.web.administration.device_keys import Closing, DeviceKeys
-    from wraft.web.app import FullRoom, Person
-    from wraft.web.dom import JsElement
+    from wraft.web.app import FullRoom
     from wraft.web.services import Services
     from wraft.web.storage.cluster_store import ClusterStore
 
-READY: Final = "link/ready"
-"""Metadata of the old cluster: the founder has the first journal of the new one."""
 EARLIER: Final = "link/earlier"
 """Metadata of the new cluster: the names of those before it, with spaces between them."""
 
 _MAX_EARLIER: Final = 8
 _ATTEMPTS: Final = 5
-_PATIENCE: Final = 10.0
+_TIMEOUT: Final = 10.0
 """Seconds to wait for other devices."""
-_MOMENT: Final = 0.3
+_SETTLE_DELAY: Final = 0.3
 """Seconds. More than a member needs to store its commit index, and a leader to send it."""
 _RETRY_INTERVAL: Final = 20.0
-"""Seconds between two attempts at step 5."""
+"""Seconds between two attempts at step 4."""
 
-_MADE: Final = "This is the new link. Use “Invite” to send it to those who still need it."
-_TOO_LATE: Final = " Yours came too late: check who is here, and make another one if needed."
+_MADE: Final = "This is the new link. Use “Invite” to send it to everybody who should stay."
 _NO_MAJORITY: Final = (
     "Nothing was changed: too few devices are here, or the server does not answer. Wait for them. "
     "If they are gone for good, first go on with this device's copy, under “Details”."
@@ -66,11 +59,10 @@ class _Notes(Struct):
     """What this device has yet to do or to say about the link of a cluster."""
 
     offers: bool = False  # The user has removed a device.
-    message: str = ""
+    next_key: str = ""  # of the link that this device has begun to make
+    is_new: bool = False  # The user has yet to read that this is the new link.
     old_keys: dict[str, bool] = {}  # to close at the keepers, each with whether it has a copy there
     keeps: bool = False  # The keepers shall store this cluster, as they did the old one.
-    movers: dict[str, str] = {}  # on the founder: the names of members that have yet to come
-    founder: str = ""  # on the others: its name, until this cluster has a leader
 
 
 def offer_new_link(store: ClusterStore) -> None:
@@ -96,7 +88,6 @@ class NewLink:
         store: ClusterStore,
         node: Node[Any, Any],
         room: FullRoom[Any],
-        keys: DeviceKeys,
         *,
         keepers: KeeperTransport | None,
         keepers_of: Callable[[str], KeeperTransport],
@@ -109,7 +100,6 @@ class NewLink:
         self._store = store
         self._node = node
         self._room = room
-        self._keys = keys
         self._keepers = keepers
         self._keepers_of = keepers_of
         self._lock = lock
@@ -117,22 +107,13 @@ class NewLink:
         self._redraw = redraw
         self._notes = store.load(LINK_NOTES, _Notes)
         self._tasks: dict[str, asyncio.Task[None]] = {}
-        self._boxes: dict[str, JsElement] = {}
-        self._closing: Closing | None = None
+        self._founder: str | None = None
+        """The member that has closed this cluster."""
         self._moved_to = store.moved_to
-        self._new_key: str | None = self._moved_to
-        """Empty if this device does not get it; None while it looks."""
-        self._may_leave = asyncio.Event()
-        self._has_asked = False
         self._earlier = b""
         self._left_behind: list[ClusterStore] = []
-        """Earlier clusters in which changes of this device wait."""
-        self._about_move = self._notes.message
-        self._about_others = ""
-        self._missing = dict(self._notes.movers)
-        self._patient_until = time.monotonic() + _PATIENCE
-        # Those who follow the founder leave the old copy for a while to those who are slower.
-        self._next_attempt = self._patient_until if self._notes.founder else 0.0
+        """Earlier clusters in which this device has pending changes."""
+        self._next_attempt = 0.0
 
     def close(self) -> None:
         """The member stops."""
@@ -150,24 +131,27 @@ class NewLink:
             self._tasks[name] = asyncio.ensure_future(work())
             self._services.spawn(report(self._tasks[name]))
 
+    @property
+    def _is_moving(self) -> bool:
+        """Whether this device has closed the cluster, and has yet to open the new one."""
+        return self._founder == self._node.node_id and bool(self._notes.next_key)
+
     # --- what the user sees -----------------------------------------------------------------------
 
     def notice(self, status: Status) -> str:
         """Say that this link was replaced, and what to do; "" if it was not."""
         noun = self._services.settings.noun
         if self._moved_to:
-            return f"This is the old link. The {noun} goes on under a new one."
-        if self._closing is None and not self._others_say_closed(status):
-            return ""
-        name = self._room.name_of(self._closing.founder) if self._closing else "Somebody"
-        if self._new_key and not self._may_leave.is_set() and not self._is_founder:
-            return f"{name} is making a new link. If this lasts, ask them to open the {noun} again."
-        if self._new_key != "":
+            return f"This is the old link. The {noun} continues under a new one."
+        if self._is_moving:
             return "Moving to a new link…"
-        waits = any(change.error is None for change in self._room.changes)
+        if self._founder is None and not self._others_say_closed(status):
+            return ""
+        name = self._room.name_of(self._founder) if self._founder else "Somebody"
+        has_pending = any(change.error is None for change in self._room.changes)
         return (
             f"{name} made a new link for this {noun}. This one shows nothing newer. Ask for the "
-            "new link." + (" Open it in this browser to add your changes that wait." * waits)
+            "new link." + (" Open it in this browser to add your pending changes." * has_pending)
         )
 
     def _others_say_closed(self, status: Status) -> bool:
@@ -178,15 +162,11 @@ class NewLink:
             or any(log.closed for log in status.log_summaries.values())
         )
 
-    @property
-    def _is_founder(self) -> bool:
-        return self._closing is not None and self._closing.founder == self._node.node_id
-
     def draw(self, status: Status, *, has_app: bool) -> None:
         """Update the banners."""
         document, notice = self._document, self.notice(status)
         document.show_text("old-link", notice if has_app else "")
-        document.show_part("open-new-link", shown=bool(self._new_key))
+        document.show_part("open-new-link", shown=bool(self._moved_to) or self._is_moving)
         can_make = not notice and status.problem is None
         document.show_part("link-offer", shown=can_make and self._notes.offers)
         document.show_part("link-menu", shown=can_make)
@@ -208,16 +188,14 @@ class NewLink:
             case "new-link":
                 self._open_dialog()
             case "make-link":
-                chosen = [member for member, box in self._boxes.items() if box.checked]
-                self._start("make", lambda: self._make(chosen))
+                self._start("make", self._make)
             case "close-new-link":
                 self._document.find("part", "new-link").close()
             case "decline-link":
                 self._note(offers=False)
             case "open-new-link" if self._moved_to:
-                self._restart(lambda: self._hand_over(self._moved_to))
-            case "open-new-link":
-                self._may_leave.set()
+                self._restart(lambda: self._hand_over(self._store.with_key(self._moved_to)))
+            case "open-new-link" if self._is_moving:
                 self._start("move", self._move)
             case "add-left-behind":
                 self._restart(self._take_left_behind)
@@ -227,20 +205,15 @@ class NewLink:
                 return False
         return True
 
-    def _note(self, **changes: object) -> None:
+    def _note(self, **changes: object) -> bool:
+        """Change the notes. Returns False if the browser has no space for them."""
         for name, value in changes.items():
             setattr(self._notes, name, value)
-        self._store.save(LINK_NOTES, self._notes)
         self._redraw()
+        return self._store.save(LINK_NOTES, self._notes)
 
     def _open_dialog(self) -> None:
-        """The list does not change while it is open: nobody shall slip under a finger."""
-        document, self._boxes = self._document, {}
-        ages = [(person, self._keys.known_for(person.id)) for person in self._room.people]
-        rows = [self._row(person, age) for person, age in ages if age is not None]
-        document.find("field", "movers").replaceChildren(*rows)
-        document.show_part("movers", shown=bool(rows))
-        document.show_part("no-movers", shown=not rows)
+        document = self._document
         document.show_text("new-link-problem", _NO_MAJORITY if self._lacks_majority() else "")
         document.find("part", "invite").close()
         document.find("part", "new-link").showModal()
@@ -251,138 +224,88 @@ class NewLink:
         is_outside = not is_member(status, status.node_id)
         return status.leader is None and (is_outside or needs_new_cluster(status))
 
-    def _row(self, person: Person, seconds: float) -> JsElement:
-        make = self._document.make
-        box = self._boxes[person.id] = make("input", "", type="checkbox", data_testid="mover")
-        text = make("span", "", person.name, make("small", "", f"First seen {_ago(seconds)}"))
-        row: JsElement = make("label", "", box, text)
-        return row
-
     # --- step 1 -----------------------------------------------------------------------------------
 
-    async def _make(self, chosen: Sequence[str]) -> None:
-        self._has_asked = True
+    async def _make(self) -> None:
         self._document.show_text("new-link-problem", "")
         self._document.set_text("make-link", "Making it…")
         try:
-            await self._close_cluster(chosen)
+            await self._close_cluster()
         except NoLeader:
             self._document.show_text("new-link-problem", _NO_MAJORITY)
         except (OperationRefused, StorageFull) as error:
             problem = f"Nothing was changed: {error_text(error)}."
             self._document.show_text("new-link-problem", problem)
         except RaftError:
-            problem = "No answer came in time. If it has worked, this page moves by itself."
+            problem = "No answer came in time. If it has worked, this page opens the new link."
             self._document.show_text("new-link-problem", problem)
         finally:
             self._document.set_text("make-link", "Make a new link")
 
-    async def _close_cluster(self, chosen: Sequence[str]) -> None:
+    async def _close_cluster(self) -> None:
         node, admin = self._node, self._node.admin
         if self._lacks_majority():
             raise NoLeader("there is no leader")
         if node.status().state_problem is not None:
             raise OperationRefused("this page is out of date, so reload it first")
-        if not self._keys.save():  # After a reload it could not open its own key.
+        if not self._note(next_key=self._notes.next_key or new_key(self._store.durability)):
             raise StorageFull("this browser has no space")
-        closing = await self._keys.seal(node.node_id, chosen)
+        closing = {CLOSED: node.node_id.encode()}
         for attempts_left in reversed(range(_ATTEMPTS)):
             if CLOSED in admin.metadata:
                 return
             try:  # With the index, the first of two people wins.
                 await admin.set_metadata(
-                    {CLOSED: closing}, expected_index=admin.metadata_index, timeout=_PATIENCE
+                    closing, expected_index=admin.metadata_index, timeout=_TIMEOUT
                 )
             except OperationRefused:
                 if not attempts_left:
                     raise
-                await asyncio.sleep(_MOMENT)
+                await asyncio.sleep(_SETTLE_DELAY)
 
-    # --- steps 2 to 4 -----------------------------------------------------------------------------
+    # --- steps 2 and 3 ----------------------------------------------------------------------------
 
     def on_status(self, status: Status) -> None:
         """Take a change of the metadata. Call it also once at the start."""
         metadata = self._node.admin.metadata
-        if READY in metadata:
-            self._may_leave.set()
-        if status.closed and self._closing is None and not self._moved_to:
-            self._closing, self._new_key = decode_closing(metadata[CLOSED]), None
+        if status.closed and self._founder is None and not self._moved_to:
+            self._founder = metadata[CLOSED].decode("latin-1")
             for dialog in "new-link", "invite":
                 self._document.find("part", dialog).close()
-            for outdated in self._about_move, self._about_others:
-                self._services.messages.dismiss(outdated)
-            self._start("move", self._move)
+            self._services.messages.dismiss(_MADE)
+            if self._is_moving:
+                self._start("move", self._move)
         if metadata.get(EARLIER, b"") != self._earlier:
             self._earlier = metadata.get(EARLIER, b"")
             earlier = self._store.others(self._earlier.decode("latin-1").split()[:_MAX_EARLIER])
             self._left_behind = [one for one in earlier if self._queue_of(one).items()]
 
     async def _move(self) -> None:
-        node, closing = self._node, self._closing
-        if closing is None:
-            return
-        key = self._new_key = await self._keys.open(closing, node.node_id) or ""
-        self._redraw()
-        if not key:
-            return
-        new = self._store.with_key(key)
+        new = self._store.with_key(self._notes.next_key)
         try:
-            await self._prepare(closing, new)
-        except (RaftError, StorageMismatch) as error:
+            await self._prepare(new)
+        except RaftError as error:
             self._services.messages.show(
                 f"This device cannot use the new link: {error_text(error)}. Nothing is lost."
             )
             return
-        if self._is_founder:
-            await asyncio.sleep(_MOMENT)
-            with suppress(RaftError):  # Then the others follow by a click.
-                await node.admin.set_metadata({READY: b"1"}, timeout=_PATIENCE)
-        else:
-            await self._may_leave.wait()
-            if READY in node.admin.metadata:  # Until then the founder may need the old copy.
-                notes = new.load(LINK_NOTES, _Notes)
-                notes.old_keys[self._store.key] = self._notes.keeps or bool(node.status().keepers)
-                new.save(LINK_NOTES, notes)
-        deadline = time.monotonic() + _PATIENCE
-        while node.status().leader == node.node_id and time.monotonic() < deadline:
-            await asyncio.sleep(_MOMENT)  # Only the leader can tell the others, so it goes last.
-            if closing.sealed.keys().isdisjoint(node.status().connected):
-                break
-        self._restart(lambda: self._hand_over(key))
+        await asyncio.sleep(_SETTLE_DELAY)  # If this member leads, only it can tell the others.
+        self._restart(lambda: self._hand_over(new))
 
-    async def _prepare(self, closing: Closing, new: ClusterStore) -> None:
-        """Write the first journal of the new cluster, unless this browser has one for its key."""
-        node, own = self._node, self._node.node_id
-        lock = await self._lock(new.name)
-        try:
-            if await new.find_member() not in {None, own}:
-                return
-            earlier = [self._store.name.encode(), *self._earlier.split()][:_MAX_EARLIER]
-            await node.admin.prepare_successor(
-                new.open(own),
-                cluster=new.name,
-                founder=closing.founder,
-                members=closing.sealed,
-                metadata={EARLIER: b" ".join(earlier)},
-            )
-        finally:
-            lock.release()
+    async def _prepare(self, new: ClusterStore) -> None:
+        """Write the first journal of the new cluster, and what is left to do there."""
+        node = self._node
+        earlier = [self._store.name.encode(), *self._earlier.split()][:_MAX_EARLIER]
+        await node.admin.prepare_successor(
+            new.open(node.node_id), cluster=new.name, metadata={EARLIER: b" ".join(earlier)}
+        )
         # The keepers may not have followed the link before this one yet.
-        notes = _Notes(old_keys=dict(self._notes.old_keys), keeps=self._notes.keeps)
-        if closing.founder == own:
-            notes.message = _MADE
-            notes.keeps |= bool(node.status().keepers)
-            notes.old_keys[self._store.key] = notes.keeps
-            notes.movers = {one: self._room.name_of(one) for one in closing.sealed if one != own}
-        else:
-            name = notes.founder = self._room.name_of(closing.founder)
-            message = f"{name} made a new link, and this device uses it now."
-            notes.message = message + _TOO_LATE * self._has_asked
-        if not new.save(LINK_NOTES, notes):
+        keeps = self._notes.keeps or bool(node.status().keepers)
+        old_keys = {**self._notes.old_keys, self._store.key: keeps}
+        if not new.save(LINK_NOTES, _Notes(is_new=True, old_keys=old_keys, keeps=keeps)):
             raise StorageFull("this browser has no space")
 
-    async def _hand_over(self, key: str) -> None:
-        new = self._store.with_key(key)
+    async def _hand_over(self, new: ClusterStore) -> None:
         await self._move_changes(self._store, new, locked=new)
         self._store.move_to(new, time.time())
 
@@ -405,50 +328,26 @@ class NewLink:
     def _queue_of(self, store: ClusterStore) -> WaitingChanges:
         return WaitingChanges(store, self._services.tab_area, lambda _: None)
 
-    # --- step 5 -----------------------------------------------------------------------------------
+    # --- step 4 -----------------------------------------------------------------------------------
 
     def poll(self) -> None:
         """Finish what the move has left. Call it now and then."""
         notes = self._notes
-        if notes.message:
-            self._services.messages.show(notes.message, "note")
-            self._note(message="")
-        if self._new_key:  # What is left to do moves along.
+        if notes.is_new:
+            self._services.messages.show(_MADE, "note")
+            self._note(is_new=False)
+        if self._moved_to or self._is_moving:  # What is left to do moves along.
             return
-        if self._closing is None and (self._missing or notes.founder):
-            self._look_for_others()
         if (notes.old_keys or notes.keeps) and time.monotonic() >= self._next_attempt:
             self._start("keepers", self._tell_keepers)
 
-    def _look_for_others(self) -> None:
-        """Say who has not come. A device that has missed the closing cannot find its way here."""
-        status, notes = self._node.status(), self._notes
-        is_late = time.monotonic() >= self._patient_until
-        for member in status.connected:
-            self._missing.pop(member, None)
-        if notes.movers and (is_late or not self._missing):
-            self._note(movers={})
-        if notes.founder and status.leader:
-            self._note(founder="")
-        text, noun = "", self._services.settings.noun
-        if is_late and self._missing:
-            text = f"Not here yet: {', '.join(self._missing.values())}. Send them the new link."
-        elif is_late and notes.founder:
-            text = f"Changes wait for {notes.founder}. Ask them to open the {noun} again."
-        if text != self._about_others:
-            self._services.messages.dismiss(self._about_others)
-            self._about_others = text
-            if text:
-                self._services.messages.show(text, "note")
-
     async def _tell_keepers(self) -> None:
-        notes, keepers = self._notes, self._keepers
-        if notes.keeps and keepers is not None:  # Only this page can finish the move.
-            self._services.messages.dismiss(_SERVER_WAITS)
-            self._services.messages.show(_SERVER_WAITS, "note")
-        if keepers is None or (self._closing and self._new_key == ""):  # It stays behind.
+        notes, keepers, messages = self._notes, self._keepers, self._services.messages
+        if keepers is None or self._founder is not None:  # A closed cluster needs no copy.
             self._note(keeps=False)
         elif notes.keeps:
+            messages.dismiss(_SERVER_WAITS)
+            messages.show(_SERVER_WAITS, "note")  # Only this page can finish the move.
             with suppress(RaftError):  # Each is tried again.
                 await keepers.keep(self._node.admin)
                 self._note(keeps=False)
@@ -462,13 +361,6 @@ class NewLink:
             del notes.old_keys[key]
             self._note()
         self._next_attempt = time.monotonic() + _RETRY_INTERVAL
-        self._services.messages.dismiss(_SERVER_WAITS)
+        messages.dismiss(_SERVER_WAITS)
         if notes.old_keys or notes.keeps:
-            self._services.messages.show(_SERVER_WAITS)
-
-
-def _ago(seconds: float) -> str:
-    for unit, length in ("day", 86400), ("hour", 3600), ("minute", 60):
-        if (count := int(seconds // length)) > 0:
-            return f"{count} {unit}{'s' * (count > 1)} ago"
-    return "just now"
+            messages.show(_SERVER_WAITS)

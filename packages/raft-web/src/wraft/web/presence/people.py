@@ -47,7 +47,6 @@ class Announcement(msgspec.Struct, frozen=True, array_like=True):
     asks: bool = False  # the receiver shall announce its own person to the sender
     leaves: bool = False
     has_name: bool = False
-    public_key: bytes = b""  # see `administration.device_keys`
 
 
 _decode: Final = MsgpackDecoder(Announcement).decode
@@ -60,8 +59,6 @@ class People:
     :param call_later: the event loop's
     :param clock: returns seconds, also after a reload of the page
     :param changed: called when `others` has changed
-    :param public_key: this device's
-    :param on_key: called with the id and the public key in each announcement
     """
 
     def __init__(
@@ -72,16 +69,12 @@ class People:
         call_later: Callable[[float, Callable[[], None]], object],
         clock: Callable[[], float],
         changed: Callable[[], None],
-        public_key: bytes = b"",
-        on_key: Callable[[str, bytes], None] = lambda _member, _key: None,
     ) -> None:
         self.profile = profile
         self._send = send
         self._call_later = call_later
         self._clock = clock
         self._changed = changed
-        self._public_key = public_key
-        self._on_key = on_key
         self._activity = ""
         self._number = 0
         self._known: dict[str, Announcement] = {}
@@ -136,9 +129,7 @@ class People:
         if self._here or to:
             self._number = max(self._number + 1, int(self._clock() * 1000))
             name, colour, chosen = self.profile.name, self.profile.colour, self.profile.chosen
-            message = Announcement(
-                self._number, name, colour, self._activity, asks, leaves, chosen, self._public_key
-            )
+            message = Announcement(self._number, name, colour, self._activity, asks, leaves, chosen)
             with suppress(Stopped):
                 self._send(MARK + msgspec.msgpack.encode(message), to)
 
@@ -172,7 +163,6 @@ class People:
             return
         if known is not None and known.number > message.number:
             return
-        self._on_key(sender, message.public_key)
         if message.leaves:
             self._known.pop(sender, None)
             self._attempts[sender] = _ATTEMPTS

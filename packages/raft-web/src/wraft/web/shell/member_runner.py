@@ -31,7 +31,6 @@ from wraft.transport.common import (
     SupersededBy,
     new_member_id,
 )
-from wraft.web.administration.device_keys import Crypto, DeviceKeys
 from wraft.web.administration.new_link import NewLink, offer_new_link
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
 from wraft.web.administration.peer_states import PeerStates
@@ -104,7 +103,6 @@ class MemberRunner:
         connect: Callable[..., BrowserTransport],
         connect_keepers: Callable[..., KeeperTransport],
         make_feed: Callable[[Node[Any, Any]], Feed],
-        crypto: Crypto,
         platform: Platform | None = None,
     ) -> None:
         self.key = store.key
@@ -123,7 +121,6 @@ class MemberRunner:
         self._member: WindowMember
         self._panel: AdministrationPanel
         self._new_link: NewLink
-        self._device_keys = DeviceKeys(store, crypto)
         self._people_bar: PeopleBar
         self._peer_states: PeerStates
         self._missing_items = getattr(page, "missing_items", None)
@@ -169,7 +166,6 @@ class MemberRunner:
         transport = self.transport = self._connect(urls, self.key, on_event=self._on_event)
         if settings.keepers and settings.may_keep:
             self._keepers = self._keepers_of(self.key, on_event=self._on_keeper_event)
-        await self._device_keys.start()
         priority = await voter_priority(self._window)
         self._make_member(member, transport, priority, bootstrap=bootstrap)
         async with self._node as node, self._make_feed(node) as self._feed:
@@ -252,8 +248,6 @@ class MemberRunner:
             call_later=services.call_later,
             clock=time.time,
             changed=self._on_people,
-            public_key=self._device_keys.public,
-            on_key=self._device_keys.learn,
         )
         self._people_bar = PeopleBar(services.document, people, self._on_profile)
         node.observe_messages(people.on_message)
@@ -267,7 +261,10 @@ class MemberRunner:
             changed=self._on_peer_state,
         )
         self._new_link = NewLink(
-            *(self._services, self._store, self._node, self._member, self._device_keys),
+            self._services,
+            self._store,
+            self._node,
+            self._member,
             keepers=self._keepers,
             keepers_of=self._keepers_of,
             lock=lambda name: lock_member(self._store.app, name, name),

@@ -32,7 +32,6 @@ from wraft.web.page.document import ShellDocument
 from wraft.web.page.messages import error_text
 from wraft.web.page.settings import Settings
 from wraft.web.page.urls import PageAddress, introducer_urls
-from wraft.web.runtime.web_crypto import WebCrypto
 from wraft.web.services import Services
 from wraft.web.shell.member_runner import MemberRunner
 from wraft.web.shell.old_versions import OldVersions
@@ -162,7 +161,6 @@ class Tab:
                 connect_keepers=partial(BrowserKeeperTransport, token=token),
                 make_feed=partial(Feed, cluster_key=key, connect=serve, platform=BrowserPlatform()),
                 platform=BrowserPlatform(),
-                crypto=WebCrypto(),
             )
             self._old_versions = self.runner.old_versions
             if await self.runner.run(bootstrap=bootstrap, entered=entered):

@@ -53,8 +53,6 @@ _QUEUE: Final = "raft-web-queue/{app}/{name}/"
 """With a number behind it: one of the `WaitingChanges`."""
 _NAMES: Final = "raft-web-names/{app}/{name}"
 """`MemberNames` as JSON."""
-DEVICE_KEYS: Final = "raft-web-devices/{app}/{name}"
-"""This device's key pair, and the public keys of others (`administration.device_keys`)."""
 LINK_NOTES: Final = "raft-web-link/{app}/{name}"
 """What is left to do about a new link (`administration.new_link`)."""
 HAS_VIEWERS: Final = "raft-web-viewers/{app}/{name}"
@@ -194,10 +192,9 @@ class ClusterStore:
 
     def move_to(self, new: ClusterStore, now: float) -> None:
         """Let `new` take this cluster's place. It deletes nothing. Raises the browser's refusal."""
-        for item in _NAMES, DEVICE_KEYS:
-            text = self.area.getItem(self.item_key(item))
-            if text and not self.area.getItem(new.item_key(item)):
-                self.area.setItem(new.item_key(item), text)
+        names = self.area.getItem(self.item_key(_NAMES))
+        if names and not self.area.getItem(new.item_key(_NAMES)):
+            self.area.setItem(new.item_key(_NAMES), names)
         title = bookmark.title if (bookmark := self.find_bookmark()) else ""
         if new.find_bookmark() is None:
             new.save_bookmark(now, title)
@@ -375,7 +372,7 @@ async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> N
     delete_waiting_changes(area, app, name)
     for key in keys_under(area, OLD_VERSIONS.format(app=app, name=name)):
         area.removeItem(key)
-    for item in (_NAMES, DEVICE_KEYS, LINK_NOTES, HAS_VIEWERS, _BOOKMARK):
+    for item in (_NAMES, LINK_NOTES, HAS_VIEWERS, _BOOKMARK):
         area.removeItem(item.format(app=app, name=name))
 
 
