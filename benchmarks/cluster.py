@@ -23,7 +23,6 @@ TIMEOUT = 60.0
 # A busy machine can stop a process for longer than a heartbeat; that must cause no election.
 CONFIG = Config(heartbeat_interval=0.5, election_timeout=5.0, election_timeout_max=8.0)
 THRIFTY = msgspec.structs.replace(CONFIG, thrifty=True)
-LEASE = msgspec.structs.replace(CONFIG, read_lease=4.5)
 
 
 def command(number: int) -> Put:

@@ -17,7 +17,6 @@ from statistics import median
 import msgspec
 
 from benchmarks.cluster import (
-    LEASE,
     THRIFTY,
     Member,
     leader_of_three,
@@ -69,9 +68,6 @@ async def run(*, scale: float, repeats: int, longest: int) -> Report:
     await _measure_follower(watch, max(int(5000 * scale), 100))
     async with leader_of_three() as leader:
         await _measure_long_logs(watch, leader, longest, many)
-    async with leader_of_three(LEASE) as leader:
-        await propose_each(leader, 1)
-        await watch.measure("sequential, read by lease", one, lambda: read_each(leader, one))
     machine = Machine(
         f"{platform.python_implementation()} {platform.python_version()}, {sys.platform}",
         load,

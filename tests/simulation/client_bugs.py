@@ -30,6 +30,14 @@ CLIENT_BUGS = (
         "stale-leaders",
     ),
     Bug(
+        "a learner confirms a read",
+        "acknowledged_round",
+        "quorum_reached(raft, leadership, leadership.read_round, _READ_ROUND)",
+        "max(map(_READ_ROUND, leadership.progress.values()), default=leadership.read_round)",
+        READS,
+        "five-voters",
+    ),
+    Bug(
         "a reply to an earlier round confirms a later read",
         "acknowledged_round",
         "_READ_ROUND",

@@ -117,23 +117,6 @@ KEEPER_BUGS = (
         PROFILE,
     ),
     Bug(
-        "a leader has a lease although keepers vote",
-        "_has_lease",
-        "and raft.node_id in raft.configuration.all_voters\n"
-        "        and not raft.configuration.keepers",
-        "",
-        (),
-        shown_by="test_a_leader_has_no_lease_while_keepers_vote",
-    ),
-    Bug(
-        "a voter that restarts campaigns as soon as it meets a keeper",
-        "_count",
-        "if not has_promised:",
-        "if True:",
-        (),
-        shown_by="test_a_voter_that_restarts_keeps_its_promise_of_a_lease",
-    ),
-    Bug(
         "a recovering voter campaigns while keepers vote, too",
         "campaigns",
         " and raft.node_id not in configuration.all_voters",

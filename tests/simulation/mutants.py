@@ -19,7 +19,6 @@ from tests.simulation.election_bugs import ELECTION_BUGS
 from tests.simulation.growth_bugs import GROWTH_BUGS
 from tests.simulation.keeper_bugs import KEEPER_BUGS
 from tests.simulation.known_bugs import Bug, inserted
-from tests.simulation.lease_bugs import LEASE_BUGS
 from tests.simulation.lost_storage_bugs import LOST_STORAGE_BUGS
 from tests.simulation.membership_bugs import MEMBERSHIP_BUGS
 from tests.simulation.queue_bugs import QUEUE_BUGS
@@ -38,7 +37,6 @@ ALL_BUGS = (
     *STORAGE_BUGS,
     *MEMBERSHIP_BUGS,
     *CLIENT_BUGS,
-    *LEASE_BUGS,
     *RECOVERY_BUGS,
     *THRIFTY_BUGS,
     *AMNESIA_BUGS,

@@ -100,9 +100,6 @@ EXPECTED = {
         {"one member alone": 35, "fetched entries": 1000},
         stuck=2,
     ),
-    "leases": Expected(
-        ("read at once", "isolated leader", "slow clock", "crash", "transfer", "change")
-    ),
     "lost-storages": Expected(
         ("lost storage of a leader", "old storage returns", "snapshots installed", "change: done"),
         {"lost storage": 100, "replaced members": 30},

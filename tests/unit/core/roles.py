@@ -50,7 +50,6 @@ def whole_state(raft: Raft) -> dict[str, Any]:
     state["pending_writes"] = _attributes(raft.pending_writes)
     if raft.leadership is not None:
         leadership = state["leadership"] = asdict(raft.leadership)
-        leadership["lease"] = _attributes(raft.leadership.lease)
         progress = raft.leadership.progress
         leadership["progress"] = {peer: _attributes(each) for peer, each in progress.items()}
     return deepcopy(state)

@@ -10,8 +10,6 @@ from wraft.core.errors import InvalidConfig
     "settings",
     [
         {"target_size": 1, "max_members": 1},
-        {"read_lease": 0.9},
-        {"election_timeout": 3, "election_timeout_max": 4, "read_lease": 2.7},
         {"thrifty": True, "thrifty_delay": 0},
         {"heartbeat_interval": 0.5, "election_timeout": 1.0},
         {"max_inbox": 1, "max_append_entries": 1, "max_inflight_messages": 1},
@@ -30,7 +28,6 @@ def test_allowed_settings(settings: dict[str, Any]) -> None:
         ({"trailing_entries": -1}, "trailing_entries is -1, but must be a whole number of 0 or"),
         ({"heartbeat_interval": 0.6}, "election_timeout is 1.0, but must be at least twice"),
         ({"election_timeout_max": 1.0}, "election_timeout_max is 1.0, but must be above"),
-        ({"read_lease": 0.91}, "read_lease is 0.91, but must be at most 0.9 of election_timeout"),
         ({"target_size": 4}, "target_size is 4, but must be odd"),
         ({"target_size": 5, "max_members": 4}, "max_members is 4, but must be at least target_"),
         ({"max_uncommitted_bytes": 1000}, "max_uncommitted_bytes is 1000, but must be at least"),

@@ -6,7 +6,6 @@ import pytest
 
 from tests.unit.core.roles import ROLES, follower, learner, whole_state
 from tests.unit.core.support import ABC, Member, append, only, request_vote, sent
-from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged, Persisted
 from wraft.core.types import Role
@@ -152,14 +151,10 @@ def test_voters_replace_a_leader_that_disconnects_one_after_the_other() -> None:
 
 
 @pytest.mark.parametrize(
-    "config, node_id, lost",
-    [(Config(read_lease=0.5), "a", "b"), (Config(), "a", "c"), (Config(), "l", "b")],
-    ids=["with a read lease", "another member", "a learner"],
+    "node_id, lost", [("a", "c"), ("l", "b")], ids=["another member", "a learner"]
 )
-def test_other_disconnections_cause_no_early_election(
-    config: Config, node_id: str, lost: str
-) -> None:
-    member = Member(node_id=node_id, config=config, configuration=Configuration.of("abc", "l"))
+def test_other_disconnections_cause_no_early_election(node_id: str, lost: str) -> None:
+    member = Member(node_id=node_id, configuration=Configuration.of("abc", "l"))
     member.step(PeersChanged(frozenset("bc")))
     member.follow("b")
     deadline = member.raft.election_deadline

@@ -5,14 +5,12 @@ import pytest
 from tests.unit.core.changes import HEARTBEAT, change, connect, reply, settled
 from tests.unit.core.roles import follower
 from tests.unit.core.support import Member, leadership_of, sent
-from wraft.core.config import Config
 from wraft.core.consensus.effects import (
     ApplyFailed,
     HeaderReceived,
     OperationRequested,
     Output,
     Proposed,
-    ReadRequested,
     Received,
     StepDown,
 )
@@ -63,16 +61,6 @@ def test_a_successor_with_the_whole_log_starts_an_election_at_once() -> None:
     vote = RequestVote(member.raft.term + 1, log.last_index, log.last_term, False, transfer=True)
     assert member.receive("c", vote).role is Role.FOLLOWER
     assert (member.raft.voted_for, member.raft.leadership) == ("c", None)
-
-
-def test_a_transfer_ends_the_read_lease() -> None:
-    member = settled(config=Config(read_lease=0.9))
-    member.step(after=HEARTBEAT)
-    raft = member.raft
-    member.receive("b", AppendReply(raft.term, True, 3, read_round=leadership_of(raft).read_round))
-    assert member.step(ReadRequested(7)).reads == [7]
-    assert successors(transfer(member, "b")) == ["b"]
-    assert member.step(ReadRequested(8)).reads == ()
 
 
 def test_without_a_name_the_connected_voter_with_the_longest_log_is_chosen() -> None:

@@ -1,4 +1,4 @@
-"""Linearizable reads: a quorum confirms the leader, or its read lease does."""
+"""Linearizable reads: a quorum confirms the leader."""
 
 from collections.abc import Callable
 
@@ -23,8 +23,7 @@ from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendEntries, AppendReply, ReadIndex, ReadIndexReply
 
 READ = ReadRequested(7)
-LEASE = Config(read_lease=0.9)
-HEARTBEAT = LEASE.heartbeat_interval
+HEARTBEAT = Config().heartbeat_interval
 
 
 def leader(configuration: Configuration = ABC, config: Config | None = None) -> Member:
@@ -114,10 +113,9 @@ def test_a_read_waits_until_its_entry_is_applied() -> None:
     [(of("abc", "d"), "db"), (of("abcde"), "be"), (of("ade", (), "abc"), "bcd")],
     ids=["learners do not count", "two of four others", "both majorities"],
 )
-@pytest.mark.parametrize("config", [Config(), LEASE], ids=["without lease", "with lease"])
-def test_a_quorum_is_needed(configuration: Configuration, peers: str, config: Config) -> None:
+def test_a_quorum_is_needed(configuration: Configuration, peers: str) -> None:
     """The last of these peers completes it."""
-    member = leader(configuration, config)
+    member = leader(configuration)
     member.step(READ, after=HEARTBEAT)
     for peer in peers[:-1]:
         assert acknowledge(member, peer).reads == ()
@@ -169,42 +167,13 @@ def test_without_a_leader_a_read_gets_no_reply(make: Callable[[], Member]) -> No
     assert (out.sends, out.reads) == ([], ())
 
 
-# --- read leases --------------------------------------------------------------------------------
-
-
-def leasing(configuration: Configuration = ABC) -> Member:
-    """Return a leader with a lease. "b" has replied to its latest heartbeat, just now."""
-    member = leader(configuration, LEASE)
-    member.step(after=HEARTBEAT)
-    acknowledge(member, "b")
-    return member
-
-
-def test_a_lease_ends_after_its_length_and_heartbeats_renew_it() -> None:
-    member = leasing()
-    assert member.step(READ, after=LEASE.read_lease - 0.01).reads == [7]
-    assert member.step(READ, after=0.01).reads == ()
-    for _ in range(10):
-        acknowledge(member, "b")
-        member.step(after=HEARTBEAT)
-    assert member.step(READ).reads == [7]
-
-
-def test_a_lease_starts_with_the_heartbeat_and_not_with_the_reply() -> None:
-    member = leader(config=LEASE)
-    member.step(after=HEARTBEAT)
-    member.now += 0.5
-    acknowledge(member, "b")
-    assert member.step(READ, after=LEASE.read_lease - 0.51).reads == [7]
-    assert member.step(READ, after=0.01).reads == ()
-
-
-def test_a_new_leader_has_no_lease_before_it_commits_an_entry() -> None:
-    member = Member([1, 1], config=LEASE).lead()
-    term, start = member.raft.term, leadership_of(member.raft).term_start
-    member.receive("b", AppendReply(term, True, start - 1, read_round=1))
-    assert member.step(READ).reads == ()
+def test_a_read_needs_a_new_round_although_a_quorum_has_just_replied() -> None:
+    """The clock may have stood still since, while others elected a new leader."""
+    member = leader()
+    member.step(READ, after=HEARTBEAT)
     assert acknowledge(member, "b").reads == [7]
+    assert member.step(ReadRequested(8)).reads == ()
+    assert acknowledge(member, "b").reads == [8]
 
 
 # --- entries that a thrifty leader holds back ---------------------------------------------------

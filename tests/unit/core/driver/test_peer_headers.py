@@ -102,13 +102,6 @@ def test_a_new_member_adopts_the_cluster_of_its_first_leader() -> None:
     assert rig.raft.leader == "b"
 
 
-def test_a_peer_with_settings_that_could_break_a_read_lease_is_ignored_and_named() -> None:
-    rig = clustered(config=Config(read_lease=0.5))
-    rig.deliver("b", append(9, 1, 1), Header("c1"))
-    assert rig.raft.term == 1
-    assert "read_lease is 500 ms here" in rig.driver.dropped.incompatible["b"]
-
-
 def test_a_member_of_a_replaced_cluster_that_connects_is_told_and_stops() -> None:
     rig = clustered(replaced=("c0",)).lead()
     rig.deliver("x", Greeting(3, 9), Header("c0"))

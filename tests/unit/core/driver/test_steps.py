@@ -7,7 +7,6 @@ import pytest
 
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, leadership_of
-from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.consensus.membership.needed_peers import NeededPeers
@@ -197,23 +196,6 @@ def test_a_read_sees_what_its_step_commits() -> None:
     last, reads = rig.raft.log.last_index, leadership_of(rig.raft).read_round
     rig.deliver("b", AppendReply(rig.raft.term, True, last, read_round=reads))
     assert states == [{"k": "1"}]
-
-
-def test_a_read_after_a_timeout_uses_a_new_clock_value() -> None:
-    """The machine may sleep while the callback runs. Meanwhile there may be a new leader."""
-    rig = Rig("abc", config=Config(read_lease=0.9)).lead()
-    reply = AppendReply(rig.raft.term, True, 2, read_round=leadership_of(rig.raft).read_round)
-    rig.deliver("b", reply)
-    answers: list[object] = []
-
-    def read(_: object) -> None:
-        rig.now += 0.9
-        rig.driver.read(5.0, answers.append)
-
-    rig.driver.submit(command("me", 1, "k"), 0.05, read)
-    rig.now += 0.05
-    rig.driver.tick()
-    assert answers == []
 
 
 # --- the end ------------------------------------------------------------------------------------

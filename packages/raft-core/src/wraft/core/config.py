@@ -7,9 +7,6 @@ from msgspec import Struct
 from wraft.core.checks import check_flag, check_number
 from wraft.core.errors import InvalidConfig
 
-MAX_LEASE: Final = 0.9
-"""The longest ``read_lease``, as a part of ``election_timeout``."""
-
 PROCESS: Final = 2
 """The ``voter_priority`` of a process."""
 
@@ -25,7 +22,6 @@ MAX_QUOTA: Final = 1024 * 1024 * 1024
 _MAY_BE_ZERO: Final = frozenset(
     {
         "quota_bytes",
-        "read_lease",
         "thrifty_delay",
         "commit_save_delay",
         "trailing_entries",
@@ -38,9 +34,8 @@ class Config(Struct, frozen=True, kw_only=True):
     """The settings of a member. Times are in seconds, sizes in bytes.
 
     The defaults are for three browser windows on one machine. All members of a cluster should have
-    the same settings; with a ``read_lease`` they must. Different ones do no harm to the data, but a
-    member with an ``election_timeout`` near the leader's ``heartbeat_interval`` starts useless
-    elections.
+    the same settings. Different ones do no harm to the data, but a member with an
+    ``election_timeout`` near the leader's ``heartbeat_interval`` starts useless elections.
 
     :raises InvalidConfig: a value has the wrong type or is out of range
     """
@@ -61,25 +56,6 @@ class Config(Struct, frozen=True, kw_only=True):
     """A leader sends fewer heartbeats when nothing has happened for so long
     (``extensions.idle_heartbeats``). If it fails then, and its connections stay open, it is
     replaced two ``election_timeout`` later. ``math.inf``: never."""
-    read_lease: float = 0.0
-    """How long a leader may answer reads without asking the others again (thesis, 6.4.1). The time
-    counts from the start of a round of heartbeats that a majority answered. 0: no lease, every read
-    waits for a round. To be useful the lease must be longer than ``heartbeat_interval`` and a round
-    trip; it can be at most nine tenths of ``election_timeout``.
-
-    This is the only setting that relies on clocks. The clock of each ``Node`` must include the time
-    while its machine sleeps or its window is frozen, and no clock may run faster than another by
-    the factor ``election_timeout / read_lease``, which is 1.11 for the longest lease. Python's
-    ``time.monotonic`` stops while a machine with Linux or macOS sleeps, and may stop in a page.
-    Where that can happen, use no lease, or pass another clock.
-
-    If the clocks break this rule, ``Node.read`` may return old state. Writes are never affected.
-
-    All members must have the same ``read_lease`` and ``election_timeout``, since a member with a
-    lease does not vote within ``election_timeout`` after its start. Members whose settings could
-    break a lease ignore each other, and ``Status.incompatible`` has both values. To introduce a
-    lease in a running cluster, first restart each member with a lease of a microsecond, then each
-    with the intended one. To remove it, do the same in reverse."""
 
     thrifty: bool = False
     """Whether a leader sends new entries at once only to the fastest majority, and to the other
@@ -177,9 +153,6 @@ class Config(Struct, frozen=True, kw_only=True):
         if self.election_timeout_max <= self.election_timeout:
             least = f"above election_timeout ({self.election_timeout})"
             raise self._error("election_timeout_max", f"{least}, or elections collide")
-        if self.read_lease > MAX_LEASE * self.election_timeout:
-            most = f"at most {MAX_LEASE:g} of election_timeout ({self.election_timeout})"
-            raise self._error("read_lease", most)
         if self.quota_bytes > MAX_QUOTA:
             raise self._error("quota_bytes", f"at most {MAX_QUOTA}, which is 1 GiB")
         if self.target_size % 2 == 0:

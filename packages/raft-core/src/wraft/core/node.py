@@ -86,7 +86,7 @@ class Node(Generic[Command, Result]):
         calls ``Admin.bootstrap``, when a person asks for it
     :param queue: stores the commands of ``enqueue``; without it they do not survive a restart
     :param rng: for election timeouts. Tests pass one with a seed
-    :param clock: returns seconds and never goes back. See ``Config.read_lease``
+    :param clock: returns seconds and never goes back. Only timeouts depend on it, not safety
     :param wall_clock: returns seconds since 1970. While this member leads, ``Context.now`` comes
         from it
     :param metrics: counts and measures what this member does

@@ -151,10 +151,9 @@ def test_a_keeper_takes_and_commits_only_what_follows_a_common_entry() -> None:
     assert (keeper.storage.state.last_index, keeper.storage.state.commit_index) == (3, 2)
 
 
-def test_a_leader_has_no_lease_while_keepers_vote() -> None:
-    """They vote for the next member that asks, however lately they have heard this one."""
+def test_a_keeper_confirms_a_read() -> None:
     keeper = StoredKeeper()
-    member = elect(Member(configuration=ONE, config=Config(read_lease=0.5)), keeper)
+    member = elect(Member(configuration=ONE), keeper)
     for _ in range(3):
         heartbeat = member.step(after=member.raft.config.heartbeat_interval)
         exchange(member, keeper, exchange(member, keeper, heartbeat))
@@ -291,15 +290,6 @@ def test_a_member_replaces_a_frozen_leader_only_when_the_keeper_misses_it(
 
 
 # --- while members and keepers both vote ----------------------------------------------------------
-
-
-def test_a_voter_that_restarts_keeps_its_promise_of_a_lease() -> None:
-    """The leader may have left the joint configuration, and have a lease."""
-    joint = Configuration.of("abc", outgoing=["@0"])
-    member = Member(configuration=joint, config=Config(read_lease=0.5))
-    keeper = StoredKeeper((), joint)
-    assert not sent(fetch(member, keeper), RequestVote)
-    assert sent(exchange(member, keeper, member.wait()), RequestVote)
 
 
 def test_a_voter_that_cannot_apply_the_log_campaigns_for_a_member_that_can() -> None:

@@ -2,8 +2,6 @@
 
 from math import inf
 
-import pytest
-
 from tests.unit.core.changes import connect, settled
 from tests.unit.core.roles import follower
 from tests.unit.core.support import Member, leadership_of, sent
@@ -100,9 +98,8 @@ def test_a_leader_is_not_idle_while_an_entry_is_not_committed() -> None:
     assert not rest(member).raft.idle
 
 
-@pytest.mark.parametrize("config", [Config(read_lease=0.5), Config(idle_after=inf)])
-def test_no_leader_is_idle_with_a_lease_or_if_it_never_should_be(config: Config) -> None:
-    assert not rest(settled(config=config)).raft.idle
+def test_no_leader_is_idle_if_it_never_should_be() -> None:
+    assert not rest(settled(config=Config(idle_after=inf))).raft.idle
 
 
 def test_an_idle_leader_waits_longer_for_a_quorum() -> None:

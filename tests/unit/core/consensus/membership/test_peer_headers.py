@@ -1,6 +1,4 @@
-"""Which members of other clusters, or with other settings, are ignored."""
-
-import pytest
+"""Which members of other clusters are ignored."""
 
 from tests.unit.core.changes import HEARTBEAT, appended, connect, members_of, of, single_voter
 from tests.unit.core.support import Member, append
@@ -9,7 +7,6 @@ from wraft.core.consensus.membership.other_clusters import (
     are_separate,
     is_welcome,
     own_header,
-    why_refused,
 )
 from wraft.core.types import next_generation
 from wraft.core.wire.messages import Header
@@ -27,26 +24,6 @@ def test_clusters_recovered_from_two_survivors_are_separate() -> None:
     assert not are_separate(Header("c1", 1, "a"), Header("c1", 1)), "it is behind"
     assert not are_separate(Header("c1", 1, "a"), Header("c1", 2, "b")), "the terms decide"
     assert Header("c1", 1, "a").cluster_id == "c1/a"
-
-
-@pytest.mark.parametrize(
-    "one, other, refused",
-    [
-        ((0, 0), (0, 0), False),
-        ((500, 1000), (500, 1000), False),
-        ((900, 1000), (500, 1000), False),
-        ((500, 1000), (0, 0), True),
-        ((500, 1000), (300, 500), True),
-        ((0, 1000), (0, 0), False),  # a lease of a microsecond, which prepares a longer one
-        ((0, 1000), (500, 1000), False),
-    ],
-)
-def test_a_peer_that_could_break_a_read_lease_is_refused(
-    one: tuple[int, int], other: tuple[int, int], refused: bool
-) -> None:
-    headers = Header("", 0, "", *one), Header("", 0, "", *other)
-    assert (why_refused(*headers) is not None) == refused
-    assert (why_refused(*headers[::-1]) is not None) == refused
 
 
 def test_a_leader_adds_no_member_of_another_cluster() -> None:

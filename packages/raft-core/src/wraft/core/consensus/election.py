@@ -56,9 +56,9 @@ def on_disconnected(raft: RaftState, lost: frozenset[NodeId]) -> None:
 
     The first of the other voters waits for one heartbeat interval, the next one for two, and so on.
     So they do not split their votes, and a leader that still runs can connect again. Voters that
-    hear it ignore the pre-vote. With read leases nobody is early: all voters have promised to wait.
+    hear it ignore the pre-vote.
     """
-    if raft.leader not in lost or raft.config.read_lease:
+    if raft.leader not in lost:
         return
     raft.leader_heard = -inf
     voters = sorted(raft.configuration.all_voters - lost)
@@ -157,11 +157,7 @@ def on_request_vote(raft: RaftState, sender: NodeId, message: RequestVote) -> No
         granted = newer and message.term > raft.term and not raft.pending_writes.writes_hard_state
         term = message.term if granted else raft.term
     else:
-        free = raft.voted_for == sender or (
-            raft.voted_for is None
-            and raft.leader is None
-            and (message.transfer or not raft.hears_leader())
-        )
+        free = raft.voted_for == sender or (raft.voted_for is None and raft.leader is None)
         granted = newer and free
         term = raft.term
         if granted and raft.voted_for != sender:

@@ -30,7 +30,6 @@ _LAST_HEARD: Final = attrgetter("last_heard")
 
 def start_term(raft: RaftState, leadership: Leadership) -> None:
     """Append a no-op. Once it is committed, so are all entries before it (paper, 5.4.2 and 8)."""
-    reads.on_heartbeat(raft, leadership)
     nonce = raft.rng.randbytes(8) if raft.configuration.keepers else b""  # ``extensions.keepers``
     raft.append((Entry(leadership.term_start, raft.term, NOOP, nonce),))
     changes.update_progress(raft, leadership)
@@ -72,7 +71,6 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
 def _on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
     idle_heartbeats.schedule_heartbeat(raft, leadership)
     lagging.on_heartbeat(raft, leadership)
-    reads.on_heartbeat(raft, leadership)
     leadership.reconsider = True
     for progress in leadership.progress.values():
         if progress.state is REPLICATE:

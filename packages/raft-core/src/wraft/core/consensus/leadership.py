@@ -55,7 +55,6 @@ class Leadership(Struct, kw_only=True):
     """The round starts in this step: every voter must get a message."""
     waiting_reads: deque[tuple[int, Index, NodeId, RequestId]] = field(default_factory=deque)
     """Reads with the round and the index that each waits for. The member "" is this one."""
-    lease: "ReadLease" = field(default_factory=lambda: ReadLease())  # noqa: PLW0108 - it is below
 
     # Changes of the members and of the leader (``membership.changes``, ``transfer``).
     reconsider: bool = True
@@ -100,38 +99,6 @@ class LeadershipTransfer(Struct):
     """None if the leader started the transfer by itself."""
     sent: bool = False
     """The target was told to start an election."""
-
-
-class ReadLease:
-    """The rounds that can extend the lease of a leader, in one term (``consensus.reads``)."""
-
-    __slots__ = ("_ended", "_rounds")
-
-    def __init__(self) -> None:
-        self._rounds: deque[tuple[int, float]] = deque()
-        """The number and the start of each round that can still count, the oldest first."""
-        self._ended = False
-
-    def start_round(self, number: int, now: float, length: float) -> None:
-        """A round starts. Remove those that are older than ``length``, the length of the lease."""
-        rounds = self._rounds
-        while rounds and now - rounds[0][1] >= length:
-            rounds.popleft()
-        rounds.append((number, now))
-
-    def end(self) -> None:
-        """Another member may win an election from now on, although voters hear this leader."""
-        self._ended = True
-
-    def holds(self, now: float, length: float, acknowledged: float) -> bool:
-        """Whether the lease holds, if a quorum has replied to the round ``acknowledged``."""
-        if self._ended:
-            return False
-        rounds = self._rounds
-        while len(rounds) > 1 and rounds[1][0] <= acknowledged:
-            rounds.popleft()
-        number, started = rounds[0]
-        return number <= acknowledged and now - started < length
 
 
 SMOOTHING: Final = 1 / 8

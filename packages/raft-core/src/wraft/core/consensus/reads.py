@@ -12,31 +12,7 @@ rounds from 1 in each term.
 
 Requests and replies may get lost. The client repeats the read.
 
-This needs no clocks. A member with a clock that it can trust may save the round.
-
-**Read leases.** While a leader's lease holds, reads need no round (thesis, 6.4.1). Leases are off
-by default. ``Config.read_lease`` sets the length, and says what it requires of the clocks.
-
-With leases every heartbeat starts a round, and the leader notes when. A voter that replies to the
-round has heard the leader after that time. It then votes for nobody, itself included, for an
-election timeout on its own clock. So once a quorum has replied, no other leader can be elected
-until ``read_lease`` after the START of the round. When the replies arrived does not matter.
-
-A voter could break this promise in five cases:
-
-- Leadership transfer: voters vote for the successor although they hear the leader (thesis, 3.10).
-  So the first ``TimeoutNow`` ends the lease for the rest of the term: it may arrive late.
-- Restart: a voter forgets when it last heard a leader. So it acts as if that was at its start. A
-  cluster's only voter need not wait, because no other member can have a lease.
-- A newer term without a leader: a voter keeps its promise to the leader of the earlier term. So the
-  time counts, and not whether a leader is known (``RaftState.hears_leader``).
-- A closed connection to the leader: without leases, voters then wait for a shorter time
-  (``consensus.election``).
-- A change of voters: the replies count by the configuration in force at the time of the read. An
-  entry of this term is committed, so the next leader is elected by this configuration or by the one
-  before or after it, and the majorities of both share a voter. That voter can be the candidate
-  itself, which has promised nothing if it is the only voter and has just started. Only a leader
-  that removes itself can cause this, and a leader that is no voter has no lease.
+There are no read leases (thesis, 6.4.1), so a read is correct whatever the clocks do.
 """
 
 from math import inf
@@ -47,19 +23,10 @@ from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.quorum import quorum_reached
 from wraft.core.consensus.state import RaftState
-from wraft.core.types import Index, NodeId, RequestId
+from wraft.core.types import NodeId, RequestId
 from wraft.core.wire.messages import ReadIndex, ReadIndexReply
 
 _READ_ROUND: Final = attrgetter("read_round")
-
-
-def on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
-    """With read leases, start a round: every peer gets a message in this step anyway."""
-    length = raft.config.read_lease
-    if length:
-        if not leadership.round_starts:
-            leadership.read_round += 1
-        leadership.lease.start_round(leadership.read_round, raft.now, length)
 
 
 def on_read(raft: RaftState, origin: NodeId, request: RequestId) -> None:
@@ -75,9 +42,6 @@ def on_read(raft: RaftState, origin: NodeId, request: RequestId) -> None:
         return
     if origin and origin not in leadership.progress:
         return
-    if _has_lease(raft, leadership):
-        _confirm(raft, raft.commit_index, origin, request)
-        return
     if not leadership.round_starts:
         leadership.round_starts = True
         leadership.read_round += 1
@@ -86,18 +50,6 @@ def on_read(raft: RaftState, origin: NodeId, request: RequestId) -> None:
     holds_back = leadership.rest_deadline < inf
     if holds_back and origin and leadership.progress[origin].next_index <= index:
         leadership.rest_deadline = raft.now  # The reader needs entries that were held back from it.
-
-
-def _has_lease(raft: RaftState, leadership: Leadership) -> bool:
-    """Whether this leader has a lease, and knows all that is committed."""
-    length = raft.config.read_lease
-    return (
-        length > 0
-        and raft.commit_index >= leadership.term_start
-        and raft.node_id in raft.configuration.all_voters
-        and not raft.configuration.keepers  # They promise nothing.
-        and leadership.lease.holds(raft.now, length, acknowledged_round(raft, leadership))
-    )
 
 
 def confirm(raft: RaftState, leadership: Leadership) -> None:
@@ -109,7 +61,10 @@ def confirm(raft: RaftState, leadership: Leadership) -> None:
     acknowledged = acknowledged_round(raft, leadership)
     while waiting and waiting[0][0] <= acknowledged:
         _, index, origin, request = waiting.popleft()
-        _confirm(raft, index, origin, request)
+        if origin:
+            raft.send((origin,), ReadIndexReply(request, index))
+        else:
+            raft.confirmed_reads.append((index, request))
 
 
 def on_acknowledged(leadership: Leadership, progress: PeerProgress, number: int) -> None:
@@ -121,13 +76,6 @@ def on_acknowledged(leadership: Leadership, progress: PeerProgress, number: int)
 def acknowledged_round(raft: RaftState, leadership: Leadership) -> float:
     """Return the latest round that a quorum has acknowledged."""
     return quorum_reached(raft, leadership, leadership.read_round, _READ_ROUND)
-
-
-def _confirm(raft: RaftState, index: Index, origin: NodeId, request: RequestId) -> None:
-    if origin:
-        raft.send((origin,), ReadIndexReply(request, index))
-    else:
-        raft.confirmed_reads.append((index, request))
 
 
 def on_read_index_reply(raft: RaftState, _sender: NodeId, message: ReadIndexReply) -> None:

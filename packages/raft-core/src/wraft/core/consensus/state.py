@@ -152,14 +152,12 @@ class RaftState:
         # The election timer.
         self.idle = False
         """The leader is idle, as far as this member knows (``idle_heartbeats``)."""
-        # The cluster's only voter need not wait: there can be no other leader.
-        alone = self.configuration.all_voters == {self.node_id}
-        # Before the restart this member may have promised a read lease to a leader.
-        self.leader_heard = now if config.read_lease and not alone else -inf
+        self.leader_heard = -inf
         """When this member last heard a leader."""
         self.election_deadline = now
         """When it starts an election, unless it hears a leader before."""
-        if not alone:
+        # The cluster's only voter need not wait: there can be no other leader.
+        if self.configuration.all_voters != {self.node_id}:
             self.reset_election_timer()
 
         # What ``output`` returns at the end of a step, and clears.
@@ -284,15 +282,12 @@ class RaftState:
     def hears_leader(self) -> bool:
         """Whether there is a leader, as far as this member can know.
 
-        A leader answers yes for itself, until check-quorum makes it step down. With read leases a
-        leader counts even if this member has moved to a newer term since: the leader may not know
-        of that term yet (``ReadLease``).
+        A leader answers yes for itself, until check-quorum makes it step down.
         """
         if self.role is LEADER:
             return True
-        heard = self.leader is not None or self.config.read_lease > 0
         timeout = self.config.election_timeout + self.idle_extension()
-        return heard and self.now - self.leader_heard < timeout
+        return self.leader is not None and self.now - self.leader_heard < timeout
 
     # --- log -----------------------------------------------------------------------------------
 

@@ -103,7 +103,6 @@ def advance(
         return  # It would not campaign. It recovers as soon as it has the log.
     elif progress.match_index == raft.log.last_index and (heartbeat or not transfer.sent):
         transfer.sent = True
-        leadership.lease.end()
         raft.send((transfer.target,), TimeoutNow(raft.term))
 
 

@@ -651,8 +651,6 @@ class Driver:
             self.corruption.due(now)
             if now >= self._queue.deadline:
                 self._inbox.extend(self._queue.retry(now, raft))
-            # A client that was just answered may read at once: see ``state.read_lease``.
-            now = self._now = self.clock()
         steps = 0
         while self._is_step_due(tick=tick):
             if steps:

@@ -579,19 +579,15 @@ class Header(Struct, frozen=True, array_like=True):
 
     ``cluster`` is the id of its cluster; "" before it has one. ``generation`` counts how often a
     new cluster was forced, and ``survivor`` names the latest forcing; "" if the sender does not
-    know it. ``read_lease`` and ``vote_delay`` are milliseconds: how long it answers reads as a
-    leader without asking the others, and how long it votes for nobody after it has heard a leader.
-    ``state_version`` is the latest version of the replicated state that it can apply. Without
-    ``can_apply``, it has stopped at an entry that it cannot apply. ``precedence`` is that of its
-    configuration. ``voter_priority`` is that of its ``Config``. ``app`` names its State; a keeper
-    has none.
+    know it. ``state_version`` is the latest version of the replicated state that it can apply.
+    Without ``can_apply``, it has stopped at an entry that it cannot apply. ``precedence`` is that
+    of its configuration. ``voter_priority`` is that of its ``Config``. ``app`` names its State; a
+    keeper has none.
     """
 
     cluster: Name = ""
     generation: Count = 0
     survivor: Name = ""
-    read_lease: Count = 0
-    vote_delay: Count = 0
     state_version: Count = 0
     precedence: Count = 0
     can_apply: bool = True

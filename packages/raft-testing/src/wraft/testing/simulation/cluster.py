@@ -18,7 +18,6 @@ from wraft.core.consensus.effects import (
     Output,
     PeersChanged,
     Persisted,
-    ReadRequested,
     Received,
 )
 from wraft.core.consensus.raft import Raft
@@ -205,7 +204,7 @@ class SimulatedCluster:
             name,
             self._config_of(name),
             storage=self._new_storage(name, rng),
-            clock=MemberClock(name, self.schedule, self.events, drift=profile.clock_drift),
+            clock=MemberClock(self.schedule),
             environment=self,
             rng=rng,
         )
@@ -454,11 +453,6 @@ class SimulatedCluster:
             # Clients remove members, or choose their roles.
             exchanged = set(output.configuration.demoted) - {*output.configuration.chosen}
             self.counts["exchanged voters"] += len(exchanged)
-        if output.reads and any(
-            isinstance(item, ReadRequested) and item.request in output.reads for item in inputs
-        ):
-            # The lease has replaced a round of messages.
-            self.counts["read at once"] += len(raft.configuration.all_voters) > 1
         if output.install is not None:
             # A member also installs its own snapshot when it starts.
             from_leader = any(isinstance(item, Received | Persisted) for item in inputs)

@@ -139,8 +139,6 @@ class Profile(Struct, frozen=True, kw_only=True):
     clock_jump_every: float = 0.0
     """A member's clock jumps forwards."""
     clock_jump_length: float = 0.5
-    clock_drift: float = 0.0
-    """Every clock runs too fast or too slow by this fraction."""
     slow_clock_every: float = 0.0
     """A member's clock becomes slow: it stays leader or follower for too long."""
     slow_clock_length: float = 1.5
@@ -385,34 +383,6 @@ _PROFILES: Final = (
         reorder=0.05,
         read_every=0.4,
         config=replace(CONFIG, heartbeat_interval=0.15),
-    ),
-    # Leaders answer reads from their lease, and isolated leaders learn late of their successors.
-    # The clocks differ as much as ``Config.read_lease`` allows, and none jumps.
-    Profile(
-        name="leases",
-        spare_members=1,
-        clock_drift=0.05,
-        delay=0.001,
-        slow_clock_every=3.0,
-        isolate_leader_every=0.2,
-        partition_every=4.0,
-        partition_length=0.4,
-        crash_every=3.0,
-        down_time=0.3,
-        pause_every=4.0,
-        pause_length=0.4,
-        timer_late=0.01,
-        transfer_every=2.0,
-        shutdown_every=6.0,
-        change_members_every=3.0,
-        loss=0.02,
-        duplicate=0.03,
-        slow=0.06,
-        slow_delay=0.8,
-        reorder=0.05,
-        write_every=0.08,
-        read_every=0.3,
-        config=replace(CONFIG, heartbeat_interval=0.06, election_timeout_max=0.36, read_lease=0.27),
     ),
     # Clusters lose all members but one, a new cluster is forced, and old members return.
     Profile(
@@ -678,7 +648,7 @@ _BY_NAME: Final = (
         write_every=0.12,
         read_every=0.4,
     ),
-    # The votes move all the time between members and keepers, and leaders have leases if they may.
+    # The votes move all the time between members and keepers.
     Profile(
         name="keeper-changes",
         spare_members=1,
@@ -706,7 +676,7 @@ _BY_NAME: Final = (
         reorder=0.05,
         write_every=0.2,
         read_every=0.4,
-        config=replace(CONFIG, election_timeout_max=0.45, read_lease=0.27),
+        config=replace(CONFIG, election_timeout_max=0.45),
     ),
     # A keeper gets a snapshot while it has a deposed leader's entries. More faults would prevent
     # that: the next leader needs time to commit and to compact its log.

@@ -14,8 +14,6 @@ It is safe, because members only wait longer:
 
 - No election depends on time for its safety. A follower that does not learn that the leader is busy
   again waits for the longer time once.
-- Voters keep the promise of a read lease for longer than they must. A leader with leases is never
-  idle, since heartbeats extend the lease.
 - Check-quorum allows for the longer silence, also just after its end (``leader``).
 - A follower with an earlier version ignores the notice. Its pre-votes are refused as long as a
   majority hears the leader.
@@ -59,7 +57,7 @@ def schedule_heartbeat(raft: RaftState, leadership: Leadership) -> None:
 
 
 def _nothing_happens(raft: RaftState, leadership: Leadership) -> bool:
-    if raft.now - leadership.last_active < raft.config.idle_after or raft.config.read_lease:
+    if raft.now - leadership.last_active < raft.config.idle_after:
         return False
     last = raft.log.last_index
     return raft.commit_index == last and all(

@@ -189,9 +189,7 @@ def _count(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) ->
     # Voters that are no keepers answer a pre-vote only if they hear no leader.
     if is_quorum(configuration, (configuration.all_voters - configuration.keepers) | current.free):
         raft.poll = None
-        has_promised = raft.node_id in configuration.all_voters and raft.hears_leader()  # A lease.
-        if not has_promised:
-            election.on_election_timeout(raft)
+        election.on_election_timeout(raft)
 
 
 def _has_lost_entries(raft: RaftState, reply: FetchReply) -> bool:

@@ -8,9 +8,7 @@ Each message has a header (``Header``). A member ignores the message, its term i
   members may have bootstrapped one each, or a new cluster may have been forced from each of two
   survivors, or twice from one backup.
   Terms and logs of the two have nothing to do with each other;
-- they belong to different apps. If only one of them has a cluster, the other one stops;
-- one member could break the other's read lease (``ReadLease``): it votes earlier
-  than the other one relies on.
+- they belong to different apps. If only one of them has a cluster, the other one stops.
 
 A new member has no cluster. Until it has a configuration, it takes the cluster of its leader. So
 does a member that was sent only old entries of a forced cluster: their configurations do not
@@ -41,7 +39,6 @@ A leader may append its choice just when the rest of its cluster stops. It stays
 majority. The other cluster still sees it: choose again, with a higher precedence, to stop it.
 """
 
-from wraft.core.config import MAX_LEASE, Config
 from wraft.core.consensus.state import RaftState
 from wraft.core.errors import WrongApp
 from wraft.core.types import Index, NodeId, generation_of, is_keeper
@@ -59,26 +56,16 @@ def own_header(raft: RaftState) -> Header:
         leader = raft.headers.get(raft.leader or "", NO_HEADER)
         known = leader.generation == generation
         cluster, survivor = cluster or leader.cluster, leader.survivor if known else ""
-    lease, delay = _lease_times(raft.config)
     return Header(
         cluster,
         generation,
         survivor,
-        lease,
-        delay,
         raft.state_version,
         configuration.precedence,
         raft.can_apply,
         raft.config.voter_priority,
         raft.app,
     )
-
-
-def _lease_times(config: Config) -> tuple[int, int]:
-    """Return ``read_lease`` and ``vote_delay``. A lease under a millisecond is never used."""
-    if not config.read_lease:
-        return 0, 0
-    return int(config.read_lease * 1000), int(config.election_timeout * 1000)
 
 
 def are_separate(own: Header, other: Header) -> bool:
@@ -104,17 +91,9 @@ def wrong_app(what: str, its_app: str, own_app: str) -> WrongApp:
 
 
 def why_refused(own: Header, other: Header) -> str | None:
-    """Return why the apps or the settings of two members exclude each other, or None."""
+    """Return why the apps of two members exclude each other, or None."""
     if are_other_apps(own.app, other.app):
         return f'it belongs to the app "{other.app}", and this member to "{own.app}"'
-    for leader, voter in ((own, other), (other, own)):
-        if leader.read_lease > MAX_LEASE * voter.vote_delay:
-            here, there = ("here", "there") if leader is own else ("there", "here")
-            return (
-                f"read_lease is {leader.read_lease} ms {here}, but {there} a member may vote "
-                f"{voter.vote_delay} ms after it has heard the leader: use the same read_lease and "
-                "election_timeout for all members"
-            )
     return None
 
 
