@@ -25,8 +25,7 @@ from wraft.web.builder.archives import Program
 from wraft.web.builder.pages import static_part
 from wraft.web.builder.project import sources
 from wraft.web.builder.pyodide import open_pyodide
-from wraft.web.builder.site import app_program, write_python
-from wraft.web.builder.site_folder import SiteFolder
+from wraft.web.builder.site import SiteFolder, app_program, write_python
 from wraft.web.builder.wheels import LOCK, Wheelhouse
 
 ROOT = Path(__file__).resolve().parent.parent

@@ -82,13 +82,13 @@ def test_a_page_gets_only_ours(install: Install, index: Index, tmp_path: Path) -
     app = tmp_path / "tally"
     (app / "node_modules").symlink_to(ROOT / "node_modules")
     shutil.copy(ROOT / "apps/todo/wraft.lock", app)
-    build = (wraft, "web", "build", "--cache", tmp_path / "cache")
+    build = ("env", f"XDG_CACHE_HOME={tmp_path / 'cache'}", wraft, "web", "build")
     run(*build, cwd=app)
 
     pyproject = app / "pyproject.toml"
     pyproject.write_text(pyproject.read_text().replace('"msgspec"', '"msgspec", "mid"'))
     make_wheel(tmp_path / "others", "mid", "1", "wraft-core")
-    for wheel in (tmp_path / "cache").glob("downloads-*/*/*.whl"):
+    for wheel in (tmp_path / "cache").glob("wraft-web/downloads-*/*/*.whl"):
         shutil.copy(wheel, tmp_path / "others")
     settings = (f"UV_DEFAULT_INDEX={index.url}", f"UV_FIND_LINKS={tmp_path / 'others'}")
     run("env", *settings, *build, cwd=app)

@@ -24,7 +24,7 @@ def build_site(out: Path, *apps: str, is_local: bool = True) -> Path:
     :raises subprocess.CalledProcessError: the build failed; the builder has printed why
     """
     program = str(Path(sys.executable).with_name("wraft"))
-    command = [program, "web", "build", *apps, "--out", str(out), "--root", str(ROOT)]
+    command = [program, "web", "build", *apps, "--out", str(out)]
     command += ["--local"] if is_local else []
     out.parent.mkdir(parents=True, exist_ok=True)
     # One build at a time: two that start without a snapshot make two, and the second build deletes

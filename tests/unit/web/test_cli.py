@@ -34,7 +34,7 @@ def test_a_failed_build_prints_a_sentence_and_returns_1(
             "https://a.example.org",
             "--hosts: 'https://a.example.org' must be a host name",
         ),
-        ("--target-size", "2", "--target-size: 2 must be an odd number"),
+        ("--keepers", "keeper", "--keepers: 'keeper' must be a path"),
     ],
 )
 def test_wrong_options_are_refused_before_the_build(

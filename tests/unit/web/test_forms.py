@@ -14,8 +14,8 @@ from msgspec import Meta, Struct
 from wraft.core import Context, command
 from wraft.web import App, Room
 from wraft.web import html as h
-from wraft.web.forms import InvalidField, typed_fields
 from wraft.web.testing import Visit, Window
+from wraft.web.view import InvalidField, typed_fields
 
 
 def converted(value: object, kind: object) -> object:

@@ -8,7 +8,7 @@ import pytest
 from wraft.web.builder import BuildError
 from wraft.web.builder.inspection import Findings, inspect_app, record_examples
 from wraft.web.builder.project import read_app
-from wraft.web.development.new import create_app
+from wraft.web.cli import create_app
 from wraft.web.stored_examples import FILE, find_misfit, with_examples
 
 SHOP = """

@@ -34,7 +34,7 @@ from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
     from wraft.web.app import FullRoom
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
 
 _log = logging.getLogger("bench")
 

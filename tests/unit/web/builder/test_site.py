@@ -18,13 +18,11 @@ from wraft.web import __version__
 from wraft.web.builder import BuildError
 from wraft.web.builder.archives import split_files
 from wraft.web.builder.pages import front_page
-from wraft.web.builder.site import Options, build
-from wraft.web.builder.site_folder import MANIFEST
+from wraft.web.builder.site import MANIFEST, Options, build
 
 
 def options(app: Path, out: Path, **changes: object) -> Options:
-    # With the repository's cache, which is made from the same sources.
-    fields: dict[str, object] = {"apps": (str(app),), "out": out, "root": REPOSITORY}
+    fields: dict[str, object] = {"apps": (str(app),), "out": out}
     return Options(**{**fields, **changes})  # type: ignore[arg-type]
 
 
@@ -34,6 +32,12 @@ def files(site: Path) -> dict[str, bytes]:
         for path in sorted(site.rglob("*"))
         if path.is_file()
     }
+
+
+@pytest.fixture(autouse=True)
+def in_the_repository(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Builds then use its cache, which is made from the same sources."""
+    monkeypatch.chdir(REPOSITORY)
 
 
 @pytest.fixture

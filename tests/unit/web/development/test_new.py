@@ -10,8 +10,7 @@ import pytest
 
 from wraft.web.builder import BuildError
 from wraft.web.builder.project import read_app
-from wraft.web.cli import main
-from wraft.web.development.new import check_name, create_app
+from wraft.web.cli import check_name, create_app, main
 
 pytestmark = pytest.mark.slow
 

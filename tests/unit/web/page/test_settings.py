@@ -5,7 +5,7 @@ import json
 import msgspec
 import pytest
 
-from wraft.web.page.settings import Settings, check_site, site_json
+from wraft.web.page.settings import Settings, site_json
 
 PAGE = {"name": "counter", "entry": "counter:Page", "title": "counter"}
 
@@ -23,10 +23,12 @@ def test_allowed_settings_reach_the_page(introducer: str, host: str) -> None:
 
 @pytest.mark.parametrize("url", ["/introducer-token", "https://a.example.org/token"])
 def test_a_site_can_have_tokens_for_its_introducer(url: str) -> None:
-    known = msgspec.convert({**PAGE, **json.loads(site_json("/v1", (), 3, url))}, Settings)
+    known = msgspec.convert(
+        {**PAGE, **json.loads(site_json("/v1", (), 3, token_url=url))}, Settings
+    )
     assert known.token_url == url
     with pytest.raises(ValueError, match=r"token_url: .* must be a path"):
-        site_json("/v1", (), 3, url.replace("/", " "))
+        site_json("/v1", (), 3, token_url=url.replace("/", " "))
 
 
 def test_a_site_has_one_keeper_or_three() -> None:
@@ -69,8 +71,6 @@ def test_a_site_has_one_keeper_or_three() -> None:
 def test_wrong_settings_are_refused_by_the_builder_and_by_the_page(
     introducer: str | list[str], host: str, size: int, sentence: str
 ) -> None:
-    with pytest.raises(ValueError, match=sentence):
-        check_site(introducer, [host], size)
     with pytest.raises(ValueError, match=sentence):
         site_json(introducer, [host], size)
     site = {"introducer": introducer, "hosts": [host], "target_size": size}

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any
 from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
 
 
 def button(text: str, act: Callable[[], None], class_name: str = "", **attributes: str) -> Any:

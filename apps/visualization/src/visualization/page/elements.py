@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, Any
 from js import document
 
 if TYPE_CHECKING:
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
 
 _SVG = "http://www.w3.org/2000/svg"
 

@@ -16,7 +16,7 @@ from wraft.testing.scripts import notation
 from wraft.web.elements import listen, make
 
 if TYPE_CHECKING:
-    from wraft.web.dom import JsElement, JsEvent
+    from wraft.web.elements import JsElement, JsEvent
 
 _LINES = 30
 _FREE = (

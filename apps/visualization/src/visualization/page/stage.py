@@ -12,7 +12,7 @@ from wraft.core.types import NodeId
 from wraft.web.elements import listen
 
 if TYPE_CHECKING:
-    from wraft.web.dom import JsElement, JsEvent
+    from wraft.web.elements import JsElement, JsEvent
 
 
 class Stage:

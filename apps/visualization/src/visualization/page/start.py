@@ -22,7 +22,7 @@ from wraft.web.elements import listen
 if TYPE_CHECKING:
     from collections.abc import Callable, Iterable
 
-    from wraft.web.dom import JsEvent
+    from wraft.web.elements import JsEvent
 
 _LONGEST_FRAME = 0.1
 """Seconds. After a longer pause, as in a hidden window, the history goes on where it was."""

@@ -1,7 +1,7 @@
 """Builds a web page of an app, and runs the app in it as a member of a cluster.
 
 What this module imports needs no browser. Pages that use the DOM themselves also use
-`wraft.web.app`, `wraft.web.dom` and `wraft.web.elements`.
+`wraft.web.app` and `wraft.web.elements`.
 """
 
 from wraft.web import html

@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar
 if TYPE_CHECKING:
     from wraft.core import Config, RaftError, Status
     from wraft.core.observability.events import Event
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
 
 T_co = TypeVar("T_co", covariant=True)
 L = TypeVar("L")

@@ -4,13 +4,17 @@ from __future__ import annotations
 
 import argparse
 import asyncio
+import importlib.util
+import keyword
+import re
 import sys
 from collections.abc import Sequence
+from importlib import resources
 from pathlib import Path
+from typing import Final
 
 from wraft.web.builder import BuildError
 from wraft.web.builder.serve import SiteServer
-from wraft.web.development.new import create_app
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -59,12 +63,9 @@ def _build(options: argparse.Namespace) -> None:
     what = Options(
         apps=tuple(options.apps),
         out=options.out,
-        root=options.root,
-        cache=options.cache,
         wheels=tuple(options.wheels),
         introducer=tuple(options.introducer or ["/v1"]),
         hosts=tuple(options.hosts),
-        target_size=options.target_size,
         token_url=options.token_url,
         keepers=tuple(options.keepers),
         always_keep=options.always_keep,
@@ -86,19 +87,19 @@ def _build(options: argparse.Namespace) -> None:
 
 
 def _bundle(options: argparse.Namespace) -> None:
-    from wraft.web.builder.bundle import bundle  # noqa: PLC0415  (it needs an extra)
+    from wraft.web.builder.site import bundle  # noqa: PLC0415  (it needs an extra)
 
     bundle(options.out, _say)
 
 
 def _serve(options: argparse.Namespace) -> None:
     try:
-        server = SiteServer(options.folder, options.host, options.port)
+        server = SiteServer(options.folder, "127.0.0.1", options.port)
     except FileNotFoundError as error:
         raise BuildError(str(error)) from None
     except OSError as error:
         raise BuildError(
-            f"cannot listen on {options.host} port {options.port} ({error.strerror or error}): "
+            f"cannot listen on port {options.port} ({error.strerror or error}): "
             "choose another port with --port"
         ) from None
     _say(f"serving {options.folder} at http://localhost:{server.port}/; Ctrl-C stops it")
@@ -123,7 +124,6 @@ def _parser() -> argparse.ArgumentParser:
     _add_build_options(commands.add_parser("build", help="build a static site of apps"))
     serve = commands.add_parser("serve", help="serve a site on this machine, to try it out")
     serve.add_argument("folder", type=Path, metavar="DIR", help="a site built by `wraft web build`")
-    serve.add_argument("--host", default="127.0.0.1", help="(default: %(default)s)")
     serve.add_argument("--port", type=int, default=8000, help="(default: %(default)s)")
     bundle = commands.add_parser("bundle", help="pack WRaft for a page with Pyodide or PyScript")
     bundle.add_argument(
@@ -154,14 +154,6 @@ def _add_build_options(build: argparse.ArgumentParser) -> None:
         default=[],
         metavar="PATH",
         help="wheels, or folders with wheels, to use instead of building or downloading them",
-    )
-    build.add_argument(
-        "--root",
-        type=Path,
-        help="the folder with package.json and packages/ (default: found from the apps)",
-    )
-    build.add_argument(
-        "--cache", type=Path, help="the cache of wheels (default: build/wraft-web in the root)"
     )
 
 
@@ -208,12 +200,69 @@ def _add_site_options(build: argparse.ArgumentParser) -> None:
         help="the hosts that serve the site, with or without a port; a browser can run one member "
         "on each of them, and the page shows their links",
     )
-    build.add_argument(
-        "--target-size",
-        type=int,
-        default=3,
-        help="the number of voters of a cluster, odd (default: 3)",
-    )
+
+
+# --- a new app ------------------------------------------------------------------------------------
+
+
+_NAME: Final = re.compile(r"[a-z][a-z0-9]*(-[a-z0-9]+)*")
+_MAX_LENGTH: Final = 32
+_RESERVED: Final = frozenset(
+    {"check", "dev", "packages", "pyodide", "site", "src", "static", "tests"}
+)
+_PLACES: Final = {
+    "README.md": "README.md",
+    "gitignore": ".gitignore",
+    "pyproject.toml": "pyproject.toml",
+    "__init__.py": "src/my_app/__init__.py",
+    "page.py": "src/my_app/page.py",
+    "state.py": "src/my_app/state.py",
+    "style.css": "src/my_app/style.css",
+    "test_page.py": "tests/test_page.py",
+    "test_state.py": "tests/test_state.py",
+}
+
+
+def create_app(folder: Path) -> None:
+    """Make `folder`, with a copy of `wraft.web.template` that has the folder's name.
+
+    :raises BuildError: the name is not allowed, or the folder exists
+    """
+    name = folder.name
+    check_name(name)
+    if folder.exists():
+        raise BuildError(f"{folder} exists already: choose another name, or remove it")
+    module = name.replace("-", "_")
+    title = name.replace("-", " ").capitalize()
+    for source, place in _PLACES.items():
+        text = (resources.files("wraft.web.template") / source).read_text(encoding="utf-8")
+        for old, new in (
+            ("wraft.web.template", module),
+            ("my_app", module),
+            ("my-app", name),
+            ("My app", title),
+        ):
+            text = text.replace(old, new)
+        path = folder / place.replace("my_app", module)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text, encoding="utf-8")
+
+
+def check_name(name: str) -> None:
+    """Check the name of an app, which is also that of its Python package and in its URL.
+
+    :raises BuildError: it is not allowed
+    """
+    module = name.replace("-", "_")
+    if not _NAME.fullmatch(name) or len(name) > _MAX_LENGTH:
+        raise BuildError(
+            f"The name {name!r} is not allowed. Use at most {_MAX_LENGTH} of a-z, 0-9 and '-', "
+            "with a letter first: my-app"
+        )
+    if keyword.iskeyword(module) or name in _RESERVED:
+        raise BuildError(f"The name {name!r} has another meaning: choose another one")
+    if module in sys.stdlib_module_names or importlib.util.find_spec(module) is not None:
+        raise BuildError(f"There is a Python package {module} already: choose another name")
 
 
 if __name__ == "__main__":

@@ -1,15 +1,73 @@
-"""Creates elements and listens to their events. Needs Pyodide."""
+"""For pages that use the DOM directly: creates elements and listens to events. Needs Pyodide.
+
+JavaScript's null is falsy but not None in Pyodide, so test for a missing element by its truth
+value. `addEventListener` needs a proxy that exists as long as the listener: use `listen`, or
+`pyodide.ffi.create_proxy`.
+"""
+
+# ruff: noqa: N802, N815  (the names are JavaScript's)
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 
 from js import document
 from pyodide.ffi import create_proxy
 
-if TYPE_CHECKING:
-    from wraft.web.dom import JsElement
+
+class JsEvent(Protocol):
+    """A DOM event."""
+
+    key: str
+    target: Any
+
+    def preventDefault(self) -> None: ...
+
+
+class JsElement(Protocol):
+    """A DOM element. Only form elements have `value`, `checked` and `disabled`; dialogs `open`."""
+
+    id: str
+    className: str
+    textContent: str
+    innerHTML: str
+    hidden: bool
+    open: bool
+    disabled: bool
+    checked: bool
+    value: str
+    href: str
+    tabIndex: int
+    classList: Any
+    dataset: Any
+    style: Any
+    parentElement: Any
+    children: Any
+
+    def append(self, *nodes: JsElement | str) -> None: ...
+    def prepend(self, *nodes: JsElement | str) -> None: ...
+    def replaceChildren(self, *nodes: JsElement | str) -> None: ...
+    def replaceWith(self, *nodes: JsElement | str) -> None: ...
+    def insertBefore(self, node: JsElement, child: Any) -> None: ...
+    def remove(self) -> None: ...
+    def setAttribute(self, name: str, value: str) -> None: ...
+    def getAttribute(self, name: str) -> Any: ...
+    def removeAttribute(self, name: str) -> None: ...
+    def querySelector(self, selectors: str) -> Any: ...
+    def querySelectorAll(self, selectors: str) -> Any: ...
+    def closest(self, selectors: str) -> Any: ...
+    def matches(self, selectors: str) -> bool: ...
+    def contains(self, other: Any) -> bool: ...
+    def isEqualNode(self, other: Any) -> bool: ...
+    def isSameNode(self, other: Any) -> bool: ...
+    def addEventListener(self, kind: str, listener: Any, options: Any = ...) -> None: ...
+    def removeEventListener(self, kind: str, listener: Any) -> None: ...
+    def focus(self) -> None: ...
+    def select(self) -> None: ...
+    def click(self) -> None: ...
+    def showModal(self) -> None: ...
+    def close(self) -> None: ...
 
 
 def make(
@@ -35,43 +93,3 @@ def listen(element: JsElement, kind: str, handler: Callable[[Any], object]) -> N
     It may be a coroutine function. Then each call runs as a task.
     """
     element.addEventListener(kind, create_proxy(handler))
-
-
-def update_children(parent: JsElement, *children: JsElement, focus: JsElement) -> None:
-    """Show these children, which have ids, in this order instead of the present ones.
-
-    A child that looks as before stays, so nobody's click or selected text is lost. In one that has
-    changed, the focus stays at its place. If that is gone, the next control gets the focus, or else
-    `focus`: from no control, the Tab key would start at the top. Listen to events on `parent`.
-    """
-    active = document.activeElement
-    present = {child.id: child for child in parent.children}
-    had_focus = [child.contains(active) for child in present.values()]
-    following = list(present)[had_focus.index(True) :] if True in had_focus else []
-    for key in present.keys() - {child.id for child in children}:
-        present[key].remove()
-    for place, child in enumerate(children):
-        shown = present.get(child.id, child)
-        if not shown.isEqualNode(child):
-            focused = [one.isSameNode(active) for one in shown.querySelectorAll("*")]
-            shown.replaceWith(child)
-            for one, was_active in zip(child.querySelectorAll("*"), focused, strict=False):
-                if was_active:
-                    one.focus()
-            shown = child
-        if not shown.isSameNode(there := parent.children.item(place)):
-            inside = document.activeElement
-            parent.insertBefore(shown, there)  # takes the focus from it
-            if shown.contains(inside):
-                inside.focus()
-    if following and not parent.contains(document.activeElement):
-        staying = [child for child in parent.children if child.id in following]
-        _focus_first(*(one for child in staying for one in child.querySelectorAll("*")), focus)
-
-
-def _focus_first(*elements: JsElement) -> None:
-    """Focus the first of these elements that can have the focus."""
-    for element in elements:
-        element.focus()
-        if element.isSameNode(document.activeElement):
-            return

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 from wraft.web.app import CannotJoin, Room
 
 if TYPE_CHECKING:
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
     from wraft.web.html import Child
 
 T = TypeVar("T")

@@ -24,7 +24,6 @@ import wraft.transport.keeper.feed
 import wraft.transport.webrtc.browser.js_types
 import wraft.transport.webrtc.transport
 import wraft.web.app
-import wraft.web.dom
 import wraft.web.page.document
 import wraft.web.page.settings
 import wraft.web.runtime.event_loop

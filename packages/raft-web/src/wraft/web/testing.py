@@ -29,9 +29,8 @@ from typing import TYPE_CHECKING, Any, Final, Generic, NoReturn, TypeVar, cast
 from wraft.core import RaftError, Refused
 from wraft.testing import Replica
 from wraft.web.app import Commands, L, Person
-from wraft.web.forms import InvalidField
 from wraft.web.html import Element, Node, nodes
-from wraft.web.view import App, call_handler
+from wraft.web.view import App, InvalidField, call_handler
 
 if TYPE_CHECKING:
     from wraft.web.app import Room

@@ -30,7 +30,7 @@ from wraft.core.errors import RaftError
 from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
 from wraft.transport.webrtc.browser.connection import BrowserConnection
 from wraft.web.app import FullRoom
-from wraft.web.dom import JsElement
+from wraft.web.elements import JsElement
 
 link_faults = LinkFaults(BrowserConnection)
 

@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from wraft.core import Node, Status
     from wraft.web.administration.lost_majority import MemberLog
     from wraft.web.administration.split_cluster import Difference, Part
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
     from wraft.web.notices.status_panel import MemberRow, Row
     from wraft.web.page.document import ShellDocument
     from wraft.web.services import Services

@@ -128,12 +128,13 @@ def find_app(given: str, root: Path) -> Path:
     )
 
 
-def find_root(start: Path) -> Path:
-    """Return the nearest folder with a package.json, from `start` upwards, or `start` itself."""
-    for folder in (start.resolve(), *start.resolve().parents):
-        if (folder / "package.json").is_file():
-            return folder
-    return start.resolve()
+def find_root(*starts: Path) -> Path:
+    """Return the nearest folder with a package.json above one of `starts`, or else the first."""
+    for start in map(Path.resolve, starts):
+        for folder in (start, *start.parents):
+            if (folder / "package.json").is_file():
+                return folder
+    return starts[0].resolve()
 
 
 def default_cache(root: Path) -> Path:

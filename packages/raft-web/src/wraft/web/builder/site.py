@@ -1,9 +1,13 @@
-"""Builds a site: collects the wheels, and writes Python, the shell, the apps and their pages."""
+"""Writes what a web server serves: a site with Python and apps, or the bundle for `join`."""
 
 from __future__ import annotations
 
+import gzip
+import json
 import time
+import zipfile
 from collections.abc import Iterable, Mapping, Sequence
+from email.parser import Parser
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
@@ -22,9 +26,9 @@ from wraft.web.builder.archives import (
     make_snapshot,
     pack,
     snapshot_name,
+    unpackable,
 )
 from wraft.web.builder.inspection import inspect_app, record_examples
-from wraft.web.builder.licences import licences_text, npm_package_of, npm_part, wheel_part
 from wraft.web.builder.pages import (
     PARTS,
     app_manifest,
@@ -36,7 +40,6 @@ from wraft.web.builder.pages import (
 )
 from wraft.web.builder.project import App, default_cache, find_app, find_root, read_app, sources
 from wraft.web.builder.pyodide import Pyodide, npm_package, open_pyodide
-from wraft.web.builder.site_folder import SiteFolder
 from wraft.web.builder.wheels import LOCK, Wheelhouse
 from wraft.web.page.settings import site_json
 
@@ -66,12 +69,9 @@ class Options(msgspec.Struct, frozen=True, kw_only=True):
 
     apps: tuple[str, ...]
     out: Path
-    root: Path | None = None
-    cache: Path | None = None
     wheels: tuple[Path, ...] = ()
     introducer: str | tuple[str, ...] = "/v1"
     hosts: tuple[str, ...] = ()
-    target_size: int = 3
     token_url: str = ""
     keepers: tuple[str, ...] = ()
     always_keep: bool = False
@@ -99,8 +99,8 @@ def build(options: Options, say: Say) -> list[str]:
     if not options.apps:
         raise BuildError("No app was given: wraft web build APP --out DIR")
     site = _site_json(options)
-    folders = [find_app(app, options.root or find_root(Path.cwd())) for app in options.apps]
-    root = options.root or find_root(folders[0])
+    folders = [find_app(app, find_root(Path.cwd())) for app in options.apps]
+    root = find_root(folders[0], Path.cwd())
     apps = [read_app(folder) for folder in folders]
     names = [app.name for app in apps]
     if len(set(names)) != len(names):
@@ -109,7 +109,7 @@ def build(options: Options, say: Say) -> list[str]:
         app.name: inspect_app(app, say, compare=options.is_release, draw=not options.is_local)
         for app in apps
     }
-    cache = (options.cache or default_cache(root)).resolve()
+    cache = default_cache(root).resolve()
     with open_pyodide(root, cache, say) as pyodide:
         out = SiteFolder(options.out.resolve())
         projects = {**sources(root), **{app.distribution: app.folder for app in apps}}
@@ -150,7 +150,9 @@ def _uses_broker(options: Options) -> bool:
 def _site_json(options: Options) -> str:
     try:
         return site_json(
-            *(options.introducer, options.hosts, options.target_size, options.token_url),
+            options.introducer,
+            options.hosts,
+            token_url=options.token_url,
             keepers=options.keepers,
             always_keep=options.always_keep,
         )
@@ -311,17 +313,6 @@ def _write_versioned(out: SiteFolder, name: str, content: bytes) -> str:
     return path
 
 
-def _licences(npm_files: Sequence[Path], wheels: Sequence[Path], apps: Sequence[App]) -> str:
-    """Return the licences of everything that the site has.
-
-    :param npm_files: a file or folder in each npm package that all pages use
-    """
-    files = [*npm_files, *(file for app in apps for file in (*app.styles, *app.scripts))]
-    packages = dict.fromkeys(npm_package_of(file / "package.json") for file in files)
-    npm = [npm_part(one) for one in packages if one is not None]
-    return licences_text([*npm, *(wheel_part(wheel) for wheel in wheels)])
-
-
 def _given_wheels(given: Sequence[Path]) -> list[Path]:
     found: list[Path] = []
     for path in given:
@@ -351,3 +342,197 @@ def _transferred(file: Path) -> int:
     """The size of the best compressed copy, if there is one."""
     copies = (file.with_name(file.name + suffix) for suffix in (".br", ".gz", ""))
     return next(copy for copy in copies if copy.is_file()).stat().st_size
+
+
+# --- for a page with its own Python ---------------------------------------------------------------
+
+
+_GUEST_FILES: Final = ("guest.css", "member.css", "page.html", "shell.css", "ticker.js", "view.mjs")
+"""The files that `wraft.web.shell.guest` reads."""
+
+
+def bundle(out: Path, say: Say) -> None:
+    """Write WRaft as one zip, and beside it the lock file of the packages from an index.
+
+    Not as wheels: an installer would ask an index for their dependencies, and there a stranger may
+    own our names. Pyodide and PyScript unpack a zip without any installer.
+
+    :raises BuildError: it cannot be made
+    """
+    root = find_root(Path.cwd())
+    out = out.resolve()
+    out.parent.mkdir(parents=True, exist_ok=True)
+    cache = default_cache(root)
+    with open_pyodide(root, cache, say) as pyodide:
+        lock = out.with_name(f"{out.name}.lock")
+        wheels = Wheelhouse(pyodide, sources(root)).collect({lock: ["wraft-web"]})
+        static = {name: static_part(name) for name in _GUEST_FILES}
+        preact = npm_package("preact", root, cache, say)
+        static["preact.mjs"] = (preact / "dist/preact.mjs").read_bytes()
+        static["preact.LICENSE"] = (preact / "LICENSE").read_bytes()
+        more = {f"wraft/web/static/{name}": content for name, content in static.items()}
+        size = out.write_bytes(unpackable(pyodide, wheels, more))
+    say(f"{out.name} has {size / 1e6:.1f} MB. It needs Pyodide {pyodide.version.split('.')[0]}.")
+
+
+# --- the folder of the site -----------------------------------------------------------------------
+
+
+MANIFEST: Final = ".wraft-web.json"
+"""The list of the files that the builder wrote. It never removes any other file."""
+
+VERSIONED: Final = ("packages/", "pyodide/", "static/")
+"""Folders of files that never change, because their path has a version or hash."""
+
+_COMPRESSED: Final = (".css", ".html", ".js", ".mjs", ".svg", ".txt")
+"""Files that are also stored compressed. `site.json` is not: its owner may edit it."""
+
+
+class SiteFolder:
+    """The folder of a site. Call `finish` after the last file.
+
+    :raises BuildError: the folder has files that another program wrote
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.changed = 0
+        self._written: set[str] = set()
+        try:
+            self._before = set(json.loads((folder / MANIFEST).read_text(encoding="utf-8")))
+        except (OSError, ValueError):
+            self._before = set()
+            if folder.exists() and (not folder.is_dir() or any(folder.iterdir())):
+                raise BuildError(
+                    f"{folder} exists and was not made by wraft web: give another folder with "
+                    "--out, or remove it"
+                ) from None
+
+    def write(self, name: str, content: bytes | str, *, compressed: bool = True) -> None:
+        """Write a file, and beside it a compressed copy if it is text and `compressed`."""
+        data = content.encode() if isinstance(content, str) else content
+        self._write(name, data)
+        if compressed and name.endswith(_COMPRESSED):
+            self._write(f"{name}.gz", gzip.compress(data, 9, mtime=0))
+
+    def versioned_files(self) -> list[str]:
+        """Return the files written so far whose path has a version or hash, sorted."""
+        names = (name for name in self._written if name.startswith(VERSIONED))
+        return sorted(name for name in names if not name.endswith((".br", ".gz")))
+
+    def as_received(self, name: str) -> list[bytes]:
+        """Return what a script may get for a file: its content, and that of its compressed copy."""
+        content = (self.folder / name).read_bytes()
+        if f"{name}.gz" not in self._written:
+            return [content]
+        return sorted({content, gzip.decompress((self.folder / f"{name}.gz").read_bytes())})
+
+    def finish(self) -> None:
+        """Remove the files of earlier builds that this one did not write."""
+        for name in self._before - self._written:
+            (self.folder / name).unlink(missing_ok=True)
+            self.changed += 1
+        for folder in sorted(self.folder.rglob("*"), reverse=True):
+            if folder.is_dir() and not any(folder.iterdir()):
+                folder.rmdir()
+        self._write_manifest(self._written)
+
+    def _write(self, name: str, data: bytes) -> None:
+        path = self._path(name)
+        if not path.is_file() or path.read_bytes() != data:
+            path.write_bytes(data)
+            self.changed += 1
+
+    def _path(self, name: str) -> Path:
+        self._written.add(name)
+        path = self.folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        if name not in self._before:
+            # Listed before it is written, so that an interrupted build leaves no unlisted file.
+            self._before.add(name)
+            self._write_manifest(self._before)
+        return path
+
+    def _write_manifest(self, names: set[str]) -> None:
+        (self.folder / MANIFEST).write_text(json.dumps(sorted(names)), encoding="utf-8")
+
+
+# --- licences -------------------------------------------------------------------------------------
+
+
+_LICENCES: Final = ("license", "licence", "copying", "notice")
+
+
+class Part(NamedTuple):
+    """A package that is served."""
+
+    name: str
+    version: str
+    licence: str
+    home: str
+    texts: tuple[str, ...]
+
+
+def _npm_part(folder: Path) -> Part:
+    """Read a package in `node_modules`."""
+    package = json.loads((folder / "package.json").read_text(encoding="utf-8"))
+    repository = package.get("repository", "")
+    return Part(
+        package["name"],
+        package["version"],
+        str(package.get("license", "see its text")),
+        repository.get("url", "") if isinstance(repository, dict) else str(repository),
+        tuple(
+            path.read_text(encoding="utf-8", errors="replace")
+            for path in sorted(folder.iterdir())
+            if path.is_file() and path.name.lower().startswith(_LICENCES)
+        ),
+    )
+
+
+def _npm_package_of(file: Path) -> Path | None:
+    """Return the folder of the npm package that has this file, or None."""
+    for folder in file.parents:
+        if (folder / "package.json").is_file() and "node_modules" in folder.parts:
+            return folder
+    return None
+
+
+def wheel_part(wheel: Path) -> Part:
+    """Read a wheel."""
+    with zipfile.ZipFile(wheel) as archive:
+        names = archive.namelist()
+        metadata = next(name for name in names if name.endswith(".dist-info/METADATA"))
+        fields = Parser().parsestr(archive.read(metadata).decode())
+        folder = metadata.rpartition("/")[0]
+        texts = [
+            archive.read(name).decode(errors="replace")
+            for name in sorted(names)
+            if name.startswith(f"{folder}/")
+            and name.rpartition("/")[2].lower().startswith(_LICENCES)
+        ]
+    urls = [str(url).partition(", ")[2] for url in fields.get_all("Project-URL", [])]
+    return Part(
+        str(fields["Name"]),
+        str(fields["Version"]),
+        str(fields["License-Expression"] or fields["License"] or "see its text").splitlines()[0],
+        str(fields["Home-page"] or (urls[0] if urls else "")),
+        tuple(texts),
+    )
+
+
+def _licences(npm_files: Sequence[Path], wheels: Sequence[Path], apps: Sequence[App]) -> str:
+    """Return a text with the licence of everything that the site serves.
+
+    :param npm_files: a file or folder in each npm package that all pages use
+    """
+    files = [*npm_files, *(file for app in apps for file in (*app.styles, *app.scripts))]
+    packages = dict.fromkeys(_npm_package_of(file / "package.json") for file in files)
+    sections = ["Everything that this site serves, with its licences\n"]
+    for part in (*map(_npm_part, filter(None, packages)), *map(wheel_part, wheels)):
+        title = f"{part.name} {part.version}: {part.licence}"
+        lines = ["=" * len(title), title, "=" * len(title)]
+        if part.home:
+            lines.append(part.home)
+        sections.append("\n".join([*lines, "", *part.texts]))
+    return "\n\n".join(sections).rstrip() + "\n"

@@ -1,4 +1,4 @@
-"""The commands `wraft web new` and `wraft web dev`, for the developer's machine only.
+"""The command `wraft web dev`, for the developer's machine only.
 
 Needs the extra `wraft-web[dev]`. Imports `builder`.
 """

@@ -1,28 +1,210 @@
-"""The command `wraft web dev`: serves an app in three windows, and reloads them on each change."""
+"""The command `wraft web dev`: serves an app in three windows, and reloads them on each change.
+
+The builder makes the site once. After that, a change takes milliseconds: pages get the app's
+sources as they are, and compile them.
+"""
 
 from __future__ import annotations
 
 import asyncio
+import gzip
+import hashlib
+import html
+import json
+import re
 import signal
 import threading
 import webbrowser
 from collections.abc import Callable
 from contextlib import suppress
 from http import HTTPStatus
+from importlib import resources
 from pathlib import Path
 from typing import ClassVar, Final
 
 import msgspec
 
 from wraft.web.builder import BuildError
+from wraft.web.builder.archives import PACKAGES, join_files, split_files
+from wraft.web.builder.project import App, default_cache, files_of, find_root, read_app
 from wraft.web.builder.serve import SiteHandler, SiteServer
-from wraft.web.development.dev_site import DevSite, Problem, Revision
+from wraft.web.builder.site import Options, build
 from wraft.web.development.local_cluster import HOST, LocalCluster, serve_cluster
+from wraft.web.stored_examples import FILE as STORED
 
 SCAN_INTERVAL: Final = 0.15  # seconds
 _SITE: Final = "wraft-web.localhost"
 """Browsers let a page store data inside of another one only if both are of one site."""
 _KEEP_ALIVE: Final = 15.0  # seconds; a write to a closed connection ends its thread
+
+
+# --- the site -------------------------------------------------------------------------------------
+
+
+_ARCHIVE: Final = re.compile(r"packages/[0-9a-f]+/app\.bin")
+_IN_PAGE: Final = "raft_web_errors"
+"""The name of `errors_in_page.py` in the page."""
+
+
+class Problem(msgspec.Struct, frozen=True):
+    """An error in a source file."""
+
+    message: str
+    place: str  # "src/my_app/page.py, line 12"
+    code: str
+
+
+class Revision(msgspec.Struct, frozen=True):
+    """What pages compare with what they show."""
+
+    page: str = ""  # they must reload if this changes
+    styles: str = ""  # they must fetch their styles again
+    problem: Problem | None = None
+
+
+class DevSite:
+    """Builds the site of one app, and updates it.
+
+    :param app: its folder
+    :param say: gets a line for each step that takes time
+    """
+
+    def __init__(self, app: Path, say: Callable[[str], None]) -> None:
+        self.files: dict[str, bytes] = {}
+        """By path. A server must send these instead of the files in `folder`."""
+        self.revision = Revision()
+        self._path = app.resolve()
+        self._say = say
+        self._cache = default_cache(find_root(self._path, Path.cwd()))
+        self._seen: dict[Path, tuple[int, int]] = {}
+        self._project = b""
+        self.app: App
+        self.folder: Path
+
+    def build(self) -> None:
+        """Build the site as it is now.
+
+        :raises BuildError: it cannot be built
+        """
+        self._seen = self._scan()
+        self._project = (self._path / "pyproject.toml").read_bytes()
+        self.app = read_app(self._path)
+        digest = hashlib.sha256(str(self._path).encode()).hexdigest()[:8]
+        self.folder = self._cache / "dev" / f"{self.app.name}-{digest}"
+        build(Options(apps=(str(self._path),), out=self.folder, is_local=True), self._say)
+        self._update()
+
+    def refresh(self) -> bool:
+        """Update the site if a file has changed since the last call; return whether one has.
+
+        :raises BuildError: the project's settings have changed, and are wrong
+        """
+        seen = self._scan()
+        if seen == self._seen:
+            return False
+        self._seen = seen
+        if (self._path / "pyproject.toml").read_bytes() != self._project:
+            self.build()
+        else:
+            self._update()
+        return True
+
+    def _scan(self) -> dict[Path, tuple[int, int]]:
+        found = {}
+        for path in (*files_of(self._path), self._path / STORED):
+            try:
+                status = path.stat()
+            except FileNotFoundError:
+                continue  # an editor has just replaced it, or there was no build yet
+            found[path] = (status.st_mtime_ns, status.st_size)
+        return found
+
+    def _update(self) -> None:
+        """Serve the sources as they are now, unless they have a syntax error."""
+        sources = {path: path.read_bytes() for path in self._seen if path.is_file()}
+        problem = self._find_syntax_error(sources)
+        if problem is not None:
+            self.revision = msgspec.structs.replace(self.revision, problem=problem)
+            return
+        page = (self.folder / self.app.name / "index.html").read_text(encoding="utf-8")
+        packages = self._packages(page, sources)
+        self.files["/dev/app.bin"] = packages
+        styles = [path.read_bytes() for path in self.app.styles]
+        scripts = [path.read_bytes() for path in self.app.scripts]
+        names = [path.name for path in (*self.app.styles, *self.app.scripts)]
+        for name, content in zip(names, [*styles, *scripts], strict=True):
+            self.files[f"/dev/{self.app.name}-{name}"] = content
+        digest = _digest(packages, page.encode(), *scripts)
+        self.revision = Revision(page=digest, styles=_digest(*styles))
+        self._write_pages(page)
+
+    def _find_syntax_error(self, sources: dict[Path, bytes]) -> Problem | None:
+        for path, source in sources.items():
+            if path.suffix != ".py":
+                continue
+            place = path.relative_to(self._path).as_posix()
+            try:
+                compile(source, place, "exec", dont_inherit=True)
+            except SyntaxError as error:
+                code = (error.text or "").strip()
+                return Problem(f"SyntaxError: {error.msg}", f"{place}, line {error.lineno}", code)
+            except ValueError as error:
+                return Problem(f"ValueError: {error}", place, "")
+        return None
+
+    def _packages(self, page: str, sources: dict[Path, bytes]) -> bytes:
+        """The archive of the built site, with the sources of the app as they are now."""
+        built = _ARCHIVE.search(page)
+        assert built is not None  # noqa: S101  (the builder has just written it)
+        files = split_files(gzip.decompress((self.folder / built[0]).read_bytes()))
+        folder = self._path / "src"
+        own = {
+            path.relative_to(folder).as_posix(): content
+            for path, content in sources.items()
+            if folder in path.parents and path not in self.app.styles
+        }
+        tops = {name.partition("/")[0] for name in own}
+        others = {
+            name: content
+            for name, content in files.items()
+            if not (name.startswith(PACKAGES) and name.split("/")[1] in tops)
+        }
+        own[f"{_IN_PAGE}.py"] = _part("errors_in_page.py")
+        own[STORED] = sources.get(self._path / STORED, b"[]")
+        return join_files(others | {PACKAGES + name: content for name, content in own.items()})
+
+    def _write_pages(self, page: str) -> None:
+        """Write the app's page with a script that reloads it, and the page with three windows."""
+        name, entry = re.escape(self.app.name), json.dumps(self.app.entry)
+        page = _ARCHIVE.sub("dev/app.bin", page)
+        size = len(self.files["/dev/app.bin"])
+        page = re.sub(r'(?<="dev/app\.bin": )\[.*?\]', f"[{size}, {size}]", page)
+        page = re.sub(rf"static/[0-9a-f]+/({name}-[^\"]+\.(?:css|js))", r"dev/\1", page)
+        page = page.replace(f'"entry": {entry}', f'"entry": "{_IN_PAGE}:{self.app.entry}"')
+        modules = sorted({path.name for path in (self._path / "src").iterdir()})
+        script = (
+            f'<script src="../dev/reload.js" data-page="{self.revision.page}" '
+            f'data-modules="{html.escape(" ".join(modules))}"></script>'
+        )
+        page = page.replace("<head>", f"<head>\n{script}", 1)
+        self.files[f"/{self.app.name}/"] = page.encode()
+        self.files["/dev/reload.js"] = _part("reload.js")
+        self.files["/sw.js"] = _part("no_worker.js")
+        windows = _part("windows.html").decode()
+        for field, value in (("title", self.app.title), ("name", self.app.name)):
+            windows = windows.replace(f"{{{{{field}}}}}", html.escape(value))
+        self.files["/"] = windows.encode()
+
+
+def _part(name: str) -> bytes:
+    return (resources.files("wraft.web.development") / name).read_bytes()
+
+
+def _digest(*contents: bytes) -> str:
+    return hashlib.sha256(b"\0".join(contents)).hexdigest()[:16]
+
+
+# --- the server -----------------------------------------------------------------------------------
 
 
 class Revisions:

@@ -9,9 +9,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable, Sequence
-from typing import Any, Final, Literal, Protocol
+from typing import TYPE_CHECKING, Any, Final, Literal, Protocol
 
-from wraft.web.dom import JsElement, JsEvent
+if TYPE_CHECKING:
+    from wraft.web.elements import JsElement, JsEvent
 
 Screen = Literal["loading", "overview", "opening", "running", "error"]
 

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
 if TYPE_CHECKING:
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
     from wraft.web.page.document import ShellDocument
 
 Kind = Literal["error", "note"]

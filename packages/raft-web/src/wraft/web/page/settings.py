@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Sequence
-from typing import Final
+from typing import Any, Final
 
 import msgspec
 
@@ -21,7 +21,7 @@ _HOST: Final = re.compile(r"(\[[0-9a-fA-F:.]+\]|[^\s/:@\[\]]+)(:[0-9]+)?")
 class Settings(msgspec.Struct, frozen=True):
     """Unknown fields are ignored.
 
-    :raises ValueError: see `check_site` and `check_keepers`
+    :raises ValueError: a setting is not allowed; the message begins with its name
     """
 
     name: str  # of the app: in storage keys and in the path
@@ -40,76 +40,59 @@ class Settings(msgspec.Struct, frozen=True):
     link: str = ""  # the invitation, with {key} in it; "" for the page's own address
 
     def __post_init__(self) -> None:
-        check_site(self.introducer, self.hosts, self.target_size, self.token_url)
-        check_keepers(self.keepers, always_keep=self.always_keep)
-
-
-def check_site(
-    introducer: str | Sequence[str], hosts: Sequence[str], target_size: int, token_url: str = ""
-) -> None:
-    """Check the settings that a site's owner writes.
-
-    :raises ValueError: one is not allowed; the message names the setting and what is allowed
-    """
-    introducers = (introducer,) if isinstance(introducer, str) else introducer
-    if not introducers:
-        raise ValueError("introducer: the list must have at least one address")
-    for one in introducers:
-        if not _PATH.fullmatch(one) and not is_introducer_address(one):
+        introducers = (self.introducer,) if isinstance(self.introducer, str) else self.introducer
+        if not introducers:
+            raise ValueError("introducer: the list must have at least one address")
+        for one in introducers:
+            if not _PATH.fullmatch(one) and not is_introducer_address(one):
+                raise ValueError(
+                    f"introducer: {one!r} must be a path, like /v1, or {ADDRESS_DESCRIPTION}"
+                )
+        for host in self.hosts:
+            if not _HOST.fullmatch(host):
+                raise ValueError(
+                    f"hosts: {host!r} must be a host name, with or without a port, like "
+                    "a.example.org:8443"
+                )
+        if self.token_url and not _URL.fullmatch(self.token_url):
             raise ValueError(
-                f"introducer: {one!r} must be a path, like /v1, or {ADDRESS_DESCRIPTION}"
+                f"token_url: {self.token_url!r} must be a path, like /introducer-token, or a URL "
+                "that starts with https://"
             )
-    for host in hosts:
-        if not _HOST.fullmatch(host):
+        if self.target_size < 1 or self.target_size % 2 == 0:
             raise ValueError(
-                f"hosts: {host!r} must be a host name, with or without a port, like "
-                "a.example.org:8443"
+                f"target_size: {self.target_size} must be an odd number from 1 on. An even number "
+                "of voters tolerates no more failures than one voter less"
             )
-    if token_url and not _URL.fullmatch(token_url):
-        raise ValueError(
-            f"token_url: {token_url!r} must be a path, like /introducer-token, or a URL that "
-            "starts with https://"
-        )
-    if target_size < 1 or target_size % 2 == 0:
-        raise ValueError(
-            f"target_size: {target_size} must be an odd number from 1 on. An even number of voters "
-            "tolerates no more failures than one voter less"
-        )
+        self._check_keepers()
 
-
-def check_keepers(keepers: Sequence[str], *, always_keep: bool) -> None:
-    """Check the settings of keepers, as `check_site` checks the others."""
-    for one in keepers:
-        if not _WEBSOCKET.fullmatch(one):
+    def _check_keepers(self) -> None:
+        keepers = self.keepers
+        for one in keepers:
+            if not _WEBSOCKET.fullmatch(one):
+                raise ValueError(
+                    f"keepers: {one!r} must be a path, like /keeper/v1, or a URL that starts with "
+                    "wss://"
+                )
+        if len(set(keepers)) != len(keepers) or (keepers and len(keepers) % 2 == 0):
             raise ValueError(
-                f"keepers: {one!r} must be a path, like /keeper/v1, or a URL that starts with wss://"
+                "keepers: name one, or three different ones. Two are no safer than one"
             )
-    if len(set(keepers)) != len(keepers) or (keepers and len(keepers) % 2 == 0):
-        raise ValueError("keepers: name one, or three different ones. Two are no safer than one")
-    if always_keep and not keepers:
-        raise ValueError("always_keep: the site has no keepers")
+        if self.always_keep and not keepers:
+            raise ValueError("always_keep: the site has no keepers")
 
 
 def site_json(
-    introducer: str | Sequence[str],
-    hosts: Sequence[str],
-    target_size: int,
-    token_url: str = "",
-    *,
-    keepers: Sequence[str] = (),
-    always_keep: bool = False,
+    introducer: str | Sequence[str], hosts: Sequence[str], target_size: int = 3, **more: Any
 ) -> str:
-    """The text of `/site.json`.
+    """Return the text of `/site.json`.
 
-    :param introducer: an address, or several
-    :param token_url: the URL of tokens for them; "" if they need none
-    :raises ValueError: see `check_site` and `check_keepers`
+    :param more: other fields of `Settings`; empty ones are left out
+    :raises ValueError: see `Settings`
     """
-    check_site(introducer, hosts, target_size, token_url)
-    check_keepers(keepers, always_keep=always_keep)
     if not isinstance(introducer, str) and len(introducer) == 1:
         introducer = introducer[0]
-    site = {"introducer": introducer, "hosts": list(hosts), "target_size": target_size}
-    optional = {"token_url": token_url, "keepers": list(keepers), "always_keep": always_keep}
-    site.update((name, value) for name, value in optional.items() if value)
+    site: dict[str, Any] = {"introducer": introducer, "hosts": hosts, "target_size": target_size}
+    site |= {name: value for name, value in more.items() if value}
+    Settings(name="", entry="", title="", **site)  # checks the values
     return json.dumps(site, indent=1) + "\n"

@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from collections.abc import Sequence
 
     from wraft.web.app import Person
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
     from wraft.web.page.document import ShellDocument
 
 MAX_SHOWN: Final = 4

@@ -45,7 +45,7 @@ from wraft.web.view import App
 
 if TYPE_CHECKING:
     from wraft.web.app import FullRoom
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
     from wraft.web.page.settings import Settings
 
 _RESERVE_SPACE: Final = """(host, foot) => new ResizeObserver(() => {

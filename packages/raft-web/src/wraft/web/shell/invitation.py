@@ -19,7 +19,7 @@ from wraft.web.page.urls import introducer_urls, other_links, own_link
 
 if TYPE_CHECKING:
     from wraft.core import Status
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
     from wraft.web.page.document import ShellDocument
     from wraft.web.page.settings import Settings
     from wraft.web.page.urls import MemberLink

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from wraft.web.administration.new_link import NewLink
     from wraft.web.administration.panel import AdministrationPanel
     from wraft.web.app import Change, Page
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
     from wraft.web.notices.connection import ConnectionProblems
     from wraft.web.notices.status_panel import Row
     from wraft.web.services import Services

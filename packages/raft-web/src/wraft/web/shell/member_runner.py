@@ -69,7 +69,7 @@ if TYPE_CHECKING:
     from wraft.transport.webrtc import TransportEvent
     from wraft.transport.webrtc.browser.transport import BrowserTransport
     from wraft.web.app import Page
-    from wraft.web.dom import JsElement, JsWindow
+    from wraft.web.elements import JsElement
     from wraft.web.services import Services
     from wraft.web.storage.cluster_store import ClusterStore, MemberStorage
 
@@ -99,7 +99,7 @@ class MemberRunner:
         store: ClusterStore,
         route: str,
         *,
-        window: JsWindow,
+        window: Any,
         connect: Callable[..., BrowserTransport],
         connect_keepers: Callable[..., KeeperTransport],
         make_feed: Callable[[Node[Any, Any]], Feed],
@@ -562,7 +562,7 @@ class MemberRunner:
         return free_space(store.area, store.app, store.name, self._storage.used)
 
 
-def identify_member(window: JsWindow, stored: str | None) -> str:
+def identify_member(window: Any, stored: str | None) -> str:
     """Return the id of this window's member: the stored one, or a new one with the window's name.
 
     The browser keeps `window.name` until the window is closed, whatever it deletes. So a member
@@ -583,7 +583,7 @@ def identify_member(window: JsWindow, stored: str | None) -> str:
     return member
 
 
-async def voter_priority(window: JsWindow) -> int:
+async def voter_priority(window: Any) -> int:
     """Return `wraft.core.Config.voter_priority`: 1, or 0 for a phone on battery.
 
     A phone's browser stops the page as soon as another app is open. A browser that does not say

@@ -29,7 +29,7 @@ from wraft.web.storage.cluster_store import (
 from wraft.web.storage.data_file import MAX_FILE_BYTES, BadFile, decode_file
 
 if TYPE_CHECKING:
-    from wraft.web.dom import JsElement
+    from wraft.web.elements import JsElement
     from wraft.web.services import Services
 
 _STORED: Final = {Durability.DISK: "", Durability.BROWSER: ", saved in the browser"}

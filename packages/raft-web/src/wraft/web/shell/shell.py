@@ -16,8 +16,7 @@ from wraft.storage.localstorage import Area, local_area
 from wraft.transport.common.cluster_key import LINK_QUERY
 from wraft.transport.common.decoding import JsonDecoder
 from wraft.web.app import Page
-from wraft.web.dom import JsElement
-from wraft.web.elements import listen, make
+from wraft.web.elements import JsElement, listen, make
 from wraft.web.notices.errors import STOPPED, ErrorScreen, error_screen, moved_screen
 from wraft.web.page.document import ShellDocument
 from wraft.web.page.settings import Settings

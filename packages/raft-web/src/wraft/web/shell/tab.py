@@ -27,7 +27,7 @@ from wraft.transport.keeper.feed import Feed, follow_members
 from wraft.transport.webrtc import SERVING_VIEWERS, VIEWING, MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.web.app import Page
-from wraft.web.dom import JsElement
+from wraft.web.elements import JsElement
 from wraft.web.page.document import ShellDocument
 from wraft.web.page.messages import error_text
 from wraft.web.page.settings import Settings

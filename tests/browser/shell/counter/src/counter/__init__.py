@@ -10,7 +10,7 @@ from js import document
 from pyodide.ffi import create_proxy
 
 from wraft.web.app import Room
-from wraft.web.dom import JsElement
+from wraft.web.elements import JsElement
 
 
 class Add(msgspec.Struct, tag=True):
