@@ -12,7 +12,6 @@ from wraft.transport.common import framing
 from wraft.transport.common import framing as chunks
 from wraft.transport.common.cluster_key import room_id
 from wraft.transport.common.link import Handshake
-from wraft.transport.webrtc.mesh import introductions
 from wraft.transport.webrtc.signalling.client import Action, IntroducerClient, SendText
 from wraft.transport.webrtc.signalling.signals import Authenticator, read_body, write_body
 
@@ -46,19 +45,6 @@ def test_the_frames_of_a_link() -> None:
         assert framing.encode(frame) == data
     hello = framing.encode(Handshake(MEMBER, PEER, 4194304).hello)
     assert hello.hex() == file["frames"][0]["hex"]
-
-
-def test_what_members_say_about_others() -> None:
-    file = kept("introductions.json")
-    hello = framing.decode(bytes.fromhex(file["hello"]["hex"]))
-    assert values(hello)[:4] == file["hello"]["fields"]
-    for form in file["introductions"]:
-        data = bytes.fromhex(form["hex"])
-        link_frame = framing.decode(data)
-        assert isinstance(link_frame, framing.Introduction)
-        introduction = introductions.decode(link_frame.text)
-        assert values(introduction) == form["fields"]
-        assert framing.encode(framing.Introduction(introductions.encode(introduction))) == data
 
 
 def test_a_message_in_chunks() -> None:

@@ -1,7 +1,6 @@
-"""What a member may expect of the ways on which signals reach its peers.
+"""What a member may expect of an introducer or a broker.
 
-Subclass `SocketConformance` for an introducer or a broker, `SignalConformance` for another way, and
-implement `open_socket`.
+Subclass `SocketConformance` and implement `open_socket`.
 """
 
 from __future__ import annotations
@@ -58,8 +57,8 @@ class Client:
             change(frame["member"])
 
 
-class SignalConformance(ABC):
-    """The rules of all ways on which signals are passed on."""
+class SocketConformance(ABC):
+    """The rules that introducers and brokers follow."""
 
     @abstractmethod
     def open_socket(self, cluster_key: str, owner: SocketOwner) -> Socket:
@@ -110,10 +109,6 @@ class SignalConformance(ABC):
         refusal = await one.next("refused")
         assert (refusal["code"], refusal["fatal"]) == ("unknown_peer", False)
         one.socket.close()
-
-
-class SocketConformance(SignalConformance):
-    """The whole suite, for introducers and brokers."""
 
     async def test_who_leaves_is_reported_and_can_come_back(self) -> None:
         one, two = await self.enter(ONE), await self.enter(TWO)

@@ -1,9 +1,4 @@
-"""Introducers and MQTT brokers pass the whole suite; linked members, its `SignalConformance`.
-
-Linked members do not report who leaves or restarts: each member learns that from its own links and
-signals (`tests/unit/transport/webrtc/mesh`). They all have one cluster key, because there is no
-link between members with different ones.
-"""
+"""Introducers and MQTT brokers behave alike."""
 
 from __future__ import annotations
 
@@ -12,8 +7,7 @@ from collections.abc import AsyncIterator
 
 import pytest
 
-from tests.conformance.introducer_sockets import SignalConformance, SocketConformance
-from tests.conformance.linked_members import LinkedMember, LinkedSocket
+from tests.conformance.introducer_sockets import SocketConformance
 from tools.harness.mosquitto import Mosquitto
 from wraft import introducer
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerSocket
@@ -57,12 +51,3 @@ class TestMqttBroker(InProcess):
             NativePlatform(),
             on_closing=self.closing.append,
         )
-
-
-class TestLinkedMembers(SignalConformance):
-    @pytest.fixture(autouse=True)
-    async def _introducer(self) -> None:
-        self.introducer = LinkedMember("f" * 16)
-
-    def open_socket(self, cluster_key: str, owner: SocketOwner) -> LinkedSocket:
-        return LinkedSocket(self.introducer, owner)

@@ -14,7 +14,6 @@ from wraft.node.service.messages import FromClient, FromMember
 from wraft.node.service.requests import Request
 from wraft.transport.common import framing
 from wraft.transport.tcp import control_frames
-from wraft.transport.webrtc.mesh import introductions
 from wraft.transport.webrtc.mqtt import room
 from wraft.transport.webrtc.signalling import frames, signals
 from wraft.web.presence.people import Announcement
@@ -23,7 +22,7 @@ FOREIGN: dict[str, tuple[Any, ...]] = {
     "members": (AnyMessage, Header, StateVersions, SessionCommands, Snapshot, Announcement),
     "clients": (FromClient, FromMember, Request),
     "links": (*framing._KINDS, control_frames.Identity, control_frames.PeerInfo),
-    "introducers": (ClientFrame, frames.ServerFrame, room.Message, introductions.Frame),
+    "introducers": (ClientFrame, frames.ServerFrame, room.Message),
     "signals": (signals.Body,),
 }
 

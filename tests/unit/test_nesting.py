@@ -20,7 +20,6 @@ from wraft.core.wire.codec import EMPTY_HEADER, decode_any_message
 from wraft.core.wire.messages import StateVersions, decode_versions
 from wraft.transport.common import decoding as json_decoding
 from wraft.transport.common import framing
-from wraft.transport.webrtc.mesh import introductions
 from wraft.transport.webrtc.mqtt import room
 from wraft.transport.webrtc.signalling import frames
 from wraft.web.presence.people import MARK, People
@@ -50,9 +49,6 @@ NOTHING, ZERO, NO_TEXT = b"\x90", b"\x00", b"\xa0"
 DECODERS: dict[str, Callable[[int], object]] = {
     "frame of an introducer": lambda levels: frames.decode(
         json_with(levels, f'"type":"joined","member":"{MEMBER}"')
-    ),
-    "introduction": lambda levels: introductions.decode(
-        json_with(levels, '"type":"find"').encode()
     ),
     "frame of a link": lambda levels: framing.decode(
         bytes([framing.EARLIER]) + json_with(levels, '"starts":[]').encode()

@@ -2,13 +2,11 @@
 
 import secrets
 from collections.abc import AsyncIterator, Sequence
-from contextlib import AsyncExitStack
 
 import pytest
 
 from tests.headless.transport.conftest import MakeMember
 from tests.headless.transport.members import Member, connected
-from tests.unit.transport.common.leftovers import Leftovers
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft import introducer
@@ -78,27 +76,6 @@ async def test_webrtc_takes_over_where_tcp_fails(servers: list[Both]) -> None:
     await connected(one, two)
     assert one.both.send(two.node_id, b"hello")
     await eventually(lambda: two.received, "the message")
-
-
-async def test_servers_introduce_windows_to_each_other_over_tcp(
-    leftovers: Leftovers, key: str
-) -> None:
-    async with AsyncExitStack() as stack:
-        async with introducer.serve() as first:
-            url = first.url
-            one, window = Both("1" * 16, url, key), Member("3" * 16, url, key)
-            for transport in one.both, window.transport:
-                stack.push_async_callback(transport.stop)
-            await one.start()
-            await window.start()
-            await connected(one, window)
-        two = Both("2" * 16, url, key, join=f"127.0.0.1:{one.tcp.port}")
-        stack.push_async_callback(two.both.stop)
-        await two.start()
-        await connected(one, two, window)
-        assert two.connected_over(two.tcp) == {one.node_id}
-        assert two.connected_over(two.webrtc) == {window.node_id}
-        assert two.webrtc.introducer_state != "joined"
 
 
 class TestCombinedTransport(TransportConformance):

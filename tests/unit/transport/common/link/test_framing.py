@@ -9,8 +9,8 @@ from wraft.transport.common.framing import (
     BYE,
     CHUNK,
     CHUNK_HEADER,
+    EARLIER,
     HELLO,
-    INTRODUCTION,
     MAX_BYE,
     PING,
     READY,
@@ -61,7 +61,7 @@ def test_a_long_reason_is_cut() -> None:
     [
         b"",
         bytes([0]),
-        bytes([INTRODUCTION + 1]),
+        bytes([EARLIER + 1]),
         bytes([WHOLE]),
         bytes([CHUNK]) + bytes(CHUNK_HEADER.size - 2),
         bytes([HELLO]) + b"{}",
@@ -84,4 +84,4 @@ def test_any_bytes_are_decoded_or_rejected(frame: bytes) -> None:
         decode(frame)
     except FrameError:
         return
-    assert frame[0] in {CHUNK, HELLO, READY, PING, PING + 1, BYE, INTRODUCTION}
+    assert frame[0] in {CHUNK, HELLO, READY, PING, PING + 1, BYE}

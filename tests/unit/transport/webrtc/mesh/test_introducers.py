@@ -47,6 +47,20 @@ def test_when_an_introducer_fails_the_next_one_carries_the_signals() -> None:
     network.clock.wait_for(lambda: all_connected([one, two, three]), within=5)
 
 
+def test_connections_survive_without_an_introducer_and_a_broken_one_waits_for_it() -> None:
+    network = SimulatedNetwork()
+    one, two, three = members = connect(network, ONE, TWO, THREE)
+    network.introducer.kill()
+    network.clock.run_for(120)
+    check_messages(*members)
+    one.mesh.drop(TWO)
+    network.clock.run_for(120)
+    assert one.peers == two.peers == {three.member}
+    network.introducer.is_up = True
+    network.clock.wait_for(lambda: all_connected(members), within=15)
+    check_messages(*members)
+
+
 def test_an_attempt_begins_anew_if_its_introducer_fails() -> None:
     network = SimulatedNetwork(introducers=2)
     network.introducer.signal_loss = 1.0

@@ -1,19 +1,10 @@
 """Who is in the room, and which way signals take."""
 
-from typing import Any
+from unittest.mock import sentinel
 
 from wraft.transport.webrtc.mesh.introducers import Room
 
-
-class FakeRoute:
-    def __init__(self, *, is_member: bool = False) -> None:
-        self.is_member = is_member
-
-    def signal(self, to: str, body: dict[str, Any]) -> None:
-        raise NotImplementedError
-
-
-FIRST, SECOND = FakeRoute(), FakeRoute()
+FIRST, SECOND = sentinel.first, sentinel.second
 
 
 def test_an_introducer_that_names_too_many_peers_is_not_believed() -> None:

@@ -13,7 +13,6 @@ from tests.unit.transport.webrtc.simulated_member import (
     SimulatedMember,
     all_connected,
     check_messages,
-    connect,
 )
 from tests.unit.transport.webrtc.simulated_network import SimulatedNetwork
 
@@ -67,45 +66,6 @@ def test_all_members_are_connected_after_the_faults_and_stay_so(seed: int, size:
     network.introducer.signal_loss = network.introducer.signal_duplicates = 0.0
     network.connection_failures = 0.0
     network.introducer.signal_delay = (0.001, 0.002)
-    network.loses = lambda sender, receiver, frame: False
-    network.clock.wait_for(lambda: all_connected(members), within=LIMIT)
-    network.clock.run_for(LIMIT)
-    assert all_connected(members)
-    check_messages(*members)
-
-
-def break_links(
-    network: SimulatedNetwork, members: list[SimulatedMember], hub: SimulatedMember, rng: Random
-) -> None:
-    """Begin or end one fault of the network that concerns no link of `hub`."""
-    others = [member for member in members if member is not hub]
-    match rng.randrange(4):
-        case 0:
-            network.connection_failures = rng.choice([0.0, 0.5, 1.0])
-        case 1:
-            names = [member.member for member in others]
-            ways = rng.sample(list(itertools.permutations(names, 2)), rng.randrange(4))
-            network.loses = lambda sender, receiver, _: (sender, receiver) in ways
-        case 2:
-            one, two = rng.sample(others, 2)
-            one.mesh.drop(two.member)
-        case 3 if len(members) > 4:
-            others[0].kill()
-            members.remove(others[0])
-
-
-@pytest.mark.parametrize("seed", range(SEEDS))
-@pytest.mark.slow
-def test_without_the_introducer_members_connect_through_each_other(seed: int) -> None:
-    network = SimulatedNetwork(seed)
-    rng = Random(f"broken links {seed}")
-    members = connect(network, *(str(id_) * 16 for id_ in range(1, 7)))
-    network.introducer.kill()
-    hub = rng.choice(members)
-    for _ in range(12):
-        network.clock.run_for(rng.choice([0.01, 0.5, 3.0, 20.0]))
-        break_links(network, members, hub, rng)
-    network.connection_failures = 0.0
     network.loses = lambda sender, receiver, frame: False
     network.clock.wait_for(lambda: all_connected(members), within=LIMIT)
     network.clock.run_for(LIMIT)

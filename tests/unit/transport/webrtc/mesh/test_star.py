@@ -39,7 +39,6 @@ def test_a_spoke_is_connected_to_its_hub_only_and_nobody_else_is_connected() -> 
     assert spoke.peers == {HUB}
     assert other_hub.peers == lonely.peers == set()
     assert len(network.connections) == 2
-    assert not hub.peering(spoke.member).link.introduces
 
 
 def test_a_link_continues_when_the_spoke_leaves_the_room() -> None:

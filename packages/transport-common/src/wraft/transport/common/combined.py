@@ -2,9 +2,6 @@
 
 A peer is connected if one of the transports has connected it. Messages take the first one that has.
 The others give up their connection to it, if they can, and make it again when it is needed.
-
-WebRTC also finds members through links of the others. So servers that are linked over TCP introduce
-windows to each other.
 """
 
 import asyncio
@@ -13,7 +10,6 @@ from functools import partial
 from typing import Protocol, runtime_checkable
 
 from wraft.transport.common.events import PeerState, PeerStats
-from wraft.transport.common.link import Link, LinkObserver
 
 
 class PartTransport(Protocol):
@@ -59,14 +55,6 @@ class ExcludingTransport(Protocol):
         """Connect to all but these, which are connected otherwise. Replaces an earlier call."""
 
 
-@runtime_checkable
-class ObservedTransport(Protocol):
-    """A transport whose links can carry introductions."""
-
-    link_observer: LinkObserver | None
-    """Learns of all links. Set it before `start`."""
-
-
 class CombinedTransport:
     """Has the methods of wraft.core's `Transport`, `FencingTransport` and `SelectiveTransport`.
 
@@ -87,10 +75,6 @@ class CombinedTransport:
         self._calls: dict[str, Callable[[PartTransport], None]] = {}
         """What each part was told, for one that comes later."""
         self._start: Callable[[PartTransport], Awaitable[None]] | None = None
-        self._links = _ObservedLinks()
-        for part in parts:
-            if isinstance(part, ObservedTransport) and self._links.pass_to_first(parts):
-                part.link_observer = self._links
 
     def set_incarnation(
         self,
@@ -136,10 +120,7 @@ class CombinedTransport:
             raise
 
     async def set_parts(self, *parts: PartTransport) -> None:
-        """Go on with these transports: start the new ones, and stop all others.
-
-        An `ObservedTransport` must be there from the beginning.
-        """
+        """Go on with these transports: start the new ones, and stop all others."""
         before, self.parts = self.parts, parts
         for part in parts:
             if part not in before:
@@ -147,7 +128,6 @@ class CombinedTransport:
                     call(part)
                 if self._start is not None:
                     await self._start(part)
-        self._links.pass_to_first(parts)
         if self._start is not None:
             gone = [part for part in before if part not in parts]
             for part in gone:
@@ -203,34 +183,3 @@ class CombinedTransport:
             if part in affected and isinstance(part, ExcludingTransport):
                 part.exclude_peers(elsewhere)
             elsewhere |= self.peers_of(part)
-
-
-class _ObservedLinks:
-    """A `LinkObserver` that passes everything on to a transport, which can change."""
-
-    def __init__(self) -> None:
-        self._links: set[Link] = set()
-        self._observer: LinkObserver | None = None
-
-    def pass_to_first(self, parts: Sequence[PartTransport]) -> bool:
-        """Choose the first of these that observes links. Return whether there is one."""
-        first = next((part for part in parts if isinstance(part, LinkObserver)), None)
-        if first is not self._observer:
-            self._observer = first
-            for link in tuple(self._links):
-                self.on_linked(link)
-        return first is not None
-
-    def on_linked(self, link: Link) -> None:
-        self._links.add(link)
-        if self._observer is not None:
-            self._observer.on_linked(link)
-
-    def on_unlinked(self, link: Link) -> None:
-        self._links.discard(link)
-        if self._observer is not None:
-            self._observer.on_unlinked(link)
-
-    def on_introduction(self, link: Link, text: bytes) -> None:
-        if self._observer is not None:
-            self._observer.on_introduction(link, text)

@@ -22,7 +22,6 @@ MAX_WHOLE = MAX_FRAME - 1
 """Bytes of the largest message that fits into one frame."""
 
 WHOLE, CHUNK, HELLO, READY, PING, PONG, BYE, SUPERSEDED, YIELDED, EARLIER = range(1, 11)
-INTRODUCTION = 11
 WHOLE_BYTE = bytes([WHOLE])
 CHUNK_BYTE = bytes([CHUNK])
 
@@ -43,8 +42,6 @@ class Hello(msgspec.Struct, frozen=True, omit_defaults=True):
     member: str
     max_message: Count
     """Bytes of the largest message that the sender accepts."""
-    introduces: bool = False
-    """The sender understands `Introduction`. Older members end the link at an unknown frame."""
     incarnation: Incarnation | None = msgspec.field(default=None, name="start")
     """The sender's; None if it does not count them."""
 
@@ -111,22 +108,16 @@ class Chunk(msgspec.Struct, frozen=True):
     data: bytes
 
 
-class Introduction(msgspec.Struct, frozen=True):
-    """Text about other members. `wraft.transport.webrtc.introductions` has its meaning."""
-
-    text: bytes
-
-
 IncarnationFrame = Superseded | Yielded | Earlier
 """Frames about the incarnations of the sender or the receiver."""
-Frame = Hello | Ready | Ping | Pong | Bye | IncarnationFrame | Introduction | Chunk
+Frame = Hello | Ready | Ping | Pong | Bye | IncarnationFrame | Chunk
 
 _KINDS = {Hello: HELLO, Superseded: SUPERSEDED, Yielded: YIELDED, Earlier: EARLIER}
 """The frames whose body is JSON."""
 _DECODERS = {kind: JsonDecoder(frame).decode for frame, kind in _KINDS.items()}
 
 
-def encode(frame: Hello | Ready | Ping | Pong | Bye | IncarnationFrame | Introduction) -> bytes:
+def encode(frame: Hello | Ready | Ping | Pong | Bye | IncarnationFrame) -> bytes:
     """Encode a frame that carries no message. The reason of a `Bye` is cut to `MAX_BYE` bytes."""
     match frame:
         case Ready():
@@ -135,8 +126,6 @@ def encode(frame: Hello | Ready | Ping | Pong | Bye | IncarnationFrame | Introdu
             return _NONCE.pack(PING, nonce)
         case Pong(nonce):
             return _NONCE.pack(PONG, nonce)
-        case Introduction(text):
-            return bytes([INTRODUCTION]) + text
         case Bye(reason):
             return bytes([BYE]) + reason.encode()[:MAX_BYE]
         case _:
@@ -163,8 +152,6 @@ def decode(frame: bytes) -> Frame:
             return with_json
     except (struct.error, msgspec.DecodeError) as error:
         raise FrameError(f"a malformed frame of kind {kind}: {error}") from error
-    if kind == INTRODUCTION:
-        return Introduction(frame[1:])
     if kind == READY and len(frame) == 1:
         return Ready()
     if kind == BYE and len(frame) <= MAX_BYE + 1:

@@ -10,7 +10,7 @@ from __future__ import annotations
 import enum
 from collections import deque
 from collections.abc import Callable, Iterator
-from typing import Protocol, runtime_checkable
+from typing import Protocol
 
 from wraft.transport.common.events import LossReason
 from wraft.transport.common.framing import (
@@ -26,7 +26,6 @@ from wraft.transport.common.framing import (
     FrameError,
     Hello,
     IncarnationFrame,
-    Introduction,
     Ping,
     Pong,
     Ready,
@@ -75,8 +74,8 @@ class Link:
     end the link.
 
     The link calls `on_connected` once, `deliver` for each message, `on_incarnation_frame` for
-    frames that `fencing.py` handles, `on_introduction` for those about other members, and
-    `on_ended` once if the link ends for any other reason than `close`. It calls nothing after that.
+    frames that `fencing.py` handles, and `on_ended` once if the link ends for any other reason than
+    `close`. It calls nothing after that.
 
     `SendQueue` says in which order messages arrive.
 
@@ -95,12 +94,9 @@ class Link:
         on_connected: Callable[[Link], None],
         on_ended: Callable[[Link, LossReason, str], None],
         on_incarnation_frame: Callable[[Link, IncarnationFrame], None],
-        on_introduction: Callable[[Link, bytes], None] | None = None,
         incarnation: Incarnation | None = None,
     ) -> None:
         self.peer = peer
-        self.peer_has_left = False
-        """The peer said that it leaves."""
         self.round_trip: float | None = None
         """Seconds between the latest ping and its pong."""
         self._channel = channel
@@ -111,15 +107,8 @@ class Link:
         self._on_connected = on_connected
         self._on_ended = on_ended
         self._on_incarnation_frame = on_incarnation_frame
-        self._on_introduction = on_introduction
         self._state = _State.NEW
-        self._handshake = Handshake(
-            member,
-            peer,
-            settings.max_payload,
-            introduces=on_introduction is not None,
-            incarnation=incarnation,
-        )
+        self._handshake = Handshake(member, peer, settings.max_payload, incarnation=incarnation)
         self._connected = False
         self._liveness = Liveness(
             clock(), interval=settings.ping_interval, dead_after=settings.dead_after
@@ -137,11 +126,6 @@ class Link:
     def connected(self) -> bool:
         """The handshake is complete, and the link has not ended."""
         return self._connected
-
-    @property
-    def introduces(self) -> bool:
-        """The link is connected, and the peer takes what `introduce` sends."""
-        return self._connected and self._handshake.peer_introduces
 
     @property
     def peer_incarnation(self) -> Incarnation | None:
@@ -275,11 +259,7 @@ class Link:
                 self._handshake.on_ready()
                 self._connect_if_complete()
             case Bye(reason):
-                self.peer_has_left = reason == LEAVING
                 self.end(LossReason.BYE, reason)
-            case Introduction(text):
-                if self._on_introduction is not None and self._connected:
-                    self._on_introduction(self, text)
             case Superseded() | Yielded() | Earlier() as about:
                 self._on_incarnation_frame(self, about)
         return None
@@ -327,32 +307,6 @@ class Link:
         if self._connected:
             self._transmit(encode(frame))
 
-    def introduce(self, text: bytes) -> bool:
-        """Send text about other members, ahead of all messages that wait in the link.
-
-        False: the peer does not understand it, too much waits, or it is too large.
-        """
-        if len(text) > MAX_WHOLE or self._channel.buffered() > self._settings.send_limit:
-            return False
-        return self.introduces and self._transmit(encode(Introduction(text)))
-
-
-@runtime_checkable
-class LinkObserver(Protocol):
-    """Learns of all links that are connected, and takes what peers say about other members.
-
-    `wraft.transport.webrtc` finds members through its own links, and those of other transports.
-    """
-
-    def on_linked(self, link: Link) -> None:
-        """The link is connected."""
-
-    def on_unlinked(self, link: Link) -> None:
-        """The link has ended."""
-
-    def on_introduction(self, link: Link, text: bytes) -> None:
-        """Take what `Link.introduce` has sent at the other end."""
-
 
 # ------------------------------------------------------------------------------------ the handshake
 
@@ -369,19 +323,12 @@ class Handshake:
     through both ways, both handshakes are complete within one round.
 
     :param max_message: bytes of the largest message that the local member accepts
-    :param introduces: it understands `Introduction`
     """
 
     def __init__(
-        self,
-        member: str,
-        peer: str,
-        max_message: int,
-        *,
-        introduces: bool = False,
-        incarnation: Incarnation | None = None,
+        self, member: str, peer: str, max_message: int, *, incarnation: Incarnation | None = None
     ) -> None:
-        self.hello = Hello(PROTOCOL, member, max_message, introduces, incarnation)
+        self.hello = Hello(PROTOCOL, member, max_message, incarnation)
         self.peer_incarnation: Incarnation | None = None
         self.max_message = 0
         """Bytes of the largest message that both ends accept; 0 until the peer's hello."""
@@ -393,11 +340,6 @@ class Handshake:
     def is_complete(self) -> bool:
         """Hello and ready were received. The peer can take messages."""
         return self._ready and self._received is not None
-
-    @property
-    def peer_introduces(self) -> bool:
-        """The peer understands `Introduction`."""
-        return self._received is not None and self._received.introduces
 
     def on_hello(self, hello: Hello) -> None:
         """Take a hello of the peer. The caller answers it with a ready.

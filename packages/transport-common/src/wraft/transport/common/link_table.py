@@ -19,7 +19,7 @@ from wraft.transport.common.events import (
 from wraft.transport.common.fencing import Fence, Peering
 from wraft.transport.common.framing import Yielded
 from wraft.transport.common.incarnations import Incarnation
-from wraft.transport.common.link import LEAVING, Channel, Link, LinkObserver
+from wraft.transport.common.link import LEAVING, Channel, Link
 from wraft.transport.common.settings import LinkSettings
 
 NEWER_RUNS = "a newer incarnation of the peer runs"
@@ -29,10 +29,7 @@ PeeringT = TypeVar("PeeringT", bound=Peering)
 
 
 class LinkTable(Generic[PeeringT]):
-    """The links of `member`. A subclass puts each connection that it uses into `current`.
-
-    :param observer: learns of all links that are connected
-    """
+    """The links of `member`. A subclass puts each connection that it uses into `current`."""
 
     def __init__(
         self,
@@ -42,7 +39,6 @@ class LinkTable(Generic[PeeringT]):
         callbacks: Callbacks[PeerConnected | PeerLost | ConnectionFailed | SupersededBy],
         clock: Callable[[], float],
         settings: LinkSettings,
-        observer: LinkObserver | None,
     ) -> None:
         self.connected: dict[str, Link] = {}
         """The links that are ready for messages."""
@@ -53,7 +49,6 @@ class LinkTable(Generic[PeeringT]):
         self._callbacks = callbacks
         self._clock = clock
         self._settings = settings
-        self._observer = observer
 
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about all connections in use."""
@@ -100,15 +95,12 @@ class LinkTable(Generic[PeeringT]):
             on_connected=self._on_connected,
             on_ended=self._on_ended,
             on_incarnation_frame=self._fence.on_frame,
-            on_introduction=None if self._observer is None else self._observer.on_introduction,
             incarnation=self._fence.own,
         )
 
     def _on_connected(self, link: Link) -> None:
         self.connected[link.peer] = link
         self._fence.inform(link)
-        if self._observer is not None:
-            self._observer.on_linked(link)
         self._callbacks.emit(PeerConnected(link.peer))
         self._callbacks.peers_changed(frozenset(self.connected))
 
@@ -123,8 +115,6 @@ class LinkTable(Generic[PeeringT]):
         if self.connected.pop(peer, None) is None:
             self._callbacks.emit(ConnectionFailed(peer, reason, detail))
             return
-        if self._observer is not None:
-            self._observer.on_unlinked(peering.link)
         self._callbacks.emit(PeerLost(peer, reason, detail))
         self._callbacks.peers_changed(frozenset(self.connected))
 

@@ -140,7 +140,6 @@ class Relay(LinkTable[RelayChannel]):  # type: ignore[type-var]
             callbacks=callbacks,
             clock=time.monotonic,
             settings=settings,
-            observer=None,
         )
         self.excluded: frozenset[str] = frozenset()
         """The peers that another transport has connected."""

@@ -17,7 +17,6 @@ from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.framing import FrameError, Yielded, encode
 from wraft.transport.common.incarnations import Incarnation, IncarnationHistory
-from wraft.transport.common.link import LinkObserver
 from wraft.transport.common.member_id import name_of
 from wraft.transport.tcp.address_book import AddressBook, AddressStore, OwnAddresses
 from wraft.transport.tcp.addresses import Address
@@ -60,7 +59,6 @@ class Mesh:
         join: Iterable[Address],
         store: AddressStore | None,
         interest: Interest,
-        observer: LinkObserver | None,
         history: IncarnationHistory | None,
         settings: TcpSettings,
     ) -> None:
@@ -83,7 +81,6 @@ class Mesh:
             clock=self._loop.time,
             settings=settings.link,
             wants=self._wants,
-            observer=observer,
         )
         self.clients = ServedClients(member, self._loop.time, settings)
         self.book = AddressBook(member, store, self._on_news)

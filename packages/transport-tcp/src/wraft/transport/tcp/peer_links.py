@@ -19,7 +19,7 @@ from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.framing import SUPERSEDED, Superseded, decode
 from wraft.transport.common.incarnations import Comparison
-from wraft.transport.common.link import Link, LinkObserver
+from wraft.transport.common.link import Link
 from wraft.transport.common.link_table import LinkTable
 from wraft.transport.tcp.connection import TlsConnection
 from wraft.transport.tcp.control_frames import Identity, PeerInfo
@@ -78,7 +78,6 @@ class PeerLinks(LinkTable[Peering]):  # type: ignore[type-var]
         clock: Callable[[], float],
         settings: LinkSettings,
         wants: Callable[[Peering], bool],
-        observer: LinkObserver | None = None,
     ) -> None:
         super().__init__(
             member,
@@ -86,7 +85,6 @@ class PeerLinks(LinkTable[Peering]):  # type: ignore[type-var]
             callbacks=callbacks,
             clock=clock,
             settings=settings,
-            observer=observer,
         )
         self._wants = wants
         self._lost: dict[str, str] = {}

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Sequence
 
 from wraft.transport.common import AddressReport, PeerStats
-from wraft.transport.common.link import LinkObserver
 from wraft.transport.common.member_transport import MemberTransport
 from wraft.transport.tcp.address_book import AddressBook, AddressStore, OwnAddresses
 from wraft.transport.tcp.addresses import Address, parse_address, parse_addresses
@@ -71,8 +70,6 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         self._keyring = Keyring((cluster_key,), certificates)
         self._interest = Interest(self._settings.connect.patience)
         self._listener: Listener | None = None
-        self.link_observer: LinkObserver | None = None
-        """Set by a `CombinedTransport`."""
         self.port = 0 if self._listen is None else self._listen.port
         """The port that the member listens on. If it was 0, it is known after `start`."""
 
@@ -99,7 +96,6 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
             join=self._join,
             store=self._addresses,
             interest=self._interest,
-            observer=self.link_observer,
             history=self._history,
             settings=self._settings,
         )

@@ -48,7 +48,7 @@ class SignallingSettings(Settings, frozen=True, kw_only=True):
 
 
 class Topology(enum.Enum):
-    """Who connects to whom. Hubs and spokes make a star, in which nobody introduces others."""
+    """Who connects to whom. Hubs and spokes make a star."""
 
     MESH = enum.auto()
     """Members, which trust each other."""

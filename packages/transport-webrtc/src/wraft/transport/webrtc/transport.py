@@ -12,7 +12,6 @@ from random import SystemRandom
 from typing import Generic, TypeVar
 
 from wraft.transport.common import PeerStats
-from wraft.transport.common.link import Link
 from wraft.transport.common.member_transport import MemberTransport
 from wraft.transport.webrtc.events import IntroducerState, IntroducerStatus, TransportEvent
 from wraft.transport.webrtc.ice import IceServer
@@ -178,21 +177,6 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
         self._excluded = peers
         if self._mesh is not None:
             self._mesh.exclude_peers(peers)
-
-    def on_linked(self, link: Link) -> None:
-        """Find members through a link of another transport: see `LinkObserver`."""
-        if self._mesh is not None:
-            self._mesh.introductions.on_linked(link)
-
-    def on_unlinked(self, link: Link) -> None:
-        """See `LinkObserver`."""
-        if self._mesh is not None:
-            self._mesh.introductions.on_unlinked(link)
-
-    def on_introduction(self, link: Link, text: bytes) -> None:
-        """See `LinkObserver`."""
-        if self._mesh is not None:
-            self._mesh.introductions.on_introduction(link, text)
 
     def drop(self, peer: str) -> bool:
         """End the link to a peer as if it had failed; it is made again. False: there is none."""

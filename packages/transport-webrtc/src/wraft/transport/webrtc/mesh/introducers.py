@@ -85,9 +85,7 @@ class Introducers:
         """
         self._owner = owner
         self._room = Room()
-        self._ice_servers: dict[Route, Sequence[IceServer]] = {}
-        self.other_ice_servers: Sequence[IceServer] = ()
-        """Those that members have named. They are used only if no introducer names any."""
+        self._ice_servers: dict[Introducer, Sequence[IceServer]] = {}
         self._all = [
             Introducer(
                 address_for_room(address, room),
@@ -116,7 +114,7 @@ class Introducers:
         servers: list[IceServer] = []
         for named in self._ice_servers.values():
             servers += [server for server in named if server not in servers]
-        return tuple(servers or self.other_ice_servers)
+        return tuple(servers)
 
     def start(self) -> None:
         """Begin to connect. Call it once."""
@@ -128,27 +126,6 @@ class Introducers:
         route = self._room.route(peer)
         if route is not None:
             route.signal(peer, body)
-
-    def reaches(self, peer: str) -> bool:
-        """Whether a signal can be sent to this peer."""
-        return self._room.route(peer) is not None
-
-    def can_meet(self, one: str, other: str) -> bool:
-        """Whether both are in the room of one introducer, and meet without help."""
-        return self._room.can_meet(one, other)
-
-    def add_route(self, route: Route, peer: str) -> bool:
-        """Use a way through another member, where the peer was heard. True: another was used."""
-        return self._room.add_member(route, peer)
-
-    def forget_members(self, peer: str) -> None:
-        """Forget the ways to a peer through other members: it is connected."""
-        if self._room.forget_members(peer):
-            self._owner.on_unreachable([peer])
-
-    def remove_route(self, route: Route, peer: str) -> None:
-        """This way does not reach the peer any more."""
-        self._remove_routes(route, [peer])
 
     def reconnect(self) -> None:
         """Connect anew at once, because the network changed and the connections may be dead."""
@@ -195,11 +172,9 @@ class Introducers:
             case Refusal():
                 self._owner.on_introducer_refusal(introducer.status.address, frame)
 
-    def on_disconnected(self, introducer: Route) -> None:
+    def on_disconnected(self, introducer: Introducer) -> None:
         """See `IntroducerOwner`."""
-        self._remove_routes(introducer, self._room.peers_of(introducer))
-
-    def _remove_routes(self, introducer: Route, peers: Sequence[str]) -> None:
+        peers = self._room.peers_of(introducer)
         affected = [peer for peer in peers if self._room.remove(introducer, peer)]
         self._owner.on_unreachable([one for one in affected if self._room.route(one) is None])
         self._owner.on_rerouted([one for one in affected if self._room.route(one) is not None])
@@ -243,8 +218,6 @@ class IntroducerOwner(Protocol):
 
 class Introducer:
     """An introducer at `address`. Is a `SocketOwner`."""
-
-    is_member = False
 
     def __init__(
         self,
@@ -355,37 +328,26 @@ _MAX_PEERS = 256
 """Twice as many as an introducer allows by default: a wrong one could name any number."""
 
 
-class Route(Protocol):
-    """Passes signals on to members of the room."""
-
-    is_member: bool
-    """It is another member, not an introducer."""
-
-    def signal(self, to: str, body: dict[str, Any]) -> None:
-        """Send a signal. It is lost if the receiver cannot be reached."""
-
-
 class Room:
     """The peers in the room, and their routes.
 
     A peer can be reached through several introducers. Signals take the first one that reported it,
-    until that one fails or reports that the peer left. They take a way through another member while
-    two members connect, if the peer was heard there: then no introducer works for both.
+    until that one fails or reports that the peer left.
     """
 
     def __init__(self) -> None:
-        self._routes: dict[str, list[Route]] = {}
+        self._routes: dict[str, list[Introducer]] = {}
 
-    def route(self, peer: str) -> Route | None:
+    def route(self, peer: str) -> Introducer | None:
         """Return the route that signals to the peer take; None if there is none."""
         routes = self._routes.get(peer)
         return routes[0] if routes else None
 
-    def peers_of(self, route: Route) -> list[str]:
+    def peers_of(self, route: Introducer) -> list[str]:
         """Return the peers that this route reaches."""
         return [peer for peer, routes in self._routes.items() if route in routes]
 
-    def add(self, route: Route, peer: str) -> bool:
+    def add(self, route: Introducer, peer: str) -> bool:
         """Add a route to a peer. Return whether signals take it."""
         if peer not in self._routes and len(self._routes) >= _MAX_PEERS:
             return False
@@ -394,27 +356,7 @@ class Room:
             routes.append(route)
         return routes[0] is route
 
-    def add_member(self, route: Route, peer: str) -> bool:
-        """Let signals to a peer take a way through a member. Return whether they took another."""
-        before = self.route(peer)
-        if not self.add(route, peer) and before is not None:
-            self._routes[peer].remove(route)
-            self._routes[peer].insert(0, route)
-        return before not in {None, route}
-
-    def forget_members(self, peer: str) -> bool:
-        """Remove the routes to a peer through members. Return whether there is no other."""
-        routes = [route for route in self._routes.pop(peer, ()) if not route.is_member]
-        if routes:
-            self._routes[peer] = routes
-        return not routes
-
-    def can_meet(self, one: str, other: str) -> bool:
-        """Whether one introducer reaches both."""
-        routes = self._routes.get(other, ())
-        return any(route in routes and not route.is_member for route in self._routes.get(one, ()))
-
-    def remove(self, route: Route, peer: str) -> bool:
+    def remove(self, route: Introducer, peer: str) -> bool:
         """Remove a route to a peer. Return whether signals took it."""
         routes = self._routes.get(peer, [])
         if route not in routes:

@@ -28,8 +28,7 @@ from wraft.transport.webrtc.ice import IceServer, usable_servers
 from wraft.transport.webrtc.mesh import peer_negotiation as negotiation
 from wraft.transport.webrtc.mesh.backend import Backend, Peering, WebRTCConnection
 from wraft.transport.webrtc.mesh.introducers import Introducers
-from wraft.transport.webrtc.mesh.introductions import Introductions, MemberRoute, RateLimit
-from wraft.transport.webrtc.mesh.peer_links import PeerLinks
+from wraft.transport.webrtc.mesh.peer_links import PeerLinks, RateLimit
 from wraft.transport.webrtc.mesh.peer_negotiation import Stage
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
 from wraft.transport.webrtc.settings import MeshSettings, Topology
@@ -37,16 +36,12 @@ from wraft.transport.webrtc.signalling import frames as introducer
 from wraft.transport.webrtc.signalling.signals import (
     Authenticator,
     Candidate,
-    Check,
-    Gone,
     Offer,
     Wanted,
     read_body,
     write_body,
 )
 
-_NO_OFFER = "-"
-"""The peer has no connection of this offer, and says so. That proves that it is there."""
 _SUSPENDED = 20.0
 """A tick that is this many seconds late shows that the process was suspended. The introducer may
 have closed the connection meanwhile, because its pings were not answered."""
@@ -103,14 +98,12 @@ class Mesh:
         self._negotiator = Negotiator(
             member, rng=rng, settings=settings.negotiation, topology=settings.topology
         )
-        self.introductions = Introductions(self, self._negotiator, clock=clock, rng=rng)
         self._links = PeerLinks(
             member,
             backend=backend,
             owner=self,
             negotiator=self._negotiator,
             fence=self._fence,
-            observer=self.introductions if settings.topology is Topology.MESH else None,
             callbacks=callbacks,
             clock=clock,
             settings=settings.link,
@@ -134,7 +127,6 @@ class Mesh:
         """Connect to these peers only: see `MeshTransport.choose_peers`."""
         actions = self._negotiator.choose(self._clock(), needed, accept_others=accept_others)
         self._execute(actions)
-        self.introductions.seek(needed or ())
         self.schedule()
 
     def exclude_peers(self, peers: frozenset[str]) -> None:
@@ -184,7 +176,6 @@ class Mesh:
         if self._next_tick is not None and now - self._next_tick > _SUSPENDED:
             self.introducers.reconnect()
         self.introducers.tick(now)
-        self.introductions.tick(now)
         self._execute(self._negotiator.tick(now))
         self._fence.tick(now)
         self._links.tick(now)
@@ -202,7 +193,6 @@ class Mesh:
         """Let the backend wake the mesh when the next thing is due."""
         deadlines = (
             self.introducers.deadline,
-            self.introductions.deadline,
             self._negotiator.deadline,
             self._fence.deadline,
             self._links.deadline,
@@ -231,7 +221,6 @@ class Mesh:
     def on_unreachable(self, peers: Sequence[str]) -> None:
         """See `IntroducersOwner`."""
         self._negotiator.on_unreachable(peers)
-        self.introductions.seek(peers)
 
     def on_introducer_changed(self, status: IntroducerStatus) -> None:
         """See `IntroducersOwner`."""
@@ -271,9 +260,7 @@ class Mesh:
         idle = [peer for peer in offerers if self._negotiator.stage(peer) is Stage.IDLE]
         self._execute(negotiation.SendBody(peer, Wanted()) for peer in idle)
 
-    def _on_signal(
-        self, now: float, sender: str, raw: object, route: MemberRoute | None = None
-    ) -> None:
+    def _on_signal(self, now: float, sender: str, raw: object) -> None:
         """Handle a signal, but only if it is authentic: the introducer could have forged it."""
         try:
             body = read_body(raw)
@@ -283,25 +270,9 @@ class Mesh:
         if self._authenticator.verify(sender, body):
             if self._is_hub and isinstance(body, Offer | Wanted) and not self._requests.allows(now):
                 return
-            self.introductions.on_heard(sender)
-            is_greeting = isinstance(body, Check | Gone) and body.offer == _NO_OFFER
-            if route is not None and self.introducers.add_route(route, sender) and is_greeting:
-                self.on_rerouted([sender])
-            if route is None and isinstance(body, Offer | Wanted):
-                self.introductions.on_request(sender)
             self._execute(self._negotiator.on_signal(now, sender, body))
         elif self._report_limiter.allows(now, sender):
             self._callbacks.emit(NotAuthenticated(sender))
-
-    # -------------------------------------------------------------------- reports of other members
-
-    def on_hint(self, route: MemberRoute, peer: str) -> None:
-        """See `IntroductionsOwner`."""
-        route.signal(peer, write_body(self._authenticator.sign(peer, Check(_NO_OFFER))))
-
-    def on_relayed(self, route: MemberRoute, sender: str, body: object) -> None:
-        """See `IntroductionsOwner`."""
-        self._on_signal(self._clock(), sender, body, route)
 
     # ------------------------------------------------------------------------------ the connections
 

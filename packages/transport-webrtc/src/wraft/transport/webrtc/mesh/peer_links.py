@@ -19,12 +19,11 @@ from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.framing import CHUNK_BYTE
 from wraft.transport.common.incarnations import Comparison
-from wraft.transport.common.link import LEAVING, Link, LinkObserver
+from wraft.transport.common.link import LEAVING, Link
 from wraft.transport.common.link_table import LinkTable
 from wraft.transport.webrtc.events import TransportEvent
 from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.backend import Backend, Peering, PeeringOwner, WebRTCConnection
-from wraft.transport.webrtc.mesh.introductions import RateLimit
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
 
 _NETWORK_FAILURES = frozenset({LossReason.TIMEOUT, LossReason.CLOSED})
@@ -55,7 +54,6 @@ class PeerLinks(LinkTable[Peering]):
         owner: PeeringOwner,
         negotiator: Negotiator,
         fence: Fence,
-        observer: LinkObserver | None,
         callbacks: Callbacks[TransportEvent],
         clock: Callable[[], float],
         settings: LinkSettings,
@@ -68,7 +66,6 @@ class PeerLinks(LinkTable[Peering]):
             callbacks=callbacks,
             clock=clock,
             settings=settings,
-            observer=observer,
         )
         self.deadline: float | None = None
         self._backend = backend
@@ -131,7 +128,7 @@ class PeerLinks(LinkTable[Peering]):
         self._attempts.clear()
         super().close()
 
-    def _receive_limited(self, link: Link, limit: RateLimit, frame: bytes) -> None:
+    def _receive_limited(self, link: Link, limit: "RateLimit", frame: bytes) -> None:
         if frame[:1] != CHUNK_BYTE and limit.allows(self._clock(), len(frame)):
             link.receive(frame)
         else:
@@ -174,3 +171,22 @@ class PeerLinks(LinkTable[Peering]):
             self._negotiator.go_back(self._clock(), peering.peer, standing.offer)
         hint = peering.hint if reason in _NETWORK_FAILURES else None
         self._callbacks.emit(ConnectionFailed(peering.peer, reason, detail, hint))
+
+
+class RateLimit:
+    """What one peer may still send, in KiB. Times are seconds of any clock."""
+
+    def __init__(self, now: float, rate: float, burst: float) -> None:
+        self._rate = rate
+        self._left = self._burst = burst
+        self._filled_at = now
+
+    def allows(self, now: float, size: int = 0) -> bool:
+        """Count a frame of `size` bytes, unless it is too much."""
+        self._left = min(self._burst, self._left + (now - self._filled_at) * self._rate)
+        self._filled_at = now
+        cost = max(1.0, size / 1024)
+        if self._left < cost:
+            return False
+        self._left -= cost
+        return True

@@ -33,8 +33,6 @@ from wraft.transport.webrtc.signalling.signals import (
 
 _MAX_PEERS = 256
 """Twice as many as an introducer allows by default: a wrong one could name any number."""
-_ADMITTED_FOR = 20.0
-"""Seconds in which a newcomer finds the peers that it needs, through the one that admits it."""
 
 
 class Negotiator:
@@ -58,7 +56,7 @@ class Negotiator:
         self._settings = settings or NegotiationSettings()
         self._ids = OfferIds(rng)
         self._peers: dict[str, PeerNegotiation] = {}
-        self.needed: frozenset[str] | None = None
+        self._needed: frozenset[str] | None = None
         """The peers that the member needs, also those that another transport connects; None: all.
         """
         self._topology = topology
@@ -66,9 +64,6 @@ class Negotiator:
         self._connects_to_all = topology is Topology.MESH
         self._excluded: frozenset[str] = frozenset()
         """Peers that another transport has connected."""
-        self._guests: dict[str, float] = {}
-        """Peers that may know nobody else yet, and until when the member keeps their connection. It
-        ends in any case at the next choice."""
         self._check_at: float | None = None
         """When to see whether a needed peer is connected."""
 
@@ -92,8 +87,7 @@ class Negotiator:
         self, now: float, needed: frozenset[str] | None, *, accept_others: bool
     ) -> list[Action]:
         """Connect to these peers only; None: to all. See `MeshTransport.choose_peers`."""
-        self.needed = needed
-        self._guests.clear()
+        self._needed = needed
         if self._topology is Topology.MESH:
             self._accepts_others = accept_others
             self._connects_to_all = needed is None
@@ -108,34 +102,25 @@ class Negotiator:
     def _choose_all(self, now: float) -> list[Action]:
         return [action for known in self._peers.values() for action in self._choose(now, known)]
 
-    def needs(self, peer: str) -> bool:
+    def _needs(self, peer: str) -> bool:
         """Whether the member connects to this peer by itself."""
-        is_needed = self._connects_to_all or peer in (self.needed or ())
+        is_needed = self._connects_to_all or peer in (self._needed or ())
         return is_needed and peer not in self._excluded
 
     def accepts(self, peer: str) -> bool:
         """Whether it also does if only the peer needs the connection."""
-        accepts_others = self._accepts_others or peer in self._guests
-        return self.needs(peer) or (accepts_others and peer not in self._excluded)
-
-    def admit(self, now: float, peer: str) -> None:
-        """Accept a connection to this peer for some seconds."""
-        known = self._find_or_add(peer)
-        if known is not None:
-            self._guests[peer] = now + _ADMITTED_FOR
-            known.is_accepted = True
+        return self._needs(peer) or (self._accepts_others and peer not in self._excluded)
 
     def _choose(self, now: float, known: PeerNegotiation) -> list[Action]:
         peer = known.peer
-        return known.choose(now, is_needed=self.needs(peer), is_accepted=self.accepts(peer))
+        return known.choose(now, is_needed=self._needs(peer), is_accepted=self.accepts(peer))
 
     def _check_needed(self, now: float) -> list[Action]:
         """If no needed peer is connected, connect to all: one of them may know better."""
         self._check_at = now + self._settings.patience
-        self._guests = {peer: end for peer, end in self._guests.items() if end > now}
         connected = {peer for peer, known in self._peers.items() if known.stage is Stage.CONNECTED}
         connected |= self._excluded
-        self._connects_to_all = not (connected & self.needed if self.needed else connected)
+        self._connects_to_all = not (connected & self._needed if self._needed else connected)
         return self._choose_all(now)
 
     def tick(self, now: float) -> list[Action]:
@@ -243,7 +228,6 @@ class Negotiator:
 
     def on_lost(self, now: float, peer: str, offer: str) -> None:
         """A connection ended, connected or not. The owner has closed it."""
-        self._guests.pop(peer, None)
         known = self._peers.get(peer)
         if known is not None:
             known.on_lost(now, offer)
