@@ -66,11 +66,15 @@ def test_empty_disks_that_hear_no_member_found_no_cluster(new_cluster: Cluster) 
 
 
 @only_tcp
-def test_init_at_all_members_at_once_leaves_one_cluster(new_cluster: Cluster) -> None:
+def test_init_at_all_members_at_once_completes_at_most_one_cluster(new_cluster: Cluster) -> None:
     members = [new_cluster.member(name) for name in "abc"]
     for member in members:
         member.start_without_waiting()
     with ThreadPoolExecutor() as threads:
         results = threads.map(lambda one: wraft_process("init", "--data", one.directory), members)
-        assert [result.code for result in results].count(ExitCode.DONE) == 1
-    cluster_of(members)
+        codes = [result.code for result in results]
+    if any(member.status["other_clusters"] for member in members):  # Two began within milliseconds.
+        assert ExitCode.DONE not in codes
+    else:
+        assert codes.count(ExitCode.DONE) == 1
+        cluster_of(members)

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import json
 import re
+import shutil
 from pathlib import Path
 
 import pytest
@@ -170,7 +171,11 @@ def test_two_survivors_take_no_write_until_one_of_them_is_chosen(
     wait_until(lambda: bool(first.status["other_clusters"]))
     for survivor in first, second:
         assert survivor.call("propose", '"lost"', "--timeout", "0.5").code != 0
-    first.run("replace-cluster", second.status["cluster"])
+    for member in second, third:  # The third one may have joined either survivor.
+        member.stop()
+    for member in second, third:
+        shutil.rmtree(member.directory)
+        member.start()
     first.run("propose", '"after"', "--timeout", "60")
     second.run("wait")
     assert json.loads(second.run("state"))["words"] == ["before", "after"]

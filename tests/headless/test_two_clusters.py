@@ -1,32 +1,15 @@
-"""Two clusters with one key, of which a person chooses one."""
+"""Two clusters with one key, of which one joins the other."""
 
 from __future__ import annotations
 
 import json
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
 from tests.headless.processes import Cluster, MemberProcess
 from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
-from wraft.node.errors import ExitCode
-
-COUNTER = """
-import msgspec
-
-class Counter(msgspec.Struct):
-    step: int
-    total: int = 0
-
-    def apply(self, count: int) -> int:
-        self.total += self.step * count
-        return self.total
-
-def in_tens() -> Counter:
-    return Counter(step=10)
-"""
 
 
 @pytest.fixture
@@ -59,50 +42,24 @@ def start_two_clusters(
 
 
 @pytest.mark.nightly
-def test_a_cluster_without_data_gives_way_by_itself(
-    new_cluster: Cluster, elsewhere: tuple[str, ...]
-) -> None:
-    # The new member of the same process needs a new state, and a function makes it.
-    (new_cluster.directory / "counter.py").write_text(COUNTER)
-    one, other = (new_cluster.member(name, state="counter:in_tens") for name in ("one", "other"))
-    one.program = other.program = new_cluster.directory
-    one.start_alone()
-    one.run("propose", "2")
-    other.start_alone(*elsewhere)
-    other.stop()
-    other.start()
-    wait_until(lambda: '"total":20' in other.call("state", "--local").out.replace(" ", ""))
-    assert len(other.events("ClusterReplaced")) == 1
-    assert one.events("ClusterReplaced") == []
-
-
-@pytest.mark.nightly
-def test_the_members_of_the_other_cluster_join_the_chosen_one(
+def test_the_members_of_the_other_cluster_save_their_data_and_join(
     new_cluster: Cluster, elsewhere: tuple[str, ...]
 ) -> None:
     one, other = start_two_clusters(new_cluster, elsewhere)
     assert (one.run("get", "colour"), other.run("get", "colour")) == ("red\n", "blue\n")
     (event,) = one.events("OtherClusterFound")
     assert event["level"] == "warning"
-    before, cluster = other.node_id, other.status["cluster"]
-    assert f"wraft replace-cluster {cluster}" in one.call("status", "--once").out
+    before, report = other.node_id, " ".join(one.call("status", "--once").out.split())
+    assert other.status["cluster"] in report
+    assert "wraft state --local > saved.json" in report
 
-    assert one.call("replace-cluster", "unknown").code == ExitCode.FAILED
-    assert "join this one as new members" in one.run("replace-cluster", cluster)
+    assert json.loads(other.run("state", "--local"))["items"] == {"colour": "blue", "size": "big"}
+    other.stop()
+    other.directory.rename(new_cluster.directory / "given-up")
+    other.start()
     wait_until(lambda: other.call("get", "colour", "--local").out == "red\n")
-    assert other.is_running
     assert other.node_id != before
     wait_until(lambda: other.node_id in one.status["learners"])
     assert one.status["other_clusters"] == {}
     one.run("put", "size", "small")
     assert other.run("get", "size") == "small\n"
-
-    (event,) = other.events("ClusterReplaced")
-    kept = Path(event["data"])
-    assert kept == other.directory / "replaced-1"
-    assert json.loads((kept / "member.json").read_text())["node_id"] == before
-    old = MemberProcess(kept, *new_cluster.options, *elsewhere)
-    new_cluster.members.append(old)
-    old.start()
-    assert old.run("get", "colour", "--local") == "blue\n", "its data can still be read"
-    assert old.run("get", "size") == "big\n"

@@ -151,16 +151,9 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a removed device clears its copy without keeping it",
         "test_a_device_that_joins_again_keeps_its_copy_and_adds_what_the_others_lack",
-        "web/shell/member_runner.py",
-        '"rejoin" and self._keep_state("replaced")',
-        '"rejoin"',
-    ),
-    Mutant(
-        "only the first item of the other version is taken over",
-        "test_the_items_of_the_other_version_can_be_taken_over",
         "web/administration/panel.py",
-        "else difference.only_there:",
-        "else difference.only_there[:1]:",
+        "if self._keep_copy():",
+        "if True:",
     ),
     Mutant(
         "a change that moves to local storage also stays in the tab",
@@ -239,7 +232,7 @@ MUTANTS: tuple[Mutant, ...] = (
     # Links of pages
     Mutant(
         "a version beyond the limit is given up",
-        "test_no_number_of_replacements_deletes_a_version",
+        "test_no_number_of_switches_deletes_a_version",
         "web/shell/old_versions.py",
         "        if self._waived == reason:",
         "        if self._waived == reason or len(stored) >= MAX_VERSIONS:",

@@ -14,7 +14,6 @@ import pytest
 from tests.simulation.amnesia_bugs import AMNESIA_BUGS
 from tests.simulation.client_bugs import CLIENT_BUGS
 from tests.simulation.clone_bugs import CLONE_BUGS
-from tests.simulation.cluster_bugs import CLUSTER_BUGS, RARE_BUGS
 from tests.simulation.election_bugs import ELECTION_BUGS
 from tests.simulation.growth_bugs import GROWTH_BUGS
 from tests.simulation.keeper_bugs import KEEPER_BUGS
@@ -42,8 +41,6 @@ ALL_BUGS = (
     *AMNESIA_BUGS,
     *CLONE_BUGS,
     *VERSION_BUGS,
-    *CLUSTER_BUGS,
-    *RARE_BUGS,
     *LOST_STORAGE_BUGS,
     *GROWTH_BUGS,
     *QUEUE_BUGS,

@@ -88,4 +88,12 @@ RECOVERY_BUGS = (
         "recovery",
         shown_by="test_a_leader_of_an_older_generation_is_notified_and_removes_nobody",
     ),
+    Bug(
+        "a new member without a configuration removes the leader of an older generation",
+        "on_other_generation",
+        "is_member and",
+        "",
+        (),
+        shown_by="test_a_new_member_without_a_configuration_removes_nobody",
+    ),
 )

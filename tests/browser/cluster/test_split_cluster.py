@@ -1,4 +1,4 @@
-"""Two windows continue one cluster alone, and meet again: the user chooses one part."""
+"""Two windows continue one cluster alone, and meet again: one switches to the other."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def continue_alone(window: Window, fragment: str, title: str) -> None:
 
 
 @pytest.mark.nightly
-def test_the_user_chooses_one_part_of_a_split_cluster(
+def test_a_window_switches_to_the_other_version_and_adds_its_items(
     windows: list[Window], introducer: IntroducerProcess
 ) -> None:
     cluster = Cluster(windows, introducer)
@@ -49,24 +49,19 @@ def test_the_user_chooses_one_part_of_a_split_cluster(
 
     for window in (one, other):
         expect(window.by_id("split")).to_contain_text("There are two versions of this list")
-    one.by_id("parts-options").click()
-    items = one.by_id("parts").locator(".items")
-    expect(items).to_have_text(["here", "there"])
     for width, scheme in ((1200, "light"), (360, "dark")):
         assert violations(one.page, width, scheme) == []
-    one.by_id("choose-part").click()
-    expect(one.by_id("question-text")).to_contain_text("It lacks “there”.")
-    one.by_id("cancel").click()
-    one.by_id("add-items").click()
-    one.expect_titles("before", "here", "there")
-    expect(items).to_have_text(["here"])
-    one.by_id("choose-part").click()
-    assert violations(one.page, 360, "dark") == []
-    one.by_id("confirm").click()
-    expect(one.by_id("message")).to_contain_text("The other devices join it now")
+    other.by_id("switch-version").click()
+    expect(other.by_id("question-text")).to_contain_text("keeps its version aside")
+    assert violations(other.page, 360, "dark") == []
+    other.by_id("confirm").click()
 
-    other.expect_titles("before", "here", "there")
+    other.expect_titles("before", "here")
     expect(one.by_id("split")).to_be_hidden()
+    other.by_id("add-old-version").click()
+    expect(other.by_id("question-text")).to_contain_text("Only the old version has “there”.")
+    other.by_id("confirm").click()
+    one.expect_titles("before", "here", "there")
     saved = json.loads(other.save_file("save-old-version"))
     assert violations(other.page, 360, "light") == []
     assert "there" in json.dumps(saved)

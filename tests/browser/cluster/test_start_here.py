@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 @pytest.mark.nightly
-def test_start_in_two_windows_at_once_gives_one_cluster(windows: list[Window]) -> None:
+def test_one_window_starts_and_the_waiting_ones_join_it(windows: list[Window]) -> None:
     fragment = f"#{new_key(Durability.DISK)}/"
     for window in windows:
         window.open(fragment)
@@ -25,10 +25,7 @@ def test_start_in_two_windows_at_once_gives_one_cluster(windows: list[Window]) -
         window.by_id("gone-for-good").click()
         expect(window.by_id("start-here")).to_be_visible()
     assert violations(windows[2].page, 360, "light") == []
-    for window in windows[:2]:
-        # Not `click`: on a busy machine the first window may start before the second is clicked,
-        # and the button is hidden then.
-        window.by_id("start-here").dispatch_event("click")
+    windows[0].by_id("start-here").click()
     for window in windows:
         window.wait_for("running")
         window.expect_fault_tolerance()

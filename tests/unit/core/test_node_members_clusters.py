@@ -6,7 +6,6 @@ import pytest
 
 from tests.unit.core.cluster import A, B, C, Member, items, member, three
 from tests.waiting import eventually
-from wraft.core.errors import InvalidConfig, OperationRefused, Removed
 from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
@@ -92,34 +91,11 @@ async def test_a_member_of_one_restore_does_not_follow_another_restore_of_that_b
         assert follower.status().leader is None
 
 
-async def test_a_cluster_without_data_gives_way_by_itself() -> None:
-    network = separated()
-    async with (
-        member(A, network=network, bootstrap=True) as one,
-        member(B, network=network, bootstrap=True) as other,
-        member(C, network=network) as third,
-    ):
-        await one.propose(Put("x", "one"))
-        network.connect(A, B)
-        await eventually(lambda: other.status().replaced_by == one.status().cluster)
-        await eventually(lambda: bool(third.status().replaced_by) or items(third) == {"x": "one"})
-        assert one.status().problem is None
-
-
-async def test_one_cluster_goes_on_in_place_of_the_other_one() -> None:
+async def test_a_member_of_one_cluster_joins_the_other_with_an_empty_storage() -> None:
     network = separated()
     async with member(A, network=network, bootstrap=True) as one:
         async with member(B, network=network, bootstrap=True) as other:
             await stay_separate(network, one, other)
-            with pytest.raises(OperationRefused, match="no member of a cluster nowhere"):
-                await one.admin.replace_cluster("nowhere")
-            with pytest.raises(InvalidConfig, match="cluster is 7"):
-                await one.admin.replace_cluster(7)  # type: ignore[arg-type]
-            await one.admin.replace_cluster(other.status().cluster)
-            await eventually(lambda: other.status().replaced_by == one.status().cluster)
-            with pytest.raises(Removed, match="goes on in place of"):
-                await other.propose(Put("x", "too late"))
-            assert items(other)["x"] == "other", "it can still be read"
         async with member(C, network=network) as new:
             await eventually(lambda: items(new) == {"x": "one"})
             assert new.status().cluster == one.status().cluster

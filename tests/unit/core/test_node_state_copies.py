@@ -37,17 +37,16 @@ async def test_a_newcomer_gets_what_is_committed_from_a_member_without_a_majorit
         assert (new.status(), items(new)) == (before, {})
 
 
-async def test_a_member_of_another_cluster_sends_its_state_in_chunks() -> None:
+async def test_a_state_is_sent_in_chunks_of_one_copy() -> None:
     network, config = MemoryNetwork(), replace(QUICK, snapshot_chunk_bytes=16, retry_interval=0.05)
     network.disconnect(A, B)
     async with (
-        member(A, network=network, bootstrap=True, config=config) as one,
+        member(A, network=network, config=config) as one,
         member(B, network=network, bootstrap=True, config=config) as other,
     ):
-        await one.propose(Put("x", "one"))
         await other.propose(Put("x", "other" * 200))
         network.connect(A, B)
-        await eventually(lambda: B in one.status().other_clusters)
+        await eventually(lambda: B in one.status().connected)
         copy, copies = KeyValue(), other._started().state_copies
         transmit, copies._transmit = copies._transmit, lambda *_: None  # Chunks get lost at first.
         async with anyio.create_task_group() as tasks:
@@ -55,7 +54,7 @@ async def test_a_member_of_another_cluster_sends_its_state_in_chunks() -> None:
             await eventually(lambda: bool(copies._sending))
             await other.propose(Put("x", "later" * 200))
             copies._transmit = transmit
-        assert (copy.items, items(one)) == ({"x": "other" * 200}, {"x": "one"})
+        assert copy.items == {"x": "other" * 200}
 
 
 async def test_a_peer_without_a_newer_state_sends_none() -> None:

@@ -105,7 +105,7 @@ async def test_a_removal_deletes_a_copy_unless_it_is_late_or_by_a_forcing(tmp_pa
         await ann.append(b"one")
         await ann.append(b"two")
         forced = next_generation(1)
-        for removal in Removal(0, 1), Removal(9, forced), Removal(9, 1, ("cluster",)):
+        for removal in Removal(0, 1), Removal(9, forced):
             await ann.post(removal)
         other = encode_message(Removal(9, 1), encode_header(Header("other")))
         await ann.send(Raft(ann.keeper_id, other))

@@ -10,7 +10,6 @@ from msgspec.structs import replace
 
 from tests.unit.core.strategies import configurations, members
 from wraft.core.consensus.configuration import (
-    MAX_REPLACED_CLUSTERS,
     MAX_TOMBSTONES,
     Configuration,
     decode_configuration,
@@ -26,13 +25,6 @@ of = Configuration.of
 def test_members_are_sorted_and_have_one_role() -> None:
     assert of("cab", "zy", "ba") == of("abc", "yz", "ab")
     assert of("ab", "abcd", "c") == Configuration(("a", "b"), ("d",), ("c",))
-
-
-def test_the_newest_replaced_clusters_are_kept() -> None:
-    configuration = replace(of("a"), replaced_clusters=("c1", "c2"))
-    assert configuration.replaced_clusters_with(["c2", "c3"]) == ("c1", "c2", "c3")
-    many = [f"new{number}" for number in range(MAX_REPLACED_CLUSTERS - 1)]
-    assert configuration.replaced_clusters_with(many) == ("c2", *many)
 
 
 @pytest.mark.parametrize(

@@ -1,6 +1,5 @@
 """What a running member does with the headers of its peers."""
 
-import pytest
 from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, command
@@ -9,7 +8,6 @@ from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.driver.peer_headers import OtherCluster
-from wraft.core.errors import Removed
 from wraft.core.wire.codec import decode_header, encode_message
 from wraft.core.wire.messages import (
     AppendEntries,
@@ -21,9 +19,9 @@ from wraft.core.wire.messages import (
 )
 
 
-def clustered(*, replaced: tuple[str, ...] = (), config: Config | None = None) -> Rig:
+def clustered(*, config: Config | None = None) -> Rig:
     """Return a member of the cluster "c1"."""
-    configuration = replace(Configuration.of("abc"), cluster="c1", replaced_clusters=replaced)
+    configuration = replace(Configuration.of("abc"), cluster="c1")
     return Rig(configuration=configuration, config=config)
 
 
@@ -59,7 +57,7 @@ def test_another_cluster_is_told_what_this_one_has_but_not_all_the_time() -> Non
     rig.wait(rig.config.election_timeout / 2)
     rig.accept()
     rig.wait(rig.config.election_timeout / 2)
-    assert rig.to("x") == [Greeting(3, 5, has_data=True)]
+    assert rig.to("x") == [Greeting(3, 5)]
 
 
 def test_all_peers_are_told_a_new_header() -> None:
@@ -102,44 +100,7 @@ def test_a_new_member_adopts_the_cluster_of_its_first_leader() -> None:
     assert rig.raft.leader == "b"
 
 
-def test_a_member_of_a_replaced_cluster_that_connects_is_told_and_stops() -> None:
-    rig = clustered(replaced=("c0",)).lead()
-    rig.deliver("x", Greeting(3, 9), Header("c0"))
-    _, removal = rig.to("x")
-    assert isinstance(removal, Removal)
-    other = clustered()
-    other.deliver("x", replace(removal, replaced_clusters=("c0",), precedence=1), Header("c2"))
-    assert other.driver.problem is None
-    other.deliver("x", replace(removal, replaced_clusters=("c1",), precedence=1), Header("c2"))
-    assert "the cluster c2 goes on in place of" in str(other.driver.problem)
-    with pytest.raises(Removed, match="the cluster c2 goes on"):
-        other.submit()
-
-
-def test_members_of_a_cluster_without_data_are_told_to_join_this_one() -> None:
-    rig = clustered().lead()
-    rig.driver.put(PeersChanged(frozenset("bcxyz")))
-    for peer in "xy":  # "y" does not lead, so it does not know
-        rig.deliver(peer, Greeting(3, 2, has_data=False if peer == "x" else None), Header("c0"))
-        assert isinstance(rig.to(peer)[-1], Removal)
-    rig.deliver("x", Greeting(3, 2, has_data=True), Header("c0"))
-    rig.deliver("z", Greeting(3, 2), Header("c0"))
-    assert not any(isinstance(message, Removal) for message in rig.to("z"))
-
-
-def test_this_cluster_goes_on_in_place_of_an_empty_one_once_it_has_data() -> None:
-    rig = clustered().lead()
-    rig.deliver("x", Greeting(3, 2, has_data=False), Header("c2"))
-    assert not any(isinstance(message, Removal) for message in rig.to("x"))
-    rig.submit()
-    rig.accept()
-    rig.wait(rig.config.election_timeout / 2)
-    rig.accept()
-    rig.wait(rig.config.election_timeout / 2)
-    assert any(isinstance(message, Removal) for message in rig.to("x"))
-
-
-def test_of_the_messages_of_another_cluster_only_its_choice_removes_members() -> None:
+def test_another_cluster_removes_no_member() -> None:
     rig = clustered()
     rig.deliver("b", Removal(99, 99), Header("c2"))
     assert rig.driver.problem is None

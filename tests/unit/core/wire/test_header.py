@@ -12,8 +12,8 @@ from wraft.core.wire.codec import (
 )
 from wraft.core.wire.messages import Header, TimeoutNow
 
-HEADER = Header("c1", 1, "b", 2, 3, False, 1, "S")
-BYTES = b"\x02\x0d" + msgspec.msgpack.encode(["c1", 1, "b", 2, 3, False, 1, "S"])
+HEADER = Header("c1", 1, "b", 2, False, 1, "S")
+BYTES = b"\x02\x0c" + msgspec.msgpack.encode(["c1", 1, "b", 2, False, 1, "S"])
 
 
 def test_the_header_stands_before_the_message() -> None:
@@ -24,7 +24,7 @@ def test_the_header_stands_before_the_message() -> None:
 
 
 def test_fields_of_a_later_version_are_ignored() -> None:
-    data = msgspec.msgpack.encode(["c1", 0, "", 0, 0, True, 2, "", 0, "new"])
+    data = msgspec.msgpack.encode(["c1", 0, "", 0, True, 2, "", 0, "new"])
     assert decode_header(b"\x02" + bytes([len(data)]) + data) == Header("c1")
 
 

@@ -71,17 +71,17 @@ FORMS: list[tuple[AnyMessage, object]] = [
     (TransferRequest("me.1", 2, "b"), [12, "me.1", 2, "b"]),
     (
         ForwardedChange("me.1", 2, MembersChange(("d",), remove=("c",)), "you.7"),
-        [13, "me.1", 2, [["d"], [], [], [], ["c"], None, [], 0, None, [], ""], "you.7", 0],
+        [13, "me.1", 2, [["d"], [], [], [], ["c"], None, None, [], ""], "you.7", 0],
     ),
     (
         OperationReply("me.1", 2, STALE, "too late", 9, "you.8"),
         [14, "me.1", 2, 2, "too late", 9, "you.8"],
     ),
-    (Removal(9, 3, ("c1",), 2, if_empty=True), [15, 9, 3, ["c1"], 2, True]),
+    (Removal(9, 3), [15, 9, 3]),
     (Recovered(3, 2), [16, 3, 2]),
     (Acknowledged(3, 8, 2), [19, 3, 8, 2, 0]),
     (Acknowledged(3, 8, 2, 7), [19, 3, 8, 2, 7]),
-    (Greeting(3, 9, has_data=True), [20, 3, 9, True]),
+    (Greeting(3, 9), [20, 3, 9]),
     (FetchLog(7, 100), [22, 7, 100, 0]),
     (
         FetchReply(3, 8, 3, 7, FetchLog(7, 100), 2, (), (Entry(8, 3, 1, b"x"),), None, 40),

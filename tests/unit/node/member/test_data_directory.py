@@ -81,7 +81,7 @@ def filled(path: Path) -> DataDirectory:
     return directory
 
 
-def test_the_data_of_a_replaced_cluster_is_kept(tmp_path: Path) -> None:
+def test_data_that_is_set_aside_is_kept(tmp_path: Path) -> None:
     for number in (1, 2):
         directory = filled(tmp_path)
         kept = directory.set_aside(MEMBER)

@@ -12,7 +12,7 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core.observability import events
 from wraft.node.errors import ExitCode
-from wraft.node.process.member_process import Restart, Shutdown
+from wraft.node.process.member_process import Shutdown
 from wraft.transport.common import OlderIncarnationSeen, SupersededBy
 
 
@@ -49,32 +49,22 @@ async def test_a_requested_stop_is_not_an_error(caplog: pytest.LogCaptureFixture
     assert shutdown.exit_code is ExitCode.DONE
 
 
-async def test_the_process_goes_on_if_the_cluster_was_replaced() -> None:
-    shutdown = Shutdown()
-    for _ in range(2):
-        assert not shutdown.restart()
-        shutdown.on_status(make_status(problem="replaced", removed=True, replaced_by="c2"))
-        assert shutdown.requested.is_set()
-        assert shutdown.restart() is Restart.CLUSTER_REPLACED
-        assert not shutdown.requested.is_set()
-    assert shutdown.exit_code is ExitCode.DONE
-
-
 async def test_the_process_goes_on_if_the_disk_refused_a_write() -> None:
     shutdown = Shutdown()
     shutdown.on_status(make_status(problem="the disk is full", storage_failed=True))
     assert shutdown.exit_code is ExitCode.FAILED
-    assert shutdown.restart() is Restart.STORAGE_FAILED
+    assert shutdown.restart()
+    assert (shutdown.requested.is_set(), shutdown.exit_code) == (False, ExitCode.DONE)
     shutdown.on_status(make_status(problem="an invariant is broken"))
-    assert shutdown.restart() is None
+    assert not shutdown.restart()
 
 
 @pytest.mark.real_clock
-async def test_a_signal_ends_a_process_whose_cluster_was_replaced() -> None:
+async def test_a_signal_ends_a_process_whose_disk_is_full() -> None:
     shutdown = Shutdown()
     interrupt = signal.getsignal(signal.SIGINT)
     shutdown.handle_signals()
-    shutdown.on_status(make_status(problem="replaced", removed=True, replaced_by="c2"))
+    shutdown.on_status(make_status(problem="the disk is full", storage_failed=True))
     signal.raise_signal(signal.SIGTERM)
     while signal.getsignal(signal.SIGTERM) is not signal.SIG_DFL:  # noqa: ASYNC110  no event
         await asyncio.sleep(0)

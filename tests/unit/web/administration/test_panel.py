@@ -13,7 +13,6 @@ import pytest
 from tests.unit.statuses import make_status
 from tests.unit.web.shell.browser import Browser
 from wraft.core import Status
-from wraft.core.driver.peer_headers import OtherCluster
 from wraft.web.administration.lost_majority import ASK_AFTER, OFFER_AFTER
 from wraft.web.administration.panel import (
     BRIEF,
@@ -21,7 +20,6 @@ from wraft.web.administration.panel import (
     AdministrationPanel,
     AfterStop,
 )
-from wraft.web.administration.split_cluster import CHOSEN, Difference
 
 X_LEARNS = {"connected": ("b", "x"), "learners": ("x",)}
 
@@ -33,7 +31,6 @@ class Node:
         self.admin = self
         self.current = status
         self.changes: list[dict[str, str] | None] = []
-        self.replaced: list[str] = []
         self.released = anyio.Event()
 
     def status(self) -> Status:
@@ -47,10 +44,6 @@ class Node:
     ) -> int:
         self.changes.append(replace)
         await self.released.wait()
-        return 1
-
-    async def replace_cluster(self, cluster: str) -> int:
-        self.replaced.append(cluster)
         return 1
 
 
@@ -67,8 +60,6 @@ class Window:
         self.restarts: list[AfterStop] = []
         self.persistence_requests = 0
         self.names: dict[str, str] = {}
-        self.differences: dict[str, Difference] = {}
-        self.proposed: list[str] = []
         self.messages = browser.services.messages
         self.dialog = browser.services.dialog
         self.storage_manager = browser.services.storage_manager
@@ -83,8 +74,7 @@ class Window:
             restart=self.restarts.append,
             local_space=lambda: local_space,
             with_names=lambda text: self.names.get(text, text),
-            compare=self.differences.get,
-            propose=self.proposed.append,
+            keep_copy=lambda: False,
             clock=lambda: self.now,
         )
 
@@ -170,34 +160,6 @@ def test_a_new_cluster_that_is_no_longer_possible_changes_nothing(
     assert (seconds, alone.texts) == (BRIEF, [])
     alone.wait(0.5)
     assert not alone.is_shown("new-cluster")
-
-
-async def test_the_user_chooses_one_part_of_a_split_cluster() -> None:
-    window = Window(make_status())
-    window.panel.draw(window.node.current)
-    assert not window.is_shown("split")
-    others = {"x": OtherCluster("c2", 1, 5), "y": OtherCluster("c3", 1, 5)}
-    window.node.current = make_status(other_clusters=others)
-    window.panel.draw(window.node.current)
-    assert window.is_shown("split")
-    window.click("parts")
-    assert window.is_shown("panel")
-    assert len(window.page.find("field", "parts").nodes) == 3
-    window.click("choose-part")
-    window.node.current = make_status()  # The other windows are closed before the answer.
-    window.dialog.answer(confirmed=True)
-    await window.run_tasks()
-    assert window.node.replaced == ["c2", "c3"]
-    assert window.texts == [CHOSEN]
-
-
-def test_the_items_of_the_other_version_can_be_taken_over() -> None:
-    window = Window(make_status(other_clusters={"x": OtherCluster("c2", 1, 5)}))
-    only_there = [("jam", "add jam"), ("ham", None), ("egg", "add egg")]
-    window.differences["c2"] = Difference([("tea", "add tea")], only_there)
-    window.panel.draw(window.node.current)
-    window.click("add-items")
-    assert window.proposed == ["add jam", "add egg"]
 
 
 def test_a_removed_member_can_join_again() -> None:

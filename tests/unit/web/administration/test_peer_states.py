@@ -3,6 +3,8 @@
 from collections.abc import Coroutine
 from typing import Any, cast
 
+from msgspec.structs import replace
+
 from tests.unit.statuses import make_status
 from wraft.core import Status, errors
 from wraft.core.driver.peer_headers import OtherCluster
@@ -39,7 +41,7 @@ class Page:
         """Let a second pass; return who was asked."""
         self.now += 1
         self.asked = []
-        self.states.poll(status, is_newcomer=is_newcomer, compares=True)
+        self.states.poll(status, is_newcomer=is_newcomer)
         while self.tasks:
             await self.tasks.pop(0)
         return self.asked
@@ -65,10 +67,8 @@ async def test_a_silent_peer_is_asked_again_but_not_one_with_an_unreadable_state
     assert page.states.borrowed is None
 
 
-async def test_the_state_of_another_version_is_kept_while_one_of_its_devices_is_here() -> None:
-    page = Page(x=5)
-    split = make_status(connected=("b", "x"), other_clusters={"x": OtherCluster("c2", 1, 5)})
-    await page.poll(split, is_newcomer=False)
-    assert (page.states.of_cluster("c2"), page.states.borrowed) == (["x"], None)
-    await page.poll(make_status(), is_newcomer=False)
-    assert page.states.of_cluster("c2") is None
+async def test_a_device_of_another_cluster_is_not_asked() -> None:
+    page = Page(a=5, b=9)
+    split = replace(NEWCOMER, other_clusters={"c": OtherCluster("c2", 1, 5)})
+    await page.poll(split)
+    assert await page.poll(split) == ["a", "b"]

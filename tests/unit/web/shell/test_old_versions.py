@@ -28,11 +28,13 @@ async def with_total(devices: Devices, total: int) -> Browser:
     return browser
 
 
-async def replace(devices: Devices, victim: Browser, total: int) -> Browser:
-    """Let a new cluster go on in place of the victim's."""
+async def switch(devices: Devices, victim: Browser, total: int) -> Browser:
+    """Start another cluster with the same link, and let the victim's user switch to it."""
     other = await with_total(devices, total)
-    await other.until(lambda: other.page.shell.is_shown("split"))
-    await other.runner._node.admin.replace_cluster(victim.app.member.status.cluster)
+    await victim.until(lambda: victim.page.shell.is_shown("split"))
+    victim.click("switch-version")
+    assert victim.runner._after_stop is None, "it asks first"
+    victim.services.dialog.answer(confirmed=True)
     return other
 
 
@@ -51,21 +53,30 @@ def delete(browser: Browser) -> None:
     browser.services.dialog.answer(confirmed=True)
 
 
+async def test_a_device_switches_to_the_other_version_only_after_a_yes(devices: Devices) -> None:
+    device = await with_total(devices, 7)
+    other = await switch(devices, device, 1)
+    await devices.restarts(device)
+    await device.until(lambda: device.page.shell.screen == "running")
+    assert (device.app.member.state.total, offered(device)) == (1, 7)
+    await other.until(lambda: not other.page.shell.is_shown("split"))
+
+
 @pytest.mark.slow
-async def test_no_number_of_replacements_deletes_a_version(
+async def test_no_number_of_switches_deletes_a_version(
     devices: Devices, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(old_versions, "MAX_VERSIONS", 2)
     victim = await with_total(devices, 7)
     for total in 1, 2:
-        other = await replace(devices, victim, total)
+        other = await switch(devices, victim, total)
         await devices.restarts(victim)
         await victim.until(lambda: victim.page.shell.screen == "running")
         assert victim.app.member.state.total == total
         await devices.close(other)
-    await replace(devices, victim, 3)
-    await victim.until(lambda: victim.page.shell.is_shown("removed"))
+    await switch(devices, victim, 3)
     assert victim.runner._after_stop is None
+    victim.services.dialog.answer(confirmed=False)
     for total in 7, 1:
         assert offered(victim) == total
         delete(victim)
@@ -93,7 +104,7 @@ async def test_a_device_that_joins_again_keeps_its_copy_and_adds_what_the_others
 @pytest.mark.slow
 async def test_an_old_version_is_found_although_nobody_has_the_new_one(devices: Devices) -> None:
     victim = await with_total(devices, 7)
-    other = await replace(devices, victim, 1)
+    other = await switch(devices, victim, 1)
     await victim.until(devices.tasks[victim].done)
     await devices.close(other)
     await devices.restarts(victim)
@@ -108,10 +119,8 @@ async def test_an_old_version_is_found_although_nobody_has_the_new_one(devices: 
 async def test_a_version_that_does_not_fit_is_cleared_only_after_a_yes(devices: Devices) -> None:
     victim = await with_total(devices, 7)
     victim.area.quota = victim.area.used
-    await replace(devices, victim, 1)
-    await victim.until(lambda: victim.page.shell.is_shown("removed"))
+    await switch(devices, victim, 1)
     assert offered(victim) == 7
-    victim.click("rejoin")
     assert victim.runner._after_stop is None
     victim.services.dialog.answer(confirmed=True)
     assert await devices.tasks[victim]

@@ -32,7 +32,6 @@ COMMANDS: Final = {
         "token": "create, list or revoke the tokens of clients",
         "key": "replace the cluster key",
         "transfer": "make another voter the leader",
-        "replace-cluster": "choose this of two clusters with the same key",
         "snapshot": "compact the journal now",
         "force-new-cluster": "continue without a lost majority",
         "skip-entry": "continue without an entry that no member can apply",

@@ -219,37 +219,6 @@ class Admin:
         change = MembersChange(successors, keepers=tuple(sorted(set(keepers))), by=requester(by))
         return await self._change(change, timeout)
 
-    async def replace_cluster(
-        self,
-        cluster: str,
-        *,
-        by: str = "",
-        timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
-    ) -> Index:
-        """Let this member's cluster go on in place of another one in the same network.
-
-        Two clusters can have started in one network, or two survivors of a lost majority were both
-        chosen. They ignore each other: see ``Status.other_clusters``. After this call the members
-        of the other cluster stop with ``Removed``, also those that connect later. Start
-        them with empty storages and new ids: they join this cluster. It gets none of their data.
-
-        Any member of the cluster that goes on can request this. If both clusters are chosen at the
-        same time, one of them goes on.
-
-        :param cluster: the id of the other cluster, from ``Status.other_clusters``
-        :param timeout: in seconds; the default is ``Config.change_timeout``
-        :raises OperationRefused: no member of such a cluster is connected to this one
-        :raises NoLeader: no leader was found in time; nothing was changed
-        :raises OutcomeUnknown: no answer in time. You can repeat the request
-        :raises Stopped: this member does not run. If it stopped meanwhile, the outcome is unknown
-        :raises InvalidConfig: ``cluster`` is not a string
-        """
-        check_type("cluster", cluster, str, "the id of a cluster")
-        seconds = self._config.change_timeout if timeout is None else timeout
-        driver, by = self._started(), requester(by)
-        index = await self._operate(lambda done: driver.replace_cluster(cluster, seconds, done, by))
-        return int(index)
-
     async def transfer_leadership(
         self,
         to: NodeId | None = None,
@@ -357,7 +326,7 @@ class Admin:
     ) -> Index:
         """Fill ``into`` with a copy of a connected peer's state. This member stays as it is.
 
-        It needs no leader and no majority. This member may be in no cluster yet, or in another one.
+        It needs no leader and no majority. This member may be in no cluster yet.
         The copy has only committed commands, but **may lack the newest**. Returns the index of its
         last entry; 0 if the peer has no state to give, and then ``into`` is unchanged.
 

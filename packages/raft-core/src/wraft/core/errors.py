@@ -17,7 +17,7 @@ RaftError
 |-- OutcomeUnknown             the command may be applied or not
 |   `-- StoppedMeanwhile       as above, because the member stopped. Also a Stopped
 |-- Stopped                    the member does not run
-|   |-- Removed                it was removed, or another cluster goes on in place of its cluster
+|   |-- Removed                it was removed from the cluster
 |   |-- Diverged               a keeper was rolled back, and others wrote a second history
 |   |-- WrongApp               the cluster or the journal belongs to another app
 |   `-- Superseded             a newer incarnation runs from a clone of its journal
@@ -197,7 +197,6 @@ class StoppedMeanwhile(OutcomeUnknown, Stopped):
 class Removed(Stopped):
     """This member was removed from the cluster and has stopped. Its state stays readable.
 
-    Also if another cluster goes on in place of its cluster: see ``Admin.replace_cluster``.
     To rejoin, start it with an empty storage and a new id.
     """
 

@@ -226,7 +226,7 @@ def is_removed(state: KeeperState, header: Header, removal: Removal) -> bool:
         and state.header.cluster == header.cluster
         and not are_separate(state.header, header)
     )
-    return is_same and not removal.replaced_clusters and state.commit_index <= removal.index
+    return is_same and state.commit_index <= removal.index
 
 
 # --- votes and entries (paper, 5.2 to 5.4) --------------------------------------------------------

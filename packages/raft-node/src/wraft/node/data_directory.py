@@ -8,8 +8,8 @@ although processes that it has forked go on. After a rotation of the key there i
 If the member's state differed from the cluster's, what it had is in `corrupt-first.json`, and from
 the second time on in `corrupt-latest.json`.
 
-If another cluster has replaced that of the member, its identity and journal are in `replaced-1`,
-and the directory is free for a new member.
+`set_aside` moves the identity and the journal to `replaced-1`, which frees the directory for a new
+member.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ class Identity(msgspec.Struct, frozen=True, kw_only=True):
     state: str
     """The class of the state, "module:Class"."""
     replaced: bool = False
-    """Another cluster goes on in place of the member's, so its data is being set aside."""
+    """The member's data is being set aside."""
 
 
 class DataDirectory:

@@ -314,10 +314,10 @@ class Commands:
 class Page(Protocol):
     """A state to replicate, and how to draw it by hand. Most apps use `wraft.web.App` instead.
 
-    If devices went on without each other, the user chooses one version of the state. A page may
-    have a method `missing_items(state, other)`, which returns what `other` has and `state` lacks,
-    and changes neither. Each item is a text for the user, and the command that adds it to `state`
-    or None. The shell then shows the items that differ, and offers to take over those of the other.
+    A device that joins again keeps its state aside as an old version. A page may have a method
+    `missing_items(state, other)`, which returns what `other` has and `state` lacks, and changes
+    neither. Each item is a text for the user, and the command that adds it to `state` or None. The
+    shell then offers to add the items that only the old version has.
 
     A page that needs only a `Room` may have `viewable = True`. Its invitation then also has a link
     to view.

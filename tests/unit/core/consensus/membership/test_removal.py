@@ -233,13 +233,6 @@ def test_a_survivor_that_the_others_removed_cannot_stop_them() -> None:
     assert member.raft.removed, "there is no leader any more"
 
 
-def test_the_removal_by_another_cluster_has_its_own_rule() -> None:
-    """What is news and who is a member does not matter between clusters."""
-    member = Member([1], configuration=replace(of("ab"), cluster="c1"))
-    member.receive("b", Removal(99, 9, ("c2",)))
-    assert not member.raft.removed
-
-
 def test_a_new_member_without_a_configuration_removes_nobody() -> None:
     """It may have heard the leader of another cluster first, one that was recovered."""
     member = Member(configuration=None, term=NEW)

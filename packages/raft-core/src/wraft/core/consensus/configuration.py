@@ -31,13 +31,6 @@ A removed member without a tombstone is like a non-member: a leader can add it a
 """
 
 
-MAX_REPLACED_CLUSTERS: Final = 16
-"""A configuration keeps this many ids of replaced clusters, the newest.
-
-The members of one without an id here are again those of another cluster: they are not told.
-"""
-
-
 MAX_CHOSEN: Final = 64
 """A configuration keeps this many members whose roles clients have chosen, the newest, and always
 all of the last change."""
@@ -54,9 +47,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
 
     ``cluster`` is the id of the cluster, made with its first configuration; "" only before a member
     has one. ``survivor`` names the member and the time of the forcing that began this
-    ``generation``. ``replaced_clusters`` are the ids of clusters in whose place this one goes on,
-    because an operator gave them up. ``precedence`` decides between clusters that replace each
-    other (``membership.other_clusters``).
+    ``generation``.
     ``state_version`` is the version of the replicated state that every member can apply.
     ``chosen`` are the members that a client has made voters or learners, the newest last: the
     leader does not change that by itself (``consensus.membership.automatic``).
@@ -79,9 +70,7 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
     cluster: Name = ""
     generation: Count = 0
     survivor: Name = ""
-    replaced_clusters: tuple[Name, ...] = ()
     state_version: Count = 0
-    precedence: Count = 0
     chosen: tuple[NodeId, ...] = ()
     forced_at: Count = 0
     quota_bytes: Count = DEFAULT_QUOTA
@@ -180,13 +169,6 @@ class Configuration(Struct, frozen=True, array_like=True, dict=True):
         earlier = [member for member in self.tombstones if member not in removed]
         dropped = earlier[: max(surplus, 0)]
         return (*(member for member in self.tombstones if member not in dropped), *new)
-
-    def replaced_clusters_with(self, clusters: Iterable[str]) -> tuple[str, ...]:
-        """Return the replaced clusters after these were, too: the newest, in their order."""
-        # With more than are kept, each call would give another result, and a change never end.
-        named = tuple(clusters)[-MAX_REPLACED_CLUSTERS:]
-        new = [cluster for cluster in named if cluster not in self.replaced_clusters]
-        return (*self.replaced_clusters, *new)[-MAX_REPLACED_CLUSTERS:]
 
     def first_step_to(self, target: "Configuration") -> "Configuration":
         """Return the next configuration: joint if the voters change, otherwise the target."""

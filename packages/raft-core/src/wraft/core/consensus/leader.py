@@ -9,7 +9,7 @@ from wraft.core.consensus.effects import Applied, Proposed
 from wraft.core.consensus.extensions import amnesia, idle_heartbeats, lagging
 from wraft.core.consensus.extensions.state_versions import refuse_too_new
 from wraft.core.consensus.leadership import Leadership
-from wraft.core.consensus.membership import bootstrap, changes, other_clusters, removal
+from wraft.core.consensus.membership import bootstrap, changes, removal
 from wraft.core.consensus.progress import REPLICATE
 from wraft.core.consensus.quorum import is_quorum, quorum_reached
 from wraft.core.consensus.state import RaftState
@@ -61,7 +61,6 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
             return
     if heartbeat:
         removal.notify_removed(raft, raft.tombstones & raft.connected)
-        other_clusters.notify_replaced(raft)
     replication.replicate(raft, leadership, heartbeat=heartbeat)
     if raft.connected_keepers:
         snapshots.compact_keepers(raft, leadership, heartbeat=heartbeat)

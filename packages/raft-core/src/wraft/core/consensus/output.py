@@ -7,7 +7,6 @@ from msgspec.structs import replace
 from wraft.core.consensus import election, reads
 from wraft.core.consensus.effects import Checkpoint, Output, Resolved, Send, Write
 from wraft.core.consensus.extensions import amnesia
-from wraft.core.consensus.membership.other_clusters import notify_replaced
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import FOLLOWER, LEADER, Index
 from wraft.core.wire.messages import AppendReply
@@ -17,7 +16,6 @@ def take_output(raft: RaftState) -> Output:
     """Return what the step changed and what the handlers left to send, and clear it."""
     if raft.commit_index >= raft.uncommitted_configuration:
         raft.commit_configuration()
-        notify_replaced(raft)
     if raft.tombstones and raft.node_id in raft.tombstones and raft.role is not LEADER:
         raft.removed = True
     if raft.accepted_upto is not None:

@@ -48,7 +48,7 @@ class RaftState:
         "connected_keepers", "connected_since", "election_deadline", "encoded_snapshot",
         "has_waited", "headers", "idle", "incoming", "incompatible", "lagging", "leader",
         "leader_heard", "leadership", "log", "log_summaries", "node_id", "now", "pending_writes",
-        "poll", "recovering", "removal_notice_since", "removed", "replaced_by", "replies",
+        "poll", "recovering", "removal_notice_since", "removed", "replies",
         "reported", "rng", "role", "sends", "snapshot", "state_version", "term", "time",
         "tombstones", "uncommitted_configuration", "unreadable_digest", "voted_for",
         "wants_snapshot",
@@ -142,8 +142,6 @@ class RaftState:
         """Members that a committed configuration has removed. Their messages are ignored."""
         self.removed = False
         """The cluster has removed this member, so it must stop."""
-        self.replaced_by = ""
-        """The id of the cluster that goes on in place of this member's, which must stop."""
         self.removal_notice_since = inf
         """Since when only non-members say that it is removed, while it hears no leader."""
         self.log_summaries: dict[NodeId, LogSummary] = {}

@@ -19,7 +19,6 @@ _Changes: TypeAlias = dict[str, list[str] | str | int]
 _PHRASES: Final = {
     "founded": "founded the cluster {}",
     "forced": "forced a new cluster, generation {}",
-    "replaced_clusters": "gave up the cluster {}",
     "voters": "made {} vote",
     "learners": "made {} follow without a vote",
     "removed": "removed {}",
@@ -112,7 +111,6 @@ def _changes(before: Configuration, after: Configuration) -> _Changes:
 def _names(before: Configuration, after: Configuration) -> Iterator[tuple[str, set[str]]]:
     voters = set(after.voters) - set(before.voters)
     learners = set(after.learners) - set(before.learners)
-    yield "replaced_clusters", set(after.replaced_clusters) - set(before.replaced_clusters)
     yield "voters", voters
     yield "learners", learners
     yield "removed", set(before.members - after.members)

@@ -40,7 +40,6 @@ from wraft.core.consensus.extensions.state_versions import outdated_members, ref
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.membership.bootstrap import awaits_voters
 from wraft.core.consensus.membership.needed_peers import NeededPeers, needed_peers
-from wraft.core.consensus.membership.other_clusters import own_header
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.apply import apply_committed, split_forwarded
 from wraft.core.driver.audit import Audit
@@ -77,7 +76,7 @@ from wraft.core.errors import (
 from wraft.core.journal.writer import JournalWriter, LoadedStorage
 from wraft.core.state_machine.sessions import decode_session_commands
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.core.types import MAX_COUNT, Index, NodeId, RequestId, Role, WriteId, name_of
+from wraft.core.types import Index, NodeId, RequestId, Role, WriteId, name_of
 from wraft.core.wire.codec import decode_any_message
 from wraft.core.wire.messages import (
     OVERLOADED,
@@ -394,29 +393,6 @@ class Driver:
         self.put(asked)
         return name
 
-    def replace_cluster(
-        self, cluster: str, timeout: float, done: OperationDone, by: str = ""
-    ) -> str:
-        """Let this member's cluster go on in place of another one, as ``change_members``.
-
-        :raises OperationRefused: no member of the other cluster is connected
-        """
-        self.require_running()
-        others = [header for header in self.raft.headers.values() if header.cluster_id == cluster]
-        own = own_header(self.raft).cluster_id
-        if cluster == own:
-            raise OperationRefused(f"this member is in the cluster {cluster} itself")
-        if not others and cluster not in self.raft.configuration.replaced_clusters:
-            raise OperationRefused(
-                f"no member of a cluster {cluster} is connected to this one: the status shows "
-                "the other clusters"
-            )
-        precedence = max((header.precedence for header in others), default=-1) + 1
-        change = MembersChange(
-            replace_clusters=(cluster,), precedence=min(precedence, MAX_COUNT), by=by
-        )
-        return self.change_members(change, 0, timeout, done)
-
     def transfer_leadership(self, to: NodeId | None, timeout: float, done: OperationDone) -> str:
         """Ask the leader to transfer leadership to ``to``, or to any voter if that is None.
 
@@ -577,15 +553,6 @@ class Driver:
 
     def _halt_removed(self) -> None:
         raft = self.raft
-        if raft.replaced_by:
-            _log.warning("member %s stops: its cluster was replaced", raft.node_id)
-            self.halt(
-                Removed(
-                    f"the cluster {raft.replaced_by} goes on in place of this member's cluster: "
-                    "to join it, start this member with an empty storage and a new id"
-                )
-            )
-            return
         _log.warning("member %s was removed from the cluster and stops", raft.node_id)
         name = name_of(raft.node_id)
         successors = [peer for peer in sorted(raft.connected) if name and name_of(peer) == name]

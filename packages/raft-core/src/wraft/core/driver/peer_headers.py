@@ -11,11 +11,7 @@ from wraft.core.consensus.effects import HeaderReceived, Input, Send
 from wraft.core.consensus.membership.other_clusters import (
     are_other_apps,
     are_separate,
-    has_data,
-    is_replaced,
-    notice_for_empty,
     own_header,
-    replacement_notice,
     why_refused,
     wrong_app,
 )
@@ -29,9 +25,6 @@ from wraft.core.wire.messages import (
     AnyMessage,
     Greeting,
     Header,
-    Removal,
-    StateChunk,
-    StateRequest,
 )
 
 _CLUSTER: Final = "the cluster with this key"
@@ -75,8 +68,6 @@ class PeerHeaders:
         """The latest header of each peer. That in ``raft`` may be older, until the next step."""
         self._accepted: dict[NodeId, bytes] = {}
         """The start of each peer's messages, since its header was checked."""
-        self._empty: set[str] = set()
-        """Other clusters without data. Their last members may come after their leader has left."""
         self._greeting = self._make_greeting()
         """The latest greeting."""
         self._next_greeting = -inf
@@ -142,9 +133,8 @@ class PeerHeaders:
                 self._dropped.count += 1
                 return False  # The peer stops, and says why.
         elif are_separate(own, header):
-            message = decode_any_message(payload)
-            is_copy = isinstance(message, StateRequest | StateChunk)
-            return is_copy or self._is_removal(peer, header, message)
+            self._on_other_cluster(peer, header, decode_any_message(payload))
+            return False
         self.other_clusters.pop(peer, None)
         refusal = None if is_keeper(peer) else why_refused(own, header)
         if refusal is not None:
@@ -154,46 +144,18 @@ class PeerHeaders:
         self._accepted[peer] = payload[: header_size(payload)]
         return True
 
-    def _is_removal(self, peer: NodeId, header: Header, message: AnyMessage) -> bool:
-        """Answer a member of another cluster. For the algorithm only a removal counts.
-
-        It does if the other cluster replaces this one (``consensus.membership.other_clusters``).
-        """
-        if isinstance(message, Removal):
-            return bool(message.replaced_clusters)
+    def _on_other_cluster(self, peer: NodeId, header: Header, message: AnyMessage) -> None:
+        """Record what a greeting says about another cluster, and drop any other message."""
+        is_known = False
         if isinstance(message, Greeting):
             is_known = peer in self.other_clusters
-            self._on_greeting(peer, header.cluster_id, message)
+            other = OtherCluster(header.cluster_id, message.voters, message.commit_index)
+            self.other_clusters[peer] = other
         else:
-            is_known = False
             self._dropped.count += 1
         if not is_known:
             # The peer may have taken an earlier greeting for that of its own cluster.
             self._greet((peer,))
-        if is_replaced(self._raft, header):
-            self._send(Send((peer,), replacement_notice(self._raft)))
-        else:
-            self._notify_empty(peer, header)
-        return False
-
-    def _on_greeting(self, peer: NodeId, cluster: str, greeting: Greeting) -> None:
-        self.other_clusters[peer] = OtherCluster(cluster, greeting.voters, greeting.commit_index)
-        if greeting.has_data:
-            self._empty.discard(cluster)
-        elif greeting.has_data is False and cluster not in self._empty:
-            self._empty.add(cluster)
-            self._notify_all_empty()
-
-    def _notify_empty(self, peer: NodeId, header: Header) -> None:
-        """Stop a member of an empty cluster that gives way to this one."""
-        if header.cluster_id in self._empty:
-            notice = notice_for_empty(self._raft, header)
-            if notice is not None:
-                self._send(Send((peer,), notice))
-
-    def _notify_all_empty(self) -> None:
-        for peer in sorted(self.other_clusters):
-            self._notify_empty(peer, self._raft.headers.get(peer, NO_HEADER))
 
     def greet_all(self) -> None:
         """Tell all connected peers the new header.
@@ -210,7 +172,6 @@ class PeerHeaders:
         if now >= self._next_greeting and self._make_greeting() != self._greeting:
             self._next_greeting = now + self._raft.config.election_timeout
             self._greet(tuple(sorted(self.other_clusters)))
-            self._notify_all_empty()
 
     def _greet(self, peers: tuple[NodeId, ...]) -> None:
         self._greeting = self._make_greeting()
@@ -218,4 +179,4 @@ class PeerHeaders:
 
     def _make_greeting(self) -> Greeting:
         raft = self._raft
-        return Greeting(len(raft.configuration.voters), raft.commit_index, has_data(raft))
+        return Greeting(len(raft.configuration.voters), raft.commit_index)

@@ -1,6 +1,6 @@
 """Gives a peer a copy of this member's state: for ``Admin.fetch_state``, or ``driver.corruption``.
 
-The algorithm sees none of these messages. So this needs no leader, and works between two clusters.
+The algorithm sees none of these messages. So this needs no leader.
 The copy has only applied entries, which are committed.
 
 The receiver asks for one chunk at a time, and asks again if it does not come. The sender keeps one

@@ -112,9 +112,7 @@ class Status(Struct, frozen=True, kw_only=True):
     """Connected members of a cluster, while this member has none: it waits for their leader."""
     other_clusters: dict[NodeId, OtherCluster] = {}
     """Connected peers that are members of another cluster, and what it has. The two clusters ignore
-    each other. ``Admin.replace_cluster`` lets one go on in place of the other."""
-    replaced_by: str = ""
-    """The cluster that goes on in place of this member's, which was removed therefore."""
+    each other. To end that, stop the members of one and let them join with empty storages."""
     state_version: int = 0
     """The version of the state that the cluster uses (``interfaces.VersionedState``)."""
     state_versions: dict[NodeId, int] = {}
@@ -201,7 +199,6 @@ def status_of(raft: Raft, problem: str | None) -> Status:
         settled=not configuration.is_joint and raft.commit_index >= raft.configuration_index,
         target_size=configuration.target_size or raft.config.target_size,
         removed=raft.removed,
-        replaced_by=raft.replaced_by,
         generation=generation_of(raft.term),
         cluster=own_header(raft).cluster_id,
         awaits_voters=awaits_voters(raft),

@@ -302,9 +302,7 @@ class MembersChange(Struct, frozen=True, array_like=True):
     ``demote``: voters that become learners. ``learn``: non-members that become learners.
     ``remove``: members that are removed for ever. ``target_size``: the number of voters up to which
     the cluster grows by itself; 0: the leader's ``Config.target_size``; None: unchanged, but at
-    most the new number of voters if this change lowers it. ``replace_clusters``: the ids of other
-    clusters in whose place this one goes on, with at least this ``precedence``.
-    ``keepers``: these become the
+    most the new number of voters if this change lowers it. ``keepers``: these become the
     only voters; if there are none, those in ``add`` take the place of all keepers; None: unchanged.
     ``metadata``: names with their new values; None deletes one. ``by``: who asks, for the log.
     """
@@ -315,8 +313,6 @@ class MembersChange(Struct, frozen=True, array_like=True):
     learn: tuple[NodeId, ...] = ()
     remove: tuple[NodeId, ...] = ()
     target_size: Count | None = None
-    replace_clusters: tuple[Name, ...] = ()
-    precedence: Count = 0
     keepers: tuple[NodeId, ...] | None = None
     metadata: tuple[tuple[Name, bytes | None], ...] = ()
     by: Requester = ""
@@ -363,17 +359,10 @@ class Removal(Struct, frozen=True, array_like=True, tag=15, gc=False):
 
     The receiver may never get that entry: removed members are sent no entries. ``term`` is the
     sender's.
-
-    With ``replaced_clusters`` the sender is of another cluster, which goes on in place of these.
-    Its configuration has this ``precedence``. ``if_empty``: only if the receiver's log has no
-    command.
     """
 
     index: Index
     term: Term = 0
-    replaced_clusters: tuple[Name, ...] = ()
-    precedence: Count = 0
-    if_empty: bool = False
 
 
 class Recovered(Struct, frozen=True, array_like=True, tag=16, gc=False):
@@ -421,13 +410,11 @@ class Greeting(Struct, frozen=True, array_like=True, tag=20, gc=False):
     """The first message to a newly connected peer, and the reply to a member of another cluster.
 
     Its header says which cluster the sender belongs to. The fields say what that cluster has: the
-    number of its voters, the highest index that the sender knows to be committed, and whether a
-    command was ever committed; None if the sender does not know.
+    number of its voters, and the highest index that the sender knows to be committed.
     """
 
     voters: Count
     commit_index: Index
-    has_data: bool | None = None
 
 
 # --- messages of programs, which are not replicated (``driver.datagrams``) ------------------------
@@ -580,16 +567,14 @@ class Header(Struct, frozen=True, array_like=True):
     ``cluster`` is the id of its cluster; "" before it has one. ``generation`` counts how often a
     new cluster was forced, and ``survivor`` names the latest forcing; "" if the sender does not
     know it. ``state_version`` is the latest version of the replicated state that it can apply.
-    Without ``can_apply``, it has stopped at an entry that it cannot apply. ``precedence`` is that
-    of its configuration. ``voter_priority`` is that of its ``Config``. ``app`` names its State; a
-    keeper has none.
+    Without ``can_apply``, it has stopped at an entry that it cannot apply. ``voter_priority`` is
+    that of its ``Config``. ``app`` names its State; a keeper has none.
     """
 
     cluster: Name = ""
     generation: Count = 0
     survivor: Name = ""
     state_version: Count = 0
-    precedence: Count = 0
     can_apply: bool = True
     voter_priority: Count = 2
     app: Name = ""

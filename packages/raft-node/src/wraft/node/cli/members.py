@@ -21,7 +21,6 @@ from wraft.node.service.requests import (
     ChangeMembers,
     GetStatus,
     Keep,
-    ReplaceCluster,
     Report,
     TakeSnapshot,
     Transfer,
@@ -145,26 +144,6 @@ def transfer(options: argparse.Namespace) -> ExitCode:
         write_json({"leader": leader})
     else:
         write_line(f"{leader} is the leader now.")
-    return ExitCode.DONE
-
-
-def add_replace_cluster_arguments(parser: argparse.ArgumentParser) -> None:
-    """Add the arguments of `replace-cluster`."""
-    parser.add_argument("cluster", metavar="ID", help="the other cluster: see `status`")
-    add_request_options(parser)
-
-
-@subcommand("replace-cluster", add_replace_cluster_arguments)
-def replace_cluster(options: argparse.Namespace) -> ExitCode:
-    """Let this member's cluster go on in place of another one with the same key."""
-    index = call_member(find_member(options), ReplaceCluster(options.timeout, options.cluster), int)
-    if options.json:
-        write_json({"configuration_index": index})
-    else:
-        write_line(
-            "Done. The members of the other cluster join this one as new members. They keep their "
-            "old data in a subdirectory, but do not use it."
-        )
     return ExitCode.DONE
 
 

@@ -138,7 +138,7 @@ def _check(options: argparse.Namespace, seconds: float) -> RequestFailed | None:
         report = call_member(find_member(options), GetStatus(), Report, seconds=seconds)
     except RequestFailed as error:
         return error
-    if report.status.problem is not None and not report.status.replaced_by:
+    if report.status.problem is not None:
         raise RequestFailed(exit_code_of_status(report.status), "Stopped", report.status.problem)
     if is_complete(report.status) and not _keeper_problems(report):
         if options.json:

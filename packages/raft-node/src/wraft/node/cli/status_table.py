@@ -120,7 +120,7 @@ def _members(report: Report) -> Table:
 
 
 def _other_clusters(status: Status) -> Iterator[RenderableType]:
-    """Describe all clusters with this key, and say how to choose one."""
+    """Describe all clusters with this key, and say how to continue with one."""
     if not status.other_clusters:
         return
     seen: dict[str, list[NodeId]] = {}
@@ -139,9 +139,9 @@ def _other_clusters(status: Status) -> Iterator[RenderableType]:
         table.add_row(cluster, str(voters), str(entries), ", ".join(peers))
     yield table
     yield Text(
-        f"To continue with this one, run `wraft replace-cluster {next(iter(seen))}` here. To "
-        "continue with the other one, do so at one of its members. The members of the cluster that "
-        "you give up join as new ones, and set their data aside."
+        "Decide which cluster to keep. At a member of the other one, save its data with `wraft "
+        "state --local > saved.json`. Then stop all of its members, move their data directories "
+        "away, and start them again: they join as new members. The data is not merged."
     )
 
 

@@ -146,7 +146,7 @@ def check_cluster(report: Report) -> Finding:
     level, sentence = describe_fault_tolerance(status)
     if status.other_clusters:
         text = "Another cluster has the same cluster key, and the two ignore each other."
-        return Finding("cluster", text, "`wraft status` says how to choose one.")
+        return Finding("cluster", text, "`wraft status` says how to continue with one.")
     lost = sorted({*status.voters} - {status.node_id, *status.connected})
     if advice := advice_without_majority(status) or advice_for_missing(status, report.keepers):
         pass

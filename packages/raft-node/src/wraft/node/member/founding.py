@@ -50,9 +50,10 @@ async def found_cluster(
     status = node.status()
     voters = 1 if alone else status.target_size
     while not (status.settled and len(status.voters) >= voters):
-        if status.replaced_by:
-            raise OperationRefused(
-                f"another member has founded the cluster {status.replaced_by} at the same time"
+        if status.other_clusters:
+            raise OutcomeUnknown(
+                f"the cluster {status.cluster} was begun, but another member has begun one at the "
+                "same time: `wraft status` says how to continue with one"
             )
         if status.problem is not None or clock() >= end:
             raise OutcomeUnknown(

@@ -146,7 +146,7 @@ def message_of(event: events.Event | TransportEvent) -> str:  # noqa: C901, PLR0
             return (
                 f"{peer} is in another cluster, {cluster}, with {voters} voters and "
                 f"{commit_index} committed entries. The two ignore each other: `wraft status` "
-                "says how to choose one"
+                "says how to continue with one"
             )
         case events.StorageSlow(seconds):
             return f"a write to the storage takes longer than {seconds:g} s"

@@ -8,7 +8,6 @@ import os
 import resource
 import signal
 from contextlib import AsyncExitStack, suppress
-from enum import Enum, auto
 from math import inf
 from pathlib import Path
 from typing import Any, Final
@@ -19,7 +18,7 @@ from wraft.core import Config, State, Status, name_of
 from wraft.core.observability.events import Event, Halted
 from wraft.core.observability.metrics import Metrics
 from wraft.node.data_directory import DataDirectory, read_identity
-from wraft.node.errors import DataDirectoryRefused, ExitCode
+from wraft.node.errors import ExitCode
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network
 from wraft.node.member.state_loader import load_state
@@ -42,7 +41,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
 
     state: State[Any, Any]
     state_name: str
-    """For `load_state`, which makes another empty state if a new member starts."""
+    """For `load_state`, which makes another empty state if the member starts again."""
     cluster_key: str
     network: Network
     data_directory: Path
@@ -56,9 +55,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
 async def run_member(settings: Settings) -> ExitCode:
     """Run a member until a signal arrives, or until the member stops by itself.
 
-    If the disk is full, the process waits for space and starts the member again. If another cluster
-    replaces that of the member, its data is set aside, and a new member starts, which joins that
-    cluster.
+    If the disk is full, the process waits for space and starts the member again.
 
     :raises NodeError, RaftError, ValueError: the member cannot start. Nothing was changed
     """
@@ -70,40 +67,16 @@ async def run_member(settings: Settings) -> ExitCode:
     shutdown.handle_signals(config.election_timeout + 3 * config.storage_timeout + REQUEST_GRACE)
     while True:
         await _run_until_shutdown(settings, shutdown)
-        reason = shutdown.restart()
-        if reason is Restart.STORAGE_FAILED:
-            _log.warning("the member waits until the disk takes writes, and then starts again")
-            waiting = asyncio.create_task(wait_until_writable(settings.data_directory))
-            if not await shutdown.wait_for(waiting):
-                reason = None
-        elif reason is Restart.CLUSTER_REPLACED:
-            _set_data_aside(settings.data_directory)
-        if reason is None:
+        if not shutdown.restart() or not await _wait_for_disk(settings.data_directory, shutdown):
             _log.info("stopped", extra={"fields": {"event": "Stopped"}})
             return shutdown.exit_code
         settings = msgspec.structs.replace(settings, state=load_state(settings.state_name))
 
 
-def _set_data_aside(path: Path) -> None:
-    """Make room for a new member.
-
-    :raises NodeError: the data cannot be moved
-    """
-    directory = DataDirectory.open(path, create=False)
-    try:
-        identity = directory.identity
-        if identity is None:
-            raise DataDirectoryRefused(f"{path} has lost its member: start again")
-        target = directory.set_aside(identity)
-    finally:
-        directory.close()
-    _log.warning(
-        "another cluster goes on in place of this member's. The data of %s is kept in %s. A new "
-        "member joins the other cluster",
-        identity.node_id,
-        target,
-        extra={"fields": {"event": "ClusterReplaced", "data": str(target)}},
-    )
+async def _wait_for_disk(path: Path, shutdown: Shutdown) -> bool:
+    """Return True when the disk takes writes again, or False if a shutdown is requested first."""
+    _log.warning("the member waits until the disk takes writes, and then starts again")
+    return await shutdown.wait_for(asyncio.create_task(wait_until_writable(path)))
 
 
 async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
@@ -135,7 +108,7 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
                 shutdown.on_event(Halted(status.problem))
             shutdown.on_status(status)
             await shutdown.requested.wait()
-            if shutdown.exit_code is ExitCode.REMOVED and not member.node.status().replaced_by:
+            if shutdown.exit_code is ExitCode.REMOVED:
                 # After a forcing, it may have the only copy of acknowledged writes.
                 _log.error("move %s away to join again as a new member", settings.data_directory)
     finally:
@@ -176,15 +149,6 @@ def _log_start(member: Member[Any, Any], settings: Settings) -> None:
 _SIGNALS: Final = (signal.SIGTERM, signal.SIGINT)
 
 
-class Restart(Enum):
-    """Why the process starts a member again."""
-
-    CLUSTER_REPLACED = auto()
-    """Another cluster goes on in place of the member's. A new member joins it."""
-    STORAGE_FAILED = auto()
-    """The disk was full, for example. The member goes on when there is space."""
-
-
 class Shutdown:
     """Observes signals and a member. Its methods are observers of the node and the transport."""
 
@@ -192,7 +156,7 @@ class Shutdown:
         self.requested = asyncio.Event()
         """Set when a signal arrived, or the member has stopped by itself."""
         self.exit_code = ExitCode.DONE
-        self._restart: Restart | None = None
+        self._storage_failed = False
         self._is_signalled = False
         self._superseded = False
         self._stuck_entry = 0
@@ -216,17 +180,17 @@ class Shutdown:
             await asyncio.wait((task,))
         return not self.requested.is_set()
 
-    def restart(self) -> Restart | None:
-        """Return why the process starts a member again. None: it ends, for example after a signal.
+    def restart(self) -> bool:
+        """Return whether to start the member again, because only its storage has failed.
 
-        Otherwise this object observes that member next.
+        If so, this object observes that member next.
         """
-        reason, self._restart = self._restart, None
-        if reason is None or self._is_signalled:
-            return None
+        storage_failed, self._storage_failed = self._storage_failed, False
+        if not storage_failed or self._is_signalled:
+            return False
         self.exit_code = ExitCode.DONE
         self.requested.clear()
-        return reason
+        return True
 
     def _on_signal(self, received: signal.Signals, patience: float) -> None:
         self._is_signalled = True
@@ -264,10 +228,7 @@ class Shutdown:
             else:
                 is_out = status.removed or status.closed
                 self.exit_code = ExitCode.REMOVED if is_out else ExitCode.FAILED
-                if status.replaced_by:
-                    self._restart = Restart.CLUSTER_REPLACED
-                elif status.storage_failed:
-                    self._restart = Restart.STORAGE_FAILED
+                self._storage_failed = status.storage_failed
             self.requested.set()
 
 

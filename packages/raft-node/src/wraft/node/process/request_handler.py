@@ -30,7 +30,6 @@ from wraft.node.service.requests import (
     ListTokens,
     ProbeAddresses,
     Propose,
-    ReplaceCluster,
     Report,
     Request,
     RevokeToken,
@@ -58,7 +57,7 @@ class RequestHandler:
         self._directory = directory
         self._started = time.monotonic()
 
-    async def handle(self, request: Request, by: str) -> Any:  # noqa: C901, PLR0911, PLR0912  one case each
+    async def handle(self, request: Request, by: str) -> Any:  # noqa: C901, PLR0911  one case each
         """Carry out a request. Returns its result, or raises why it failed."""
         name = type(request).__name__
         fields = {"event": "RequestReceived", "request": name, "by": by}
@@ -82,10 +81,6 @@ class RequestHandler:
                 return await self._change_members(request, by)
             case Keep():
                 return await self._keep(request, by)
-            case ReplaceCluster(timeout, cluster):
-                return await self._member.node.admin.replace_cluster(
-                    cluster, by=by, timeout=timeout
-                )
             case Transfer(timeout, to):
                 return await self._member.node.admin.transfer_leadership(to, by=by, timeout=timeout)
             case TakeSnapshot(timeout):

@@ -73,13 +73,6 @@ class Keep(msgspec.Struct, frozen=True, tag="keep"):
     replace: bool = False
 
 
-class ReplaceCluster(msgspec.Struct, frozen=True, tag="replace-cluster"):
-    """Calls `Admin.replace_cluster`. Returns the log index of the new configuration."""
-
-    timeout: Seconds
-    cluster: str
-
-
 class Transfer(msgspec.Struct, frozen=True, tag="transfer"):
     """Makes a voter the leader. Returns the id of the new leader."""
 
@@ -168,7 +161,6 @@ Request = (
     | GetState
     | ChangeMembers
     | Keep
-    | ReplaceCluster
     | Transfer
     | TakeSnapshot
     | CreateToken
@@ -184,7 +176,6 @@ FOR_ADMINS: Final[tuple[type, ...]] = (
     ProbeAddresses,
     ChangeMembers,
     Keep,
-    ReplaceCluster,
     Transfer,
     TakeSnapshot,
     CreateToken,

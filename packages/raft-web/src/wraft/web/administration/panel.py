@@ -19,12 +19,6 @@ from wraft.web.administration.membership import (
     member_actions,
     member_question,
 )
-from wraft.web.administration.split_cluster import (
-    choice_question,
-    choose_part,
-    other_clusters,
-    parts,
-)
 from wraft.web.notices.recovering_members import CatchUpNotices
 from wraft.web.notices.status_panel import member_rows, storage_rows, storage_warning
 from wraft.web.page.messages import Message, Question
@@ -32,7 +26,6 @@ from wraft.web.page.messages import Message, Question
 if TYPE_CHECKING:
     from wraft.core import Node, Status
     from wraft.web.administration.lost_majority import MemberLog
-    from wraft.web.administration.split_cluster import Difference, Part
     from wraft.web.elements import JsElement
     from wraft.web.notices.status_panel import MemberRow, Row
     from wraft.web.page.document import ShellDocument
@@ -54,6 +47,23 @@ _REJOIN: Final = Question(
 )
 
 
+def _switch_question(status: Status) -> Question:
+    """The dialog that explains how this device leaves its cluster for another with the same key."""
+    others = max((other.commit_index for other in status.other_clusters.values()), default=0)
+    return Question(
+        "Switch to the other version?",
+        (
+            f"Saved changes: {status.commit_index} in this version, {others} in the other one.",
+            "This device keeps its version aside, and you can save that as a file.",
+            "First close the page on all other devices that have this device's version.",
+            "Afterwards, open them one at a time and switch there, too.",
+            "To keep this version instead, switch on the devices that have the other one.",
+        ),
+        confirm="Switch",
+        cancel="Change nothing",
+    )
+
+
 class AfterStop(Enum):
     """What to do after the member has stopped, before it starts again."""
 
@@ -68,8 +78,7 @@ class AdministrationPanel:
     :param restart: stops the member, does this, and starts it again
     :param local_space: see `storage_warning`
     :param with_names: replaces members' ids in a text by people's names
-    :param compare: see `parts`
-    :param propose: proposes a command of the app
+    :param keep_copy: keeps this device's state as an old version, and returns whether it could
     :param on_removed: called when the user has removed a device
     :param clock: returns seconds, and never goes back
     """
@@ -83,8 +92,7 @@ class AdministrationPanel:
         restart: Callable[[AfterStop], None],
         local_space: Callable[[], int | None],
         with_names: Callable[[str], str],
-        compare: Callable[[str], Difference | None],
-        propose: Callable[[Any], object],
+        keep_copy: Callable[[], bool],
         on_removed: Callable[[], None] = lambda: None,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
@@ -97,8 +105,7 @@ class AdministrationPanel:
         self._restart = restart
         self._measure_local_space = local_space
         self._with_names = with_names
-        self._compare = compare
-        self._propose = propose
+        self._keep_copy = keep_copy
         self._on_removed = on_removed
         self._clock = clock
         self._members = _MemberList(services.document)
@@ -149,7 +156,7 @@ class AdministrationPanel:
         rows = [row.with_name(self._with_names(row.node_id)) for row in member_rows(status)]
         self._members.show(rows, member_actions(status), self._under_way)
         self._draw_offer(status)
-        self._draw_parts(parts(status, self._compare))
+        document.show_part("split", shown=bool(status.other_clusters))
         document.show_part("removed", shown=status.removed)
         warning = storage_warning(estimate, local_space=self._local_space)
         document.show_text("storage-warning", warning)
@@ -173,32 +180,11 @@ class AdministrationPanel:
         document.fill("logs", offer.logs, lambda: [self._log(log) for log in offer.logs])
 
     def _log(self, log: MemberLog) -> JsElement:
-        newest = [self._document.make("b", "best", "newest data")] if log.newest else []
-        return self._item(log.title.capitalize() or log.node_id, log.facts, *newest)
-
-    def _draw_parts(self, found: Sequence[Part]) -> None:
-        """Show the parts of a split cluster, or hide them if there are none."""
-        document = self._document
-        document.show_part("split", shown=bool(found))
-        document.show_part("parts", shown=bool(found))
-        document.fill("parts", found, lambda: [self._part(one) for one in found])
-
-    def _part(self, part: Part) -> JsElement:
         make = self._document.make
-        more = []
-        if part.items:
-            more.append(make("ul", "items", *(make("li", "", text) for text in part.items)))
-        if part.adds_from:
-            data = {"data_action": "add-items", "data_cluster": part.adds_from}
-            label = "Add these to this device's version"
-            more.append(
-                make("button", "primary", label, type="button", data_testid="add-items", **data)
-            )
-        return self._item(part.title, part.facts, *more)
-
-    def _item(self, title: str, facts: str, *more: JsElement) -> JsElement:
-        make = self._document.make
-        item: JsElement = make("li", "", make("span", "", title, make("small", "", facts)), *more)
+        name = log.title.capitalize() or log.node_id
+        title = make("span", "", name, make("small", "", log.facts))
+        newest = [make("b", "best", "newest data")] if log.newest else []
+        item: JsElement = make("li", "", title, *newest)
         return item
 
     # --- decisions ------------------------------------------------------------------------------
@@ -209,22 +195,20 @@ class AdministrationPanel:
         :param data: returns a `data-` attribute of the clicked element
         """
         match action:
-            case "new-cluster" | "parts":
+            case "new-cluster":
                 self._document.expand("panel", expanded=True)
-                self._document.find("part", "new-cluster").open = action == "new-cluster"
-                self._document.find("field", f"{action}-title").focus()
-            case "add-items":
-                self._add_items(data("cluster"))
+                self._document.find("part", "new-cluster").open = True
+                self._document.find("field", "new-cluster-title").focus()
             case "force-new-cluster":
                 self._ask(new_cluster_question(self._node.status()), self._force_new_cluster)
-            case "choose-part":
-                self._ask_to_choose_part()
             case "replace" | "remove":
                 self._ask_to_change(MemberAction(action, data("member"), data("by")))
             case "start-here":
                 self._restart(AfterStop.START)
             case "rejoin":
-                self._ask(_REJOIN, lambda: self._restart(AfterStop.REJOIN))
+                self._rejoin()
+            case "switch-version":
+                self._ask(_switch_question(self._node.status()), self._rejoin)
             case "keep":
                 self._services.request_persistence()
 
@@ -232,6 +216,12 @@ class AdministrationPanel:
         lines = [self._with_names(line) for line in question.lines]
         title = self._with_names(question.title)
         self._services.dialog.ask(question._replace(title=title, lines=lines), on_confirm)
+
+    def _rejoin(self) -> None:
+        if self._keep_copy():
+            self._restart(AfterStop.REJOIN)
+        else:
+            self._ask(_REJOIN, lambda: self._restart(AfterStop.REJOIN))
 
     def _force_new_cluster(self) -> None:
         status = self._node.status()
@@ -241,25 +231,6 @@ class AdministrationPanel:
             self._note("This device has stopped: nothing was changed.")
         else:
             self._note("Enough devices are back: nothing was changed.")
-
-    def _add_items(self, cluster: str) -> None:
-        difference = self._compare(cluster)
-        for _, command in () if difference is None else difference.only_there:
-            if command is not None:
-                self._propose(command)
-        self._document.find("field", "parts-title").focus()  # The button goes away.
-        self._redraw()
-
-    def _ask_to_choose_part(self) -> None:
-        status = self._node.status()
-        # The question is about these, also if their windows are closed before the answer.
-        clusters = other_clusters(status)
-
-        async def choose() -> None:
-            self._report(await choose_part(self._node.admin, clusters))
-
-        question = choice_question(parts(status, self._compare))
-        self._services.dialog.ask(question, lambda: self._services.spawn(choose()))
 
     def _ask_to_change(self, action: MemberAction) -> None:
         if self._under_way is not None:

@@ -34,7 +34,6 @@ from wraft.transport.common import (
 from wraft.web.administration.new_link import NewLink, offer_new_link
 from wraft.web.administration.panel import AdministrationPanel, AfterStop
 from wraft.web.administration.peer_states import PeerStates
-from wraft.web.administration.split_cluster import Difference
 from wraft.web.notices.connection import (
     ConnectionProblems,
     event_notice,
@@ -278,8 +277,7 @@ class MemberRunner:
             restart=self._restart,
             local_space=self._local_space,
             with_names=self._names.put_into,
-            compare=self._compare,
-            propose=self._member.propose,
+            keep_copy=lambda: self._keep_state("replaced"),
             on_removed=self._new_link.offer,
         )
         keeping = None
@@ -366,8 +364,6 @@ class MemberRunner:
             return
         if action == "add-old-version":
             self._add_old_version()
-        elif action == "rejoin" and self._keep_state("replaced"):
-            self._restart(AfterStop.REJOIN)  # Otherwise the panel asks: the copy would be lost.
         elif action == "save-file":
             self._save_file()
         elif action == "invite":
@@ -414,7 +410,6 @@ class MemberRunner:
             self._peer_states.poll(
                 self._node.status(),
                 is_newcomer=not self._display.has_own_data,
-                compares=self._missing_items is not None,
             )
             self._keep_title()
 
@@ -447,11 +442,7 @@ class MemberRunner:
     # --- called by the member and its parts -----------------------------------------------------
 
     def _on_status(self, status: Status) -> None:
-        # Another part of the split cluster was chosen. If this one's data cannot be kept, the user
-        # decides when it is cleared, and can save a file before. So does a removed device's user.
-        if status.replaced_by and self._after_stop is None and self._keep_state("replaced"):
-            self._restart(AfterStop.REJOIN)
-        elif status.problem == str(Superseded()):  # Its journal never starts again.
+        if status.problem == str(Superseded()):  # Its journal never starts again.
             self._keep_state("cloned")
         # A snapshot that cannot be read has replaced the journal. Only the memory has the state.
         is_unreadable = status.state_problem is not None and not status.applied_index
@@ -473,13 +464,6 @@ class MemberRunner:
             if not self._display.has_own_data:
                 self._member.borrowed = self._peer_states.borrowed
             self._display.choose_screen()
-
-    def _compare(self, cluster: str) -> Difference | None:
-        missing, other = self._missing_items, self._peer_states.of_cluster(cluster)
-        if missing is None or other is None:
-            return None
-        own = self._member.optimistic_state
-        return Difference([*missing(other, own)], [*missing(own, other)])
 
     def _on_event(self, event: TransportEvent) -> None:
         self._connection.on_event(event)

@@ -13,7 +13,6 @@ from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final, Literal, NamedTuple
 
 from wraft.storage.localstorage import keys_under
-from wraft.web.administration.split_cluster import MAX_LISTED
 from wraft.web.page.messages import Question
 from wraft.web.storage.cluster_store import OLD_VERSIONS, ClusterStore
 from wraft.web.storage.data_file import BadFile, decode_file, encode_file
@@ -24,10 +23,13 @@ if TYPE_CHECKING:
 MAX_VERSIONS: Final = 5
 """With more, another device could fill the storage of the whole site."""
 
+MAX_LISTED: Final = 5
+"""How many items a question names."""
+
 Reason = Literal["replaced", "corrupt", "cloned", "unreadable"]
 
 _SENTENCES: Final[dict[str, str]] = {
-    "replaced": "Another version of this {noun} was chosen. This device still has its old one.",
+    "replaced": "This device still has the version of this {noun} from before it joined again.",
     "corrupt": "This device had another version of this {noun} than the others. You can save it.",
     "cloned": "This device still has the version of this {noun} from before it had to stop.",
     "unreadable": "This device still has the last version of this {noun} that it could read.",

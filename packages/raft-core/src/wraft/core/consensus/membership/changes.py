@@ -316,8 +316,6 @@ def apply_change(configuration: Configuration, change: MembersChange, name: str)
         target_size=target_size,
         change=name,
         chosen=_chosen(configuration, change),
-        replaced_clusters=configuration.replaced_clusters_with(change.replace_clusters),
-        precedence=max(configuration.precedence, change.precedence),
         awaits_voters=configuration.awaits_voters and change.target_size != 1,
         metadata=configuration.metadata_with(change.metadata),
     )
@@ -355,8 +353,7 @@ def why_impossible(configuration: Configuration, change: MembersChange) -> str |
     A change that is already made is possible: the client may have repeated its request.
     """
     named = Counter([*change.add, *change.promote, *change.demote, *change.learn, *change.remove])
-    others = change.target_size is not None or change.replace_clusters
-    if not named and not others and not change.metadata and change.keepers is None:
+    if not named and change.target_size is None and not change.metadata and change.keepers is None:
         return "the change is empty"
     # A keeper can have a copy from a change that was lost, and so be in no configuration.
     spare = set(filter(is_keeper, change.remove)) - configuration.all_voters

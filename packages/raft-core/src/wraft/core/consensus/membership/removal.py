@@ -3,7 +3,6 @@
 from collections.abc import Iterable
 from math import inf
 
-from wraft.core.consensus.membership.other_clusters import on_replacement
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId, generation_of
 from wraft.core.wire.messages import (
@@ -31,7 +30,7 @@ def on_removed_sender(raft: RaftState, sender: NodeId, message: Message) -> None
     """
     if not isinstance(message, Removal):
         notify_removed(raft, (sender,))
-    elif generation_of(message.term) > generation_of(raft.term) or message.replaced_clusters:
+    elif generation_of(message.term) > generation_of(raft.term):
         on_removal(raft, sender, message)
 
 
@@ -46,12 +45,7 @@ def on_removal(raft: RaftState, sender: NodeId, message: Removal) -> None:
     - The sender is a member, as far as this one knows. All members that it knew may have been
       replaced, so non-members are believed as well, if they repeat it for an election timeout in
       which this member hears no leader.
-
-    A message from another cluster has its own rule (``consensus.membership.other_clusters``).
     """
-    if message.replaced_clusters:
-        on_replacement(raft, sender, message)
-        return
     if not _is_news(raft, sender, message) and raft.node_id not in raft.tombstones:
         return
     if not any(sender in configuration.members for _, configuration in raft.configurations):
