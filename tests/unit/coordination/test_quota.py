@@ -18,7 +18,6 @@ from wraft.coordination import Cluster, Coordination, Delete, Put
 from wraft.coordination.state import commands, sizes
 from wraft.core import Node, QuotaExceeded
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.observability.metrics import Metrics, prometheus_text
 
 QUOTA = 10_000
 
@@ -86,9 +85,8 @@ async def test_the_alarm_comes_once_and_before_the_refusal(
         for size in (7000, 8100, 7900, 8100):
             await cluster.put("a", "x" * size)
             assert node.status().quota.alarm == (size > 8000)
-        metrics = prometheus_text(Metrics(), node.status())
-        for name, value in {"quota_alarm": 1, "quota_exceeded": 0, "state_bytes": 8133}.items():
-            assert f'raft_{name}{{node="{A}"}} {value}\n' in metrics
+        quota = node.status().quota
+        assert (quota.state_bytes, quota.refuses_growth) == (8133, False)
         await fill(node, cluster)
         await cluster.delete("a")
     levels = [record.levelname for record in caplog.records if "KiB of" in record.getMessage()]

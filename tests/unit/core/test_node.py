@@ -9,7 +9,7 @@ import anyio
 import anyio.lowlevel
 import pytest
 
-from tests.unit.core.cluster import QUICK, A, B, C, Member, items, leader_of, member, three
+from tests.unit.core.cluster import A, B, C, Member, items, leader_of, member, three
 from tests.unit.core.storages import LossyStorage, SlowStorage
 from tests.waiting import eventually
 from wraft.core.config import Config
@@ -21,7 +21,6 @@ from wraft.core.errors import (
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
 from wraft.core.node import Node
-from wraft.core.observability.metrics import Metrics
 from wraft.core.state_machine.keyvalue import KeyValue, Put
 from wraft.core.state_machine.sessions import MAX_RESULT_BYTES
 from wraft.core.types import NodeId, Role
@@ -78,7 +77,6 @@ async def no_task_is_left() -> AsyncIterator[None]:
         ({"queue": 5}, "queue is 5, but must be an object with items"),
         ({"rng": 5}, "rng is 5, but must be a random.Random"),
         ({"clock": 5.0}, "clock is 5.0, but must be a function"),
-        ({"metrics": True}, "metrics is True, but must be a Metrics"),
     ],
 )
 async def test_wrong_arguments_are_refused(arguments: dict[str, Any], error: str) -> None:
@@ -339,27 +337,3 @@ async def test_observers_are_called_until_they_are_removed() -> None:
         calls.clear()
         await node.propose(Put("k", "2"))
     assert calls == []
-
-
-# --- metrics ------------------------------------------------------------------------------------
-
-
-async def test_metrics_count_messages_writes_and_requests() -> None:
-    network, metrics = MemoryNetwork(), Metrics()
-    node = Node(
-        KeyValue(),
-        node_id=A,
-        storage=MemoryStorage(),
-        transport=network.transport(),
-        config=QUICK,
-        bootstrap=True,
-        metrics=metrics,
-    )
-    async with node, member(B, network=network):
-        await node.propose(Put("k", "v"))
-        assert await node.read(lambda store: store.items["k"]) == "v"
-        await eventually(lambda: "AppendReply" in metrics.received.messages)
-    assert (metrics.proposals, metrics.reads) == ({"applied": 1}, {"read": 1})
-    assert metrics.roles == {"leader": 1}
-    assert metrics.sent.bytes["AppendEntries"] > 0
-    assert metrics.write_seconds.total >= 2

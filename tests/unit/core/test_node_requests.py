@@ -32,7 +32,6 @@ from wraft.core.errors import (
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
-from wraft.core.observability.metrics import Metrics
 from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
 from wraft.core.types import Role
 from wraft.core.wire.codec import encode_message
@@ -61,7 +60,6 @@ def summing() -> Node[int, int]:
         storage=MemoryStorage(),
         transport=transport,
         bootstrap=True,
-        metrics=Metrics(),
     )
 
 

@@ -11,7 +11,6 @@ from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot
 from wraft.core.consensus.snapshot_chunks import prepare_snapshot
 from wraft.core.errors import OutcomeUnknown
-from wraft.core.observability.metrics import Metrics, prometheus_text
 from wraft.core.observability.status import status_of_member
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome, decode_session_commands
@@ -60,7 +59,6 @@ def test_without_a_snapshot_the_member_continues_and_says_why(
     assert "member a cannot compact its log: the state cannot be saved" in caplog.text
     status = status_of_member(rig.driver)
     assert "Expected `str`" in str(status.compaction_problem)
-    assert 'raft_compaction_failed{node="a"} 1' in prometheus_text(Metrics(), status)
     del rig.state.items["wrong type"]
     rig.submit("k", "v" * 1000)
     assert (len(rig.checkpoints), status_of_member(rig.driver).compaction_problem) == (1, None)

@@ -111,7 +111,7 @@ def test_an_invalid_state_is_refused_before_anything_is_written(tmp_path: Path) 
         ({"storage": "x"}, "storage is 'x', but must be an object with load, append"),
         ({"transport": "x"}, "transport is 'x', but must be an object with start, send, stop"),
         ({"on_event": print}, "transport excludes all other options of the network"),
-        ({"metrics": True}, "metrics is True, but must be a Metrics"),
+        ({"metrics": True}, "metrics is True, but must be an object with measure"),
         ({"storage": MemoryStorage(), "node_id": ""}, "node_id is '', but must be"),
     ],
 )

@@ -48,7 +48,6 @@ from wraft.core.interfaces import (
 )
 from wraft.core.journal.startup import open_journal, record_start
 from wraft.core.observability.events import Event
-from wraft.core.observability.metrics import Metrics
 from wraft.core.observability.notifications import Notifications
 from wraft.core.observability.status import Status, status_of_member
 from wraft.core.state_machine.commands import Call
@@ -89,7 +88,6 @@ class Node(Generic[Command, Result]):
     :param clock: returns seconds and never goes back. Only timeouts depend on it, not safety
     :param wall_clock: returns seconds since 1970. While this member leads, ``Context.now`` comes
         from it
-    :param metrics: counts and measures what this member does
     :param applying: shared memory with one integer of the format "Q". The node sets it to the index
         of an entry while it applies that, and to 0 afterwards. So another thread or process can
         name the entry if ``State.apply`` never returns, or ends this process
@@ -115,7 +113,6 @@ class Node(Generic[Command, Result]):
         rng: Random | None = None,
         clock: Callable[[], float] = time.monotonic,
         wall_clock: Callable[[], float] = time.time,
-        metrics: Metrics | None = None,
         applying: memoryview | None = None,
         keep_corrupt: Callable[[CorruptState], None] = lambda _state: None,
         checks: "StateChecks | None" = None,
@@ -132,7 +129,6 @@ class Node(Generic[Command, Result]):
         check_type("rng", rng, Random | None, "a random.Random")
         check_type("clock", clock, Callable, "a function")
         check_type("wall_clock", wall_clock, Callable, "a function")
-        check_type("metrics", metrics, Metrics | None, "a Metrics")
         check_type("applying", applying, memoryview | None, "a memoryview")
         check_type("keep_corrupt", keep_corrupt, Callable, "a function")
         self.config = config or Config()
@@ -153,7 +149,6 @@ class Node(Generic[Command, Result]):
         self._rng = rng or Random()
         self._clock = clock
         self._wall_clock = wall_clock
-        self._metrics = metrics
         self._notifications = Notifications(self._machine)
         self._driver: Driver | None = None
         self._thread: NodeThread | None = None
@@ -324,8 +319,6 @@ class Node(Generic[Command, Result]):
         timeout: float | None,
         done: Callable[[Outcome | RaftError], None],
     ) -> RequestId:
-        if self._metrics is not None:
-            done = self._metrics.proposing(done, self._clock)
         seconds = self.config.propose_timeout if timeout is None else timeout
         data = self._machine.encode_command(command)
         return driver.submit(data, seconds, done, self._machine.version_needed_by(command))
@@ -407,13 +400,8 @@ class Node(Generic[Command, Result]):
         sender: str = "",
     ) -> range:
         driver, machine, commands = self._started(), self._machine, tuple(given)
-        metrics = self._metrics
-        count = None if metrics is None else metrics.proposing(lambda _: None, self._clock)
 
         def answer(outcomes: list[Outcome] | RaftError) -> None:
-            if count is not None:
-                for each in outcomes if isinstance(outcomes, list) else [outcomes] * len(commands):
-                    count(each)
             if isinstance(outcomes, RaftError):
                 _call_logged("submit_many", done, driver.add_advice(outcomes))
                 return
@@ -541,8 +529,6 @@ class Node(Generic[Command, Result]):
 
     def _read(self, timeout: float | None, done: Callable[[RaftError | None], None]) -> PendingRead:
         driver = self._started()
-        if self._metrics is not None:
-            done = self._metrics.reading(done, self._clock)
         return driver.read(self.config.propose_timeout if timeout is None else timeout, done)
 
     # --- state and status ----------------------------------------------------------------------
@@ -691,11 +677,6 @@ class Node(Generic[Command, Result]):
         )
         if raft.recovering or raft.amnesia.recovered_alone:
             _log.warning("member %s %s", self.node_id, recovery_warning(raft))
-        send: Callable[[NodeId, bytes], bool] = self._transport.send
-        if self._metrics is not None:
-            storage = self._metrics.storing(storage, self._clock)
-            send = self._metrics.sending(send)
-            self.observe_events(self._metrics.on_event)
         driver = Driver(
             config,
             raft,
@@ -704,7 +685,7 @@ class Node(Generic[Command, Result]):
             self._queue,
             restored=restored,
             storage=storage,
-            send=send,
+            send=self._transport.send,
             clock=self._clock,
             wall_clock=self._wall_clock,
             pumped=lambda: self._on_pumped(driver),
@@ -713,9 +694,6 @@ class Node(Generic[Command, Result]):
         return driver
 
     async def _start_transport(self, driver: Driver) -> None:
-        deliver: Callable[[NodeId, bytes], None] = driver.deliver
-        if self._metrics is not None:
-            deliver = self._metrics.delivering(deliver)
 
         def peers_changed(peers: frozenset[NodeId]) -> None:
             driver.put(PeersChanged(peers))
@@ -727,7 +705,7 @@ class Node(Generic[Command, Result]):
                     peers.needed, accept_others=peers.accept_others
                 )
             )
-        await transport.start(self.node_id, deliver, peers_changed)
+        await transport.start(self.node_id, driver.deliver, peers_changed)
 
     async def _transfer_before_stop(self) -> None:
         driver = self._started()

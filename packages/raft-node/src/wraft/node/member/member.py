@@ -32,7 +32,6 @@ from wraft.core import (
 from wraft.core.checks import check_flag, check_methods, check_node_id, check_number, check_type
 from wraft.core.interfaces import Command, Result
 from wraft.core.memory import MemoryStorage
-from wraft.core.observability.metrics import Metrics
 from wraft.core.state_machine.introspection import types_of_apply
 from wraft.node.data_directory import ADDRESSES, DataDirectory, Identity, default_name
 from wraft.node.member.founding import found_cluster
@@ -56,6 +55,7 @@ from wraft.transport.common.cluster_key import cluster_name, parse_invitation
 if TYPE_CHECKING:
     from wraft.core.mistakes import StateChecks
     from wraft.node.member.network import Event
+    from wraft.node.monitoring import Metrics
     from wraft.transport.common import PeerStats
     from wraft.transport.keeper import KeeperTransport
     from wraft.transport.webrtc import IceServer
@@ -100,7 +100,7 @@ class Member(Generic[Command, Result]):
     :param introducer_token_file: a file with the token that introducers and keepers need, read
         before each connection
     :param on_event: called for each event of the transport. Must not raise
-    :param metrics: counts what the node does. Give each member its own
+    :param metrics: a `wraft.node.monitoring.Metrics`, for Prometheus. Give each member its own
     :param checks: finds mistakes in `state`. It is slow: for tests only
     :param wall_clock: see `wraft.core.Node`
     :raises InvalidInvitationError: `cluster_key` contains no key
@@ -140,7 +140,8 @@ class Member(Generic[Command, Result]):
     ) -> None:
         check_type("cluster_key", cluster_key, str, "a cluster key or a member's link")
         check_type("config", config, Config | None, "a Config")
-        check_type("metrics", metrics, Metrics | None, "a Metrics")
+        if metrics is not None:
+            check_methods("metrics", metrics, ("measure", "observe"))
         _check_storage(data_directory, storage, node_id)
         key = parse_invitation(cluster_key)
         webrtc = (introducer, ice_servers, introducer_token_file)
@@ -196,19 +197,23 @@ class Member(Generic[Command, Result]):
                 if directory is not None:
                     directory.keep_corrupt(self._state, corrupt)
 
+            storage = MemoryStorage() if storage is None else storage
+            if self._metrics is not None:
+                storage = self._metrics.measure(storage, identity.node_id)
             self.node_id = identity.node_id
             self.node = Node(
                 self._state,
                 node_id=identity.node_id,
-                storage=MemoryStorage() if storage is None else storage,
+                storage=storage,
                 transport=self.transport,
                 config=self._config,
-                metrics=self._metrics,
                 applying=applying,
                 keep_corrupt=keep_corrupt,
                 checks=self._checks,
                 wall_clock=self._wall_clock,
             )
+            if self._metrics is not None:
+                self._metrics.observe(self.node)
             self.tokens = Tokens(self.node)
             await stack.enter_async_context(self.node)
             _stop_when_closed(self.node, stack)

@@ -16,14 +16,12 @@ import msgspec
 
 from wraft.core import Config, State, Status, name_of
 from wraft.core.observability.events import Event, Halted
-from wraft.core.observability.metrics import Metrics
 from wraft.node.data_directory import DataDirectory, read_identity
 from wraft.node.errors import ExitCode
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network
 from wraft.node.member.state_loader import load_state
 from wraft.node.process.log import TransportEvent, log_event
-from wraft.node.process.metrics_server import MetricsServer
 from wraft.node.process.request_handler import RequestHandler
 from wraft.node.process.writable import wait_until_writable
 from wraft.node.service.control_socket import ControlServer
@@ -80,7 +78,11 @@ async def _wait_for_disk(path: Path, shutdown: Shutdown) -> bool:
 
 
 async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
-    metrics = None if settings.metrics_port is None else Metrics()
+    metrics = None
+    if settings.metrics_port is not None:
+        from wraft.node.monitoring import Metrics  # noqa: PLC0415  loads slowly
+
+        metrics = Metrics()
     member: Member[Any, Any] = Member(
         settings.state,
         settings.cluster_key,
@@ -100,7 +102,7 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
             member.node.observe_status(shutdown.on_status)
             if metrics is not None and settings.metrics_port is not None:
                 address = (settings.metrics_host, settings.metrics_port)
-                await stack.enter_async_context(MetricsServer(metrics, member.node, *address))
+                await stack.enter_async_context(metrics.serve(member.node, *address))
             await control.start()
             _log_start(member, settings)
             status = member.node.status()
