@@ -1,4 +1,4 @@
-"""`wraft skip-entry` gets real servers past an entry, however `apply` fails.
+"""`force-new-cluster --skip` gets real servers past an entry, however `apply` fails.
 
 `tests/docs` follows the how-to, whose command loops for ever.
 """
@@ -17,6 +17,8 @@ from tests.headless.processes import STEADY, Cluster, MemberProcess
 from tests.waiting import wait_until
 
 pytestmark = [pytest.mark.slow, only_tcp]
+
+SKIP = "force-new-cluster --skip"
 
 PROGRAM = """
 import os
@@ -62,14 +64,17 @@ def named_entry(member: MemberProcess) -> str:
     wait_until(lambda: bool(member.events("StuckEntry")))
     status, doctor = member.call("status"), member.call("doctor")
     texts = (member.log, status.out + status.error, doctor.out)
-    commands = [re.findall(r"`wraft\s+skip-entry\s+(\d+)\s+--data", text)[0] for text in texts]
+    commands = [
+        re.findall(r"`wraft\s+force-new-cluster\s+--skip\s+(\d+)\s+--data", text)[0]
+        for text in texts
+    ]
     assert (len(set(commands)), doctor.code) == (1, 1)
     return str(commands[0])
 
 
 def skip_at(member: MemberProcess, entry: str) -> str:
     """Return the value of `--survivor` for the others."""
-    return str(re.findall(r"--survivor (\S+)", member.run("skip-entry", entry, "--yes"))[0])
+    return str(re.findall(r"--survivor (\S+)", member.run(SKIP, entry, "--yes"))[0])
 
 
 def skip_everywhere(members: list[MemberProcess], survivor: MemberProcess, entry: str) -> None:
@@ -78,15 +83,15 @@ def skip_everywhere(members: list[MemberProcess], survivor: MemberProcess, entry
     That also happens if the kills have left the logs with the NOOPs of different leaders.
     """
     token = skip_at(survivor, entry)
-    assert "just start it" in survivor.call("skip-entry", entry, "--survivor", token).error
+    assert "just start it" in survivor.call(SKIP, entry, "--survivor", token).error
     name, term, index, checksum = token.split(":")
     longer = f"{name}:{term}:{index}0:{checksum}"
     left = [member for member in members if member is not survivor]
     while left:
         member = left.pop(0)
         for wrong in (entry, "--survivor", longer), (f"{entry}0", "--survivor", token):
-            assert "has printed this --survivor" in member.call("skip-entry", *wrong).error
-        result = member.call("skip-entry", entry, "--survivor", token)
+            assert "has printed this --survivor" in member.call(SKIP, *wrong).error
+        result = member.call(SKIP, entry, "--survivor", token)
         if result.code != 0:
             assert "Make this member the survivor" in result.error
             left.append(survivor)
@@ -116,12 +121,12 @@ def test_a_command_that_only_the_leader_knows_is_skipped_and_later_writes_stay(
     behind.kill()
     leader.run("propose", '"later"')
     leader.run("snapshot")
-    assert "stop it first" in complete.call("skip-entry", entry, "--yes").error
+    assert "stop it first" in complete.call(SKIP, entry, "--yes").error
     new_cluster.kill()
-    assert "applied in the snapshot" in leader.call("skip-entry", entry, "--yes").error
-    assert "give --yes" in behind.call("skip-entry", entry).error
+    assert "applied in the snapshot" in leader.call(SKIP, entry, "--yes").error
+    assert "give --yes" in behind.call(SKIP, entry).error
 
-    refused = complete.call("skip-entry", entry, "--survivor", skip_at(behind, entry))
+    refused = complete.call(SKIP, entry, "--survivor", skip_at(behind, entry))
     assert (refused.code, "would be LOST" in refused.error) == (1, True)
     assert finish(members, complete, entry) == ["before", "later", "after"]
 
@@ -137,7 +142,7 @@ def test_a_command_that_kills_its_leader_and_then_each_next_one_is_skipped(
         member.start_without_waiting()
     wait_until(lambda: len(new_cluster.running) <= 1)
     new_cluster.kill()
-    died = [member for member in members if "skip-entry" in member.call("status").error]
+    died = [member for member in members if "--skip" in member.call("status").error]
     stuck = next(member for member in died if member.events("StuckEntry"))
     assert finish(members, stuck, named_entry(stuck)) == ["before", "after"]
 
@@ -164,7 +169,7 @@ def test_two_survivors_take_no_write_until_one_of_them_is_chosen(
     named_entry(third)
     new_cluster.kill()
     skip_at(second, entry)
-    third.run("skip-entry", entry, "--survivor", skip_at(first, entry))
+    third.run(SKIP, entry, "--survivor", skip_at(first, entry))
     first.start()
     second.start()
     third.start()

@@ -180,15 +180,15 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "the checksum of --survivor does not cover the end of its log",
         "test_a_command_that_recurses_is_skipped_after_restarts",
-        "node/cli/skip_entry.py",
-        "sorted(set(entries)), *survivor)",
-        "sorted(set(entries)), survivor[0])",
+        "node/cli/force_new_cluster.py",
+        "sorted(set(skipped)), survivor, end)",
+        "sorted(set(skipped)), survivor)",
     ),
     Mutant(
         "a survivor takes writes before others have joined",
         "test_two_survivors_take_no_write_until_one_of_them_is_chosen",
-        "node/cli/skip_entry.py",
-        "await_voters=not alone",
+        "node/cli/force_new_cluster.py",
+        "await_voters=not options.alone",
         "await_voters=False",
     ),
     Mutant(

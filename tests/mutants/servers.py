@@ -33,10 +33,10 @@ MUTANTS: tuple[Mutant, ...] = (
         "len(",
     ),
     Mutant(
-        "a survivor takes writes alone after skip-entry",
+        "a survivor takes writes alone after skipping an entry",
         "test_a_survivor_takes_no_write_until_others_vote",
-        "node/cli/skip_entry.py",
-        "await_voters=not alone",
+        "node/cli/force_new_cluster.py",
+        "await_voters=not options.alone",
         "await_voters=False",
     ),
     Mutant(

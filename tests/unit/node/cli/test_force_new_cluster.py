@@ -96,7 +96,7 @@ def test_a_survivor_takes_no_write_until_others_vote(
 ) -> None:
     entry, survivor = asyncio.run(run_three_members(tmp_path)), tmp_path / "c"
     items = {} if skips else {"k": "v"}
-    first = ["skip-entry", str(entry)] if skips else ["force-new-cluster"]
+    first = ["force-new-cluster", "--skip", str(entry)] if skips else ["force-new-cluster"]
     for command in first, ["force-new-cluster"]:  # The second time, its cluster has one voter.
         assert main([*command, "--data", str(survivor), "--yes"]) == ExitCode.DONE
     network = MemoryNetwork()

@@ -32,7 +32,8 @@ def skip_advice(index: int, directory: str | Path = "DIRECTORY") -> str:
     """Say what to do about an entry that a member cannot apply."""
     return (
         f"Start this member with a program that can apply entry {index}. If there is none, stop "
-        f"all members and run `wraft skip-entry {index} --data {shlex.quote(str(directory))}`."
+        f"all members and run `wraft force-new-cluster --skip {index} "
+        f"--data {shlex.quote(str(directory))}`."
     )
 
 

@@ -1,4 +1,8 @@
-"""`wraft force-new-cluster` continues from a backup, or from the survivor of a lost majority."""
+"""`wraft force-new-cluster` continues from a backup, or from the survivor of a lost majority.
+
+With `--skip` the new cluster leaves out entries that no member can apply. The other members still
+have their data then, so `--survivor` checks that it has no command which the survivor lacks.
+"""
 
 from __future__ import annotations
 
@@ -6,46 +10,63 @@ import argparse
 import asyncio
 import logging
 import os
+import re
 import sys
 import time
-from collections.abc import Iterator
+import zlib
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager
 from pathlib import Path
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
-from wraft.core.journal.forcing import Survivor, force_new_cluster, survey
+import msgspec
+
+from wraft.core import MsgpackDecoder, OperationRefused
+from wraft.core.journal.forcing import Survivor, force_new_cluster, has_more_than, log_end, survey
 from wraft.node.cli.options import (
     InvalidArgument,
     add_data_option,
     add_json_option,
     data_directory,
     write_json,
+    write_line,
 )
 from wraft.node.cli.subcommand import subcommand
-from wraft.node.data_directory import DataDirectory, Identity
+from wraft.node.data_directory import APPLYING, DataDirectory, Identity
 from wraft.node.errors import DataDirectoryRefused, ExitCode
 from wraft.node.service.control_socket import describe_user
 from wraft.storage.sqlite import SqliteStorage
+
+_SHOWN_COMMANDS: Final = 20
+_SHOWN_CHARACTERS: Final = 200
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `force-new-cluster`."""
     add_data_option(parser)
     add_json_option(parser)
-    add_alone_option(parser)
-    parser.add_argument(
-        "--yes",
-        action="store_true",
-        help="do not ask: the other members are lost, and will never start again",
-    )
-
-
-def add_alone_option(parser: argparse.ArgumentParser) -> None:
-    """Add `--alone` to a command that forces a new cluster."""
     parser.add_argument(
         "--alone",
         action="store_true",
         help="take writes before other members vote. Until they do, each write is on one disk",
+    )
+    parser.add_argument(
+        "--skip",
+        nargs="+",
+        type=int,
+        default=[],
+        metavar="ENTRY",
+        help="leave out entries that no member can apply, as `wraft status` names them",
+    )
+    parser.add_argument(
+        "--survivor",
+        metavar="TOKEN",
+        help="after --skip on another member, as printed there: set this member's data aside",
+    )
+    parser.add_argument(
+        "--yes",
+        action="store_true",
+        help="do not ask: the other members will never start again with their data",
     )
 
 
@@ -53,28 +74,48 @@ def add_alone_option(parser: argparse.ArgumentParser) -> None:
 def run(options: argparse.Namespace) -> ExitCode:
     """Describe the survivor, ask for confirmation, and make it the only voter."""
     with stopped_member(data_directory(options)) as member:
+        if options.survivor is not None:
+            _yield_to(options.survivor, member, options.skip)
+            return ExitCode.DONE
         node_id = member.identity.node_id
-        _describe(asyncio.run(survey(member.storage(), node_id)))
+        survivor = asyncio.run(survey(member.storage(), node_id, skip=options.skip))
+        end = asyncio.run(log_end(member.storage(), node_id))
+        tell(_describe_skipping(survivor) if options.skip else _describe_loss(survivor))
         if not options.yes:
-            confirm("force")
+            _confirm()
+        numbers = " ".join(map(str, survivor.skipped))
+        command = f"force-new-cluster --skip {numbers}" if options.skip else "force-new-cluster"
         recovery = asyncio.run(
             force_new_cluster(
                 member.storage(),
                 node_id,
                 others_are_gone_for_ever=True,
+                skip=options.skip,
                 await_voters=not options.alone,
-                by=f"{describe_user(os.getuid())} with force-new-cluster",
+                by=f"{describe_user(os.getuid())} with {command}",
             )
         )
+        if options.skip:
+            (member.directory.path / APPLYING).unlink(missing_ok=True)
+            token = _survivor_token(member, options.skip, node_id, end)
+            (tell if options.json else write_line)(
+                f"SKIPPED: entry {numbers}. Run this on each other member. It checks that no write "
+                f"is lost.\n  wraft {command} --survivor {token} --data DIRECTORY"
+            )
     if options.json:
         write_json(recovery)
     tell(
         f"NEW CLUSTER: member {recovery.node_id} is the only voter of generation "
         f"{recovery.generation}. It has {recovery.last_index} entries. "
-        f"{recovery.not_known_committed} of them were not known to be committed, and are now.\n"
-        f"Start it with: wraft run --data {member.directory.path} ... Start new members in "
-        "new directories."
+        f"{recovery.not_known_committed} of them were not known to be committed, and are now."
     )
+    if options.skip:
+        tell("Start all members as before, once the others have run the command above.")
+    else:
+        tell(
+            f"Start it with: wraft run --data {member.directory.path} ... Start new members in "
+            "new directories."
+        )
     if recovery.awaits_voters:
         tell("Writes wait until two more members vote, or until you run `wraft members target 1`.")
     return ExitCode.DONE
@@ -108,8 +149,8 @@ def stopped_member(path: Path) -> Iterator[StoppedMember]:
         yield StoppedMember(directory, directory.identity)
 
 
-def _describe(survivor: Survivor) -> None:
-    tell(
+def _describe_loss(survivor: Survivor) -> str:
+    return (
         f"Member {survivor.node_id} has {survivor.last_index} entries, the last one from term "
         f"{survivor.last_term}. {survivor.known_committed} of them are known to be committed.\n"
         f"The voters of its cluster were {', '.join(survivor.voters)}.\n"
@@ -124,12 +165,12 @@ def _describe(survivor: Survivor) -> None:
     )
 
 
-def confirm(word: str) -> None:
-    """:raises InvalidArgument: the operator has not typed this word"""
+def _confirm() -> None:
+    """:raises InvalidArgument: the operator has not confirmed"""
     if not sys.stdin.isatty():
         raise InvalidArgument("nothing was changed: give --yes, or run this command in a terminal")
-    tell(f'Type "{word}" to continue:')
-    if sys.stdin.readline().strip() != word:
+    tell('Type "force" to continue:')
+    if sys.stdin.readline().strip() != "force":
         raise InvalidArgument("nothing was changed")
 
 
@@ -137,3 +178,72 @@ def tell(text: str) -> None:
     """Write a line to the standard error, at once."""
     sys.stderr.write(f"{text}\n")
     sys.stderr.flush()
+
+
+# --- skipping entries -----------------------------------------------------------------------------
+
+
+def _describe_skipping(survivor: Survivor) -> str:
+    lines = []
+    for index, commands in survivor.skipped.items():
+        lines.append(
+            f"The commands of entry {index} will fail, also if a member has acknowledged them:"
+            if commands
+            else f"Entry {index} has no commands. The timers that were due then will not run."
+        )
+        lines += (f"  {_describe_command(command)}" for command in commands[:_SHOWN_COMMANDS])
+        if len(commands) > _SHOWN_COMMANDS:
+            lines.append(f"  and {len(commands) - _SHOWN_COMMANDS} more")
+    lines.append(
+        f"All other entries of {survivor.node_id} stay, up to {survivor.last_index}. It becomes "
+        "the only voter, and the others join again. ALL members must be stopped."
+    )
+    return "\n".join(lines)
+
+
+def _describe_command(command: bytes) -> str:
+    try:
+        text = repr(MsgpackDecoder(object).decode(command))
+    except msgspec.DecodeError:
+        text = repr(command)
+    return text if len(text) <= _SHOWN_CHARACTERS else f"{text[:_SHOWN_CHARACTERS]}..."
+
+
+def _survivor_token(
+    member: StoppedMember, skipped: Iterable[int], survivor: str, end: tuple[int, int]
+) -> str:
+    """Name the survivor and the term and index at which its log ended.
+
+    The checksum finds typing errors, which could make the log seem longer than it was.
+    """
+    covered = (member.identity.cluster_name, sorted(set(skipped)), survivor, end)
+    return f"{survivor}:{end[0]}:{end[1]}:{zlib.crc32(repr(covered).encode(errors='replace')):08x}"
+
+
+def _yield_to(token: str, member: StoppedMember, skipped: Sequence[int]) -> None:
+    """Set the member's data aside, in favour of the survivor that has printed this token.
+
+    :raises OperationRefused: an acknowledged write could be lost
+    """
+    node_id = member.identity.node_id
+    parts = re.fullmatch(r"(.+):(\d{1,20}):(\d{1,20}):\w+", token)
+    survivor, end = (parts[1], (int(parts[2]), int(parts[3]))) if parts else ("", (0, 0))
+    if token != _survivor_token(member, skipped, survivor, end):
+        raise OperationRefused(
+            "nothing was changed: no member of this cluster has printed this --survivor for these "
+            "entries. Copy the whole command from the survivor's output"
+        )
+    if node_id == survivor:
+        raise OperationRefused(f"{node_id} is the survivor itself: just start it")
+    if asyncio.run(has_more_than(member.storage(), node_id, end)):
+        raise OperationRefused(
+            f"nothing was changed: {node_id} has commands that {survivor} may lack. They "
+            "may be acknowledged, and would be LOST. "
+            "Make this member the survivor: run the command here without --survivor, and the one "
+            "that it prints on all others"
+        )
+    target = member.directory.set_aside(member.identity)
+    write_line(
+        f"{node_id} has no committed command that {survivor} lacks. Its data is kept in "
+        f"{target}. Start it as before: it joins as a new member."
+    )
