@@ -8,7 +8,7 @@ import argparse
 import importlib
 import re
 from collections.abc import Iterator
-from importlib.metadata import entry_points
+from pkgutil import resolve_name
 
 from sphinx.application import Sphinx
 
@@ -34,10 +34,10 @@ def write_commands(_app: Sphinx, _page: str, source: list[str]) -> None:
 def describe_subcommands() -> Iterator[str]:
     """Make the Markdown of the subcommands for members."""
     yield from (_escape(EXIT_CODES), "")
-    points = entry_points(group="wraft.commands")
-    for name in COMMANDS["wraft-node"]:
-        yield from (f"## {name}", "")
-        yield from describe(points[name].load().parser(), "###")
+    for name, command in COMMANDS.items():
+        if command.function.startswith("node."):
+            yield from (f"## {name}", "")
+            yield from describe(resolve_name(f"wraft.{command.function}").parser(), "###")
 
 
 def describe(parser: argparse.ArgumentParser, heading: str = "##") -> Iterator[str]:

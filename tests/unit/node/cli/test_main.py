@@ -68,21 +68,32 @@ def test_help_and_version_need_no_subcommand(capsys: pytest.CaptureFixture[str])
         assert stopped.value.code == 0
     *lines, version = capsys.readouterr().out.splitlines()
     assert version == importlib.metadata.version("wraft-cli")
-    listed = dict(line.split(maxsplit=1) for line in lines[lines.index("commands:") + 1 :])
-    assert listed == cli.SUMMARIES
+    commands = lines[lines.index("everyday:") :]
+    assert [line for line in commands if line.endswith(":")] == [
+        "everyday:",
+        "cluster:",
+        "recovery:",
+        "web:",
+    ]
+    listed = dict(line.split(maxsplit=1) for line in commands if line.startswith(" "))
+    assert listed == {name: command.summary for name, command in cli.COMMANDS.items()}
 
 
-def test_any_package_can_add_a_subcommand(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    metadata = tmp_path / "wings-1.dist-info"
-    metadata.mkdir()
-    (metadata / "entry_points.txt").write_text("[wraft.commands]\nfly = builtins:len\n")
-    monkeypatch.syspath_prepend(tmp_path)
-    assert main(["fly", "far", "away"]) == 2
+@pytest.mark.parametrize("name", cli.COMMANDS)
+def test_each_command_has_its_help(name: str, capsys: pytest.CaptureFixture[str]) -> None:
+    with pytest.raises(SystemExit) as stopped:
+        main([name, "--help"])
+    assert stopped.value.code == 0
+    assert capsys.readouterr().out.startswith(f"usage: wraft {name}")
 
 
-def test_our_entry_points_are_read_as_the_standard_library_reads_them() -> None:
-    for point in importlib.metadata.entry_points(group="wraft.commands"):
-        assert cli._find_ours(point.name) is point.load()
+def test_a_command_names_the_package_that_it_lacks(
+    monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setitem(cli.COMMANDS, "fly", cli.Command("wings.cli:main", ""))
+    with pytest.raises(SystemExit):
+        main(["fly"])
+    assert "needs the package wraft-wings, which is not installed" in capsys.readouterr().err
 
 
 OF_MEMBERS = {"aiortc", "importlib.metadata", "rich", "sqlite3", "wraft.core.consensus.raft"}

@@ -1,52 +1,64 @@
-"""The command `wraft`. It finds a subcommand, and imports nothing else.
-
-A package adds a subcommand with an entry point in the group `wraft.commands`. The entry point is a
-function that takes the arguments after the subcommand's name, and returns the exit code.
-"""
+"""The command `wraft`. It imports only the subcommand that is called, so that it starts quickly."""
 
 import argparse
 import gc
 import os
 import sys
 from collections.abc import Callable, Sequence
-from importlib import import_module
-from pathlib import Path
-from typing import Final
+from importlib.util import find_spec
+from pkgutil import resolve_name
+from typing import Final, NamedTuple
 
-COMMANDS: Final = {
-    "wraft-node": {
-        "new": "create the cluster key of a new cluster",
-        "run": "run a member until SIGTERM or Ctrl-C",
-        "init": "found the cluster, once, when its members run",
-        "status": "show a member, live in a terminal",
-        "wait": "wait until the cluster is complete",
-        "doctor": "look for faults, and say what to do",
-        "put": "key/value store: set a key",
-        "get": "key/value store: print the value of a key",
-        "delete": "key/value store: delete a key",
-        "watch": "key/value store: print each change",
-        "lock": "run a command while a lock is held",
-        "propose": "apply a command to the state",
-        "state": "print the replicated state as JSON",
-        "members": "list or change the members",
-        "token": "create, list or revoke the tokens of clients",
-        "key": "replace the cluster key",
-        "transfer": "make another voter the leader",
-        "snapshot": "compact the journal now",
-        "force-new-cluster": "continue without a lost majority, or past a stuck entry",
+
+class Command(NamedTuple):
+    """A subcommand."""
+
+    function: str
+    """Its "module:name" in `wraft`. It takes the remaining arguments, and returns the exit code."""
+    summary: str
+
+
+GROUPS: Final = {
+    "everyday": {
+        "status": Command("node.cli.status:status", "show a member and its cluster"),
+        "put": Command("node.cli.values:put", "key/value store: set a key"),
+        "get": Command("node.cli.values:get", "key/value store: print the value of a key"),
+        "delete": Command("node.cli.values:delete", "key/value store: delete a key"),
+        "watch": Command("node.cli.values:watch", "key/value store: print each change"),
+        "lock": Command("node.cli.lock:run", "run a command while holding a lock"),
+        "propose": Command("node.cli.state:propose", "apply a command to the state"),
+        "state": Command("node.cli.state:state", "print the replicated state as JSON"),
     },
-    "wraft-web": {"web": "make an app for browsers, serve it, and build its site"},
-    "wraft-introducer": {"introducer": "run the server through which members find each other"},
+    "cluster": {
+        "new": Command("node.cli.new:run", "create the cluster key of a new cluster"),
+        "run": Command("node.cli.run:run", "run a member until SIGTERM or Ctrl-C"),
+        "init": Command("node.cli.init:run", "initialize the cluster once its members run"),
+        "wait": Command("node.cli.status:wait", "wait until the cluster is complete"),
+        "members": Command("node.cli.members:members", "list or change the members"),
+        "token": Command("node.cli.token:run", "create, list or revoke the tokens of clients"),
+        "key": Command("node.cli.key:run", "replace the cluster key"),
+        "transfer": Command("node.cli.members:transfer", "make another voter the leader"),
+        "snapshot": Command("node.cli.members:snapshot", "compact the journal now"),
+    },
+    "recovery": {
+        "doctor": Command("node.cli.doctor:doctor", "look for faults, and say what to do"),
+        "force-new-cluster": Command(
+            "node.cli.force_new_cluster:run", "continue after a lost majority or a bad entry"
+        ),
+    },
+    "web": {
+        "web": Command("web.cli:main", "make an app for browsers, serve it, and build its site"),
+        "introducer": Command(
+            "introducer.cli:main", "run the server through which members find each other"
+        ),
+    },
 }
-"""What our subcommands do, by the distribution that has them. `--help` need not import them."""
+"""All subcommands, under the headings of `--help`."""
 
-SUMMARIES: Final = {name: text for commands in COMMANDS.values() for name, text in commands.items()}
+COMMANDS: Final = {name: command for group in GROUPS.values() for name, command in group.items()}
 
 _NOT_ON_WINDOWS: Final = frozenset({"run", "lock", "doctor", "introducer"})
 """These need signals or Unix sockets."""
-
-_GROUP: Final = "wraft.commands"
-_Command = Callable[[Sequence[str]], int]
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -57,7 +69,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """
     if arguments is not None:
         return _find(arguments)(arguments[1:])
-    # Modules stay for ever: the garbage collector need not look at them, now or at the exit.
+    # Modules are never freed, so the garbage collector need not look at them, now or at the exit.
     gc.disable()
     command = _find(sys.argv[1:])
     gc.freeze()
@@ -65,57 +77,37 @@ def main(arguments: Sequence[str] | None = None) -> int:
     return command(sys.argv[2:])
 
 
-def _find(arguments: Sequence[str]) -> _Command:
-    """Import the subcommand that the first argument names."""
-    if os.name == "nt" and arguments and arguments[0] in _NOT_ON_WINDOWS:
-        make_parser().error(f"`wraft {arguments[0]}` does not run on Windows: use Linux, or WSL")
-    return (_find_ours(arguments[0]) if arguments else None) or _find_any(arguments[:1])
+def _find(arguments: Sequence[str]) -> Callable[[Sequence[str]], int]:
+    """Import the subcommand that the first argument names, or exit with the help or an error."""
+    name = arguments[0] if arguments else ""
+    if name not in COMMANDS:
+        parser = _make_parser()
+        parser.parse_args(arguments[:1])
+        parser.error(f"there is no command {name!r}: `wraft --help` lists them")
+    if os.name == "nt" and name in _NOT_ON_WINDOWS:
+        _make_parser().error(f"`wraft {name}` does not run on Windows: use Linux, or WSL")
+    function = COMMANDS[name].function
+    package = function.partition(".")[0]
+    if find_spec(f"wraft.{package}") is None:
+        _make_parser().error(
+            f"`wraft {name}` needs the package wraft-{package}, which is not installed"
+        )
+    command: Callable[[Sequence[str]], int] = resolve_name(f"wraft.{function}")
+    return command
 
 
-def _find_ours(name: str) -> _Command | None:
-    """Read an entry point from the metadata of our own distributions. None: it was not found.
+def _make_parser() -> argparse.ArgumentParser:
+    """Make the parser of the first argument."""
+    from importlib.metadata import version  # noqa: PLC0415  a quarter of the time of `wraft get`
 
-    `importlib.metadata` takes 40 ms for this, a quarter of all that `wraft get` needs.
-    """
-    for folder in sys.path:
-        for file in Path(folder).glob("wraft_*.dist-info/entry_points.txt"):
-            group = file.read_text("utf-8").partition(f"[{_GROUP}]\n")[2].partition("\n[")[0]
-            for line in group.splitlines():
-                key, _, target = line.partition(" = ")
-                if key == name and name in SUMMARIES:
-                    module, _, function = target.partition(":")
-                    command: _Command = getattr(import_module(module), function)
-                    return command
-    return None
-
-
-def _find_any(arguments: Sequence[str]) -> _Command:
-    """Look at all distributions. Exits with the help, the version, or an error."""
-    from importlib.metadata import entry_points  # noqa: PLC0415  see `_find_ours`
-
-    parser = make_parser()
-    name = parser.parse_args(arguments).command
-    for point in entry_points(group=_GROUP, name=name):
-        command: _Command = point.load()
-        return command
-    for distribution, commands in COMMANDS.items():
-        if name in commands:
-            parser.error(f"`wraft {name}` needs the package {distribution}, which is not installed")
-    return parser.error(f"there is no command {name!r}: `wraft --help` lists them")
-
-
-def make_parser() -> argparse.ArgumentParser:
-    """Make the parser of the first argument. Its help lists the installed subcommands."""
-    from importlib.metadata import entry_points, version  # noqa: PLC0415  see `_find_ours`
-
-    installed = entry_points(group=_GROUP).names
-    names = [*(name for name in SUMMARIES if name in installed), *sorted(installed - {*SUMMARIES})]
-    lines = [f"  {name:19}{SUMMARIES.get(name, '')}" for name in names]
+    lines = []
+    for heading, group in GROUPS.items():
+        lines += [f"{heading}:", *(f"  {name:19}{one.summary}" for name, one in group.items()), ""]
     parser = argparse.ArgumentParser(
         prog="wraft",
         usage="wraft COMMAND ...",
         description="Replicated state for servers and browser windows.",
-        epilog="\n".join(["commands:", *lines]),
+        epilog="\n".join(lines),
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
     parser.add_argument("command", metavar="COMMAND", help="`wraft COMMAND --help` describes it")

@@ -1,4 +1,4 @@
 """The subcommands of `wraft` for members: one module for each group of them.
 
-Each is an entry point in pyproject.toml, so only the module of the one that is called is imported.
+`wraft.cli` lists them, and imports only the module of the one that is called.
 """

@@ -10,7 +10,7 @@ from typing import Final, NoReturn
 
 import msgspec
 
-from wraft.cli import SUMMARIES
+from wraft.cli import COMMANDS
 from wraft.coordination import CoordinationError
 from wraft.core import InvalidConfig, RaftError
 from wraft.node.cli.options import InvalidArgument
@@ -42,7 +42,7 @@ class _Parser(argparse.ArgumentParser):
 
 
 class Subcommand:
-    """An entry point in the group `wraft.commands`."""
+    """One of `wraft.cli.COMMANDS`."""
 
     def __init__(self, name: str, add_arguments: AddArguments, run: Run) -> None:
         self._name = name
@@ -51,7 +51,7 @@ class Subcommand:
 
     def parser(self) -> argparse.ArgumentParser:
         """Make the parser of its arguments."""
-        parser = _Parser(f"wraft {self._name}", description=SUMMARIES[self._name])
+        parser = _Parser(f"wraft {self._name}", description=COMMANDS[self._name].summary)
         self._add_arguments(parser)
         return parser
 
