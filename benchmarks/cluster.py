@@ -21,8 +21,8 @@ IDS = tuple(letter * 16 for letter in "abc")
 TIMEOUT = 60.0
 
 # A busy machine can stop a process for longer than a heartbeat; that must cause no election.
-CONFIG = Config(heartbeat_interval=0.5, election_timeout=5.0, election_timeout_max=8.0)
-THRIFTY = msgspec.structs.replace(CONFIG, thrifty=True)
+CONFIG = Config(heartbeat_interval=0.5, election_timeout=5.0)
+THRIFTY = msgspec.structs.replace(CONFIG, thrifty_delay=0.005)
 
 
 def command(number: int) -> Put:

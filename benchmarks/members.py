@@ -29,7 +29,7 @@ from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId
 
-CONFIG: Final = Config(thrifty=True, thrifty_delay=0.025)
+CONFIG: Final = Config(thrifty_delay=0.025)
 """The one of browser windows."""
 SIZES: Final = (3, 10, 30, 100)
 _DELAY: Final = 0.001

@@ -25,7 +25,7 @@ from wraft.web.storage.cluster_store import ClusterStore, stored_clusters
 KEY = "0123456789abcdef" * 2
 MEMBER = "a2508bf7e9b423df"
 SESSION = "5fbfda2a00fa583d"
-QUICK = Config(heartbeat_interval=0.05, election_timeout=0.3, election_timeout_max=0.6)
+QUICK = Config(heartbeat_interval=0.05, election_timeout=0.3)
 BEFORE = {"first": "1", "second": "\u0621\u0710\u0621 \u0621\u0710\u0621 \U0001f600"}
 """Its bytes make halves of characters in local storage."""
 INCARNATION = [198844642, True, 6, 1, False, ("bda20e0b1335f7d4",), True]

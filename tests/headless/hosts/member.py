@@ -78,7 +78,7 @@ async def main(options: argparse.Namespace) -> None:
             storage=SqliteStorage(options.journal, cluster_name="hosts", node_id=options.id),
             transport=transport,
             # Only the network shall cause elections, and not a busy machine.
-            config=Config(election_timeout=3, election_timeout_max=4),
+            config=Config(election_timeout=3),
             bootstrap=options.bootstrap,
         ) as node,
         asyncio.TaskGroup() as requests,

@@ -14,7 +14,7 @@ from wraft.core.types import NodeId, Role
 Member: TypeAlias = Node[KeyValueCommand, str | None]
 
 A, B, C = (letter * 16 for letter in "abc")
-QUICK = Config(heartbeat_interval=0.05, election_timeout=0.3, election_timeout_max=0.6)
+QUICK = Config(heartbeat_interval=0.05, election_timeout=0.3)
 
 
 def member(

@@ -1,10 +1,14 @@
 """Logs by their terms, and one member that a test brings into any state."""
 
-from collections.abc import Iterable, Sequence
+import sys
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
 from math import inf
 from random import Random
 from typing import TypeVar
 from zlib import crc32
+
+import pytest
 
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, encode_configuration
@@ -20,6 +24,21 @@ from wraft.core.wire.records import RECORD_VERSION, Incarnation
 M = TypeVar("M", bound=Message)
 
 ABC = Configuration.of("abc")
+
+
+@contextmanager
+def lowered(**limits: int) -> Iterator[None]:
+    """Replace constants of ``wraft.core.config``, so that a test can reach them cheaply."""
+    with pytest.MonkeyPatch.context() as patch:
+        for name, value in limits.items():
+            users = [
+                module
+                for path, module in sys.modules.items()
+                if path.startswith("wraft.core.") and name in vars(module)
+            ]
+            for module in users:
+                patch.setattr(module, name, value)
+        yield
 
 
 def entry(index: Index, term: Term, data: bytes = b"x") -> Entry:

@@ -24,10 +24,8 @@ from wraft.core.wire.codec import (
 CONFIG = Config(
     heartbeat_interval=0.02,
     election_timeout=0.2,
-    election_timeout_max=0.3,
     retry_interval=0.1,
     propose_timeout=60,
-    change_timeout=60,
     max_append_bytes=200,
     snapshot_chunk_bytes=100,
 )

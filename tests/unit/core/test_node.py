@@ -22,7 +22,6 @@ from wraft.core.errors import (
 from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
 from wraft.core.node import Node
 from wraft.core.state_machine.keyvalue import KeyValue, Put
-from wraft.core.state_machine.sessions import MAX_RESULT_BYTES
 from wraft.core.types import NodeId, Role
 
 
@@ -94,7 +93,6 @@ async def test_wrong_arguments_are_refused(arguments: dict[str, Any], error: str
     [
         (Config(), 256 * 1024),
         (Config(max_append_bytes=512 * 1024), 512 * 1024),
-        (Config(max_append_bytes=1024, max_proposal_bytes=1024), MAX_RESULT_BYTES),
     ],
 )
 async def test_the_transport_must_carry_the_largest_message(config: Config, largest: int) -> None:

@@ -4,10 +4,10 @@ import asyncio
 import sys
 
 import pytest
-from msgspec.structs import replace
 
-from tests.unit.core.cluster import QUICK, B, follower_of, items, leader_of, member, three
+from tests.unit.core.cluster import B, follower_of, items, leader_of, member, three
 from tests.unit.core.driver.test_proposals import DONE, FIRST, RETRY, TIMEOUT, Client
+from tests.unit.core.support import lowered
 from tests.unit.core.test_node_requests import summing
 from wraft.core import CommandFailed, NoLeader, OutcomeUnknown, Overloaded, RaftError, TooLarge
 from wraft.core.state_machine.keyvalue import Put
@@ -45,28 +45,30 @@ async def test_thousands_at_a_follower_get_their_results_in_order() -> None:
 
 
 async def test_nothing_is_proposed_if_one_is_invalid_or_all_are_too_much() -> None:
-    async with member(bootstrap=True, config=replace(QUICK, max_inbox=100)) as node:
-        with pytest.raises(TypeError):
-            await node.propose_many([Put("a", ""), 7])  # type: ignore[arg-type]
-        with pytest.raises(TooLarge, match="propose fewer"):
-            await node.propose_many([Put("a", "x" * 100_000)] * 3)
-        with pytest.raises(TooLarge, match="propose fewer"):
-            await node.propose_many([Put("a", "")] * 101)
-        await node.propose_many([Put("b", "")] * 100)
-        assert items(node) == {"b": ""}
+    with lowered(MAX_PENDING=100):
+        async with member(bootstrap=True) as node:
+            with pytest.raises(TypeError):
+                await node.propose_many([Put("a", ""), 7])  # type: ignore[arg-type]
+            with pytest.raises(TooLarge, match="propose fewer"):
+                await node.propose_many([Put("a", "x" * 100_000)] * 3)
+            with pytest.raises(TooLarge, match="propose fewer"):
+                await node.propose_many([Put("a", "")] * 101)
+            await node.propose_many([Put("b", "")] * 100)
+            assert items(node) == {"b": ""}
 
 
 async def test_an_error_for_all_is_raised_and_a_cancelled_call_frees_its_room() -> None:
-    async with member(B, config=replace(QUICK, max_inbox=100)) as node:
-        puts = [Put("a", "")] * 60
-        waiting = asyncio.create_task(node.propose_many(puts))
-        await asyncio.sleep(0)
-        with pytest.raises(Overloaded):
-            await node.propose_many(puts)
-        waiting.cancel()
-        await asyncio.wait([waiting])
-        with pytest.raises(NoLeader):
-            await node.propose_many(puts, timeout=0.01)
+    with lowered(MAX_PENDING=100):
+        async with member(B) as node:
+            puts = [Put("a", "")] * 60
+            waiting = asyncio.create_task(node.propose_many(puts))
+            await asyncio.sleep(0)
+            with pytest.raises(Overloaded):
+                await node.propose_many(puts)
+            waiting.cancel()
+            await asyncio.wait([waiting])
+            with pytest.raises(NoLeader):
+                await node.propose_many(puts, timeout=0.01)
 
 
 def test_many_commands_get_one_entry_of_their_own() -> None:

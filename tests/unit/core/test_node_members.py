@@ -36,7 +36,7 @@ from wraft.core.state_machine.keyvalue import Put
 from wraft.core.types import Role
 
 D = "d" * 16
-NO_ELECTIONS = replace(QUICK, election_timeout=5000.0, election_timeout_max=6000.0)
+NO_ELECTIONS = replace(QUICK, election_timeout=5000.0)
 """Only a transfer can change the leader."""
 
 

@@ -19,6 +19,7 @@ from tests.unit.core.cluster import (
     member,
     three,
 )
+from tests.unit.core.support import lowered
 from tests.waiting import eventually
 from wraft.core.config import Config
 from wraft.core.errors import (
@@ -229,11 +230,12 @@ async def test_without_a_cluster_the_error_says_how_to_start_one(
 async def test_a_cancelled_request_is_not_pending(
     request_: Callable[[Member, float | None], Awaitable[object]],
 ) -> None:
-    async with member(config=Config(max_inbox=1)) as node:
-        for _ in range(3):
-            with anyio.move_on_after(0.001) as scope:
-                await request_(node, None)
-            assert scope.cancelled_caught
+    with lowered(MAX_PENDING=1):
+        async with member() as node:
+            for _ in range(3):
+                with anyio.move_on_after(0.001) as scope:
+                    await request_(node, None)
+                assert scope.cancelled_caught
 
 
 @pytest.mark.parametrize("request_", REQUESTS, ids=["propose", "read"])

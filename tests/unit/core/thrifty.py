@@ -6,7 +6,7 @@ from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Proposed
 from wraft.core.types import Index, NodeId
 
-THRIFTY = Config(thrifty=True)
+THRIFTY = Config(thrifty_delay=0.005)
 DELAY = THRIFTY.thrifty_delay
 HEARTBEAT = THRIFTY.heartbeat_interval
 MOMENT = 0.001

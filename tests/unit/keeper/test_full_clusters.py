@@ -19,9 +19,7 @@ KEY = "0123456789abcdef" * 2
 CONFIG = Config(
     heartbeat_interval=0.02,
     election_timeout=5,  # A new leader may use the reserve.
-    election_timeout_max=6,
     propose_timeout=60,
-    change_timeout=60,
 )
 
 

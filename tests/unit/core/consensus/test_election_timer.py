@@ -3,10 +3,10 @@ from wraft.core.config import Config
 
 
 def test_election_timeouts_are_random_within_the_limits() -> None:
-    member = Member(config=Config(election_timeout=1.0, election_timeout_max=4.0))
+    member = Member(config=Config(election_timeout=1.0))
     timeouts = set()
     for _ in range(50):
         member.raft.reset_election_timer()
         timeouts.add(member.raft.election_deadline - member.now)
-    assert 1.0 <= min(timeouts) < 1.5
-    assert 3.5 < max(timeouts) <= 4.0
+    assert 1.0 <= min(timeouts) < 1.2
+    assert 1.8 < max(timeouts) <= 2.0

@@ -4,8 +4,8 @@ import pytest
 
 from tests.unit.core.changes import change, settled
 from tests.unit.core.roles import follower
-from tests.unit.core.support import Member, indexes, leadership_of, only, sent
-from wraft.core.config import Config
+from tests.unit.core.support import Member, indexes, leadership_of, lowered, only, sent
+from wraft.core.config import MAX_PROPOSAL_BYTES, Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import (
     Applied,
@@ -164,8 +164,9 @@ def test_a_repeated_proposal_is_appended_once() -> None:
     assert member.raft.log.last_index == 6, "another member has its own numbers"
 
 
+@lowered(MAX_UNCOMMITTED_BYTES=100)
 def test_proposals_are_refused_above_the_limit_of_uncommitted_bytes() -> None:
-    member = leader(Config(max_uncommitted_bytes=100, max_proposal_bytes=100))
+    member = leader()
     out = member.step(*(Proposed(number, bytes(40)) for number in range(3)), Proposed(9, bytes(20)))
     assert (member.raft.log.last_index, out.answers) == (7, [Answer(2, OVERLOADED)])
     out = member.receive("b", Forward((ForwardedProposal(70, b"x"),)))
@@ -181,10 +182,10 @@ def test_a_new_leader_counts_the_uncommitted_bytes_in_its_log() -> None:
     assert leadership_of(member.raft).uncommitted_bytes == 0
 
 
-@pytest.mark.parametrize("size, last_index", [(1000, 5), (1001, 4)])
+@pytest.mark.parametrize("size, last_index", [(MAX_PROPOSAL_BYTES, 5), (MAX_PROPOSAL_BYTES + 1, 4)])
 def test_a_proposal_above_the_leaders_own_limit_is_refused(size: int, last_index: int) -> None:
     """It may be too large for the transport, and then it would stop every leader."""
-    member = leader(Config(max_proposal_bytes=1000))
+    member = leader()
     member.receive("b", Forward((ForwardedProposal(70, bytes(size)),)))
     assert member.raft.log.last_index == last_index
 

@@ -199,4 +199,4 @@ def test_only_the_role_at_the_end_of_a_step_is_reported() -> None:
 def test_a_late_step_does_all_that_was_due(make: Callable[[], Member]) -> None:
     member = make()
     member.step(after=1e6)
-    assert member.now < member.out.deadline <= member.now + 1.5 or member.out.deadline == inf
+    assert member.now < member.out.deadline <= member.now + 2.0 or member.out.deadline == inf

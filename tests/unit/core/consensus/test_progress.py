@@ -7,7 +7,7 @@ from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
 from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
 from wraft.core.consensus.snapshot_chunks import EncodedSnapshot
 
-WIDE = (100, 10_000)
+WIDE = 100
 
 
 def replicating(*sent: int) -> PeerProgress:
@@ -15,13 +15,12 @@ def replicating(*sent: int) -> PeerProgress:
     progress = PeerProgress(6, now=0.0)
     progress.on_accepted(5)
     for last in sent:
-        progress.on_sent(last, 10)
+        progress.on_sent(last)
     return progress
 
 
 def state(progress: PeerProgress) -> tuple[object, int, int, int]:
     """Its state, match_index, next_index, and messages in flight."""
-    assert progress.inflight_bytes == 10 * progress.inflight_messages
     return (
         progress.state,
         progress.match_index,
@@ -44,11 +43,11 @@ def test_a_refused_probe_moves_back_but_not_below_match_index() -> None:
 
 def test_a_refusal_of_another_probe_is_ignored() -> None:
     progress = PeerProgress(9, now=0.0)
-    progress.on_sent(9, 10)
+    progress.on_sent(9)
     for prev in (7, 9):
         assert not progress.on_refused(prev, 0)
     assert state(progress) == (PROBE, 0, 9, 0)
-    assert not progress.may_send(*WIDE)
+    assert not progress.may_send(WIDE)
 
 
 def test_a_peer_that_lost_entries_gets_them_again() -> None:
@@ -79,7 +78,7 @@ def receiving() -> PeerProgress:
 
 def test_no_entries_are_sent_with_a_snapshot_and_late_replies_do_not_end_it() -> None:
     progress = receiving()
-    assert not progress.may_send(*WIDE)
+    assert not progress.may_send(WIDE)
     assert progress.on_accepted(7)
     assert not progress.on_refused(5, 0)
     progress.on_unsent(6)
@@ -102,8 +101,8 @@ class AnyOrder(RuleBasedStateMachine):
     @rule(data=st.data())
     def send(self, data: st.DataObject) -> None:
         progress = self.progress
-        if progress.next_index <= self.last and progress.may_send(3, 50):
-            progress.on_sent(data.draw(st.integers(progress.next_index, self.last)), 10)
+        if progress.next_index <= self.last and progress.may_send(3):
+            progress.on_sent(data.draw(st.integers(progress.next_index, self.last)))
 
     @rule(data=st.data())
     def accept(self, data: st.DataObject) -> None:
@@ -127,7 +126,7 @@ class AnyOrder(RuleBasedStateMachine):
         before = self.progress.next_index
         self.progress.on_unsent(next_index)
         assert self.progress.next_index <= before
-        assert not self.progress.may_send(*WIDE)
+        assert not self.progress.may_send(WIDE)
 
     @invariant()
     def the_invariants_hold(self) -> None:

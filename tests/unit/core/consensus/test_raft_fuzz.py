@@ -9,7 +9,7 @@ from random import Random
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from tests.unit.core.support import configured, entries
+from tests.unit.core.support import configured, entries, lowered
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import (
@@ -50,9 +50,7 @@ from wraft.core.wire.messages import (
     VoteReply,
 )
 
-CONFIG = Config(
-    max_append_entries=2, max_inflight_messages=2, max_uncommitted_bytes=40, max_proposal_bytes=40
-)
+CONFIG = Config(max_append_entries=2, max_inflight_messages=2)
 
 # Mostly possible values, and sometimes any integer that a message can contain.
 odd = st.sampled_from([-(2**63), -1, 2**40, 2**63 - 1])
@@ -207,6 +205,7 @@ class CheckedMember:
 
 @settings(max_examples=200)
 @given(st.lists(st.sampled_from([0, 0, 1]), max_size=5), st.booleans(), steps)
+@lowered(MAX_UNCOMMITTED_BYTES=40, MAX_PROPOSAL_BYTES=40)
 def test_arbitrary_messages_never_stop_a_member(
     increments: list[int], leads: bool, run: list[tuple[float, list[Input], bool]]
 ) -> None:

@@ -56,11 +56,10 @@ def test_a_new_leader_waits_for_a_reply_before_it_sends_more() -> None:
     "config, count, size, messages",
     [
         (Config(max_inflight_messages=3, max_append_entries=2), 10, 1, [[5, 6], [7, 8], [9, 10]]),
-        (Config(max_inflight_bytes=100, max_append_bytes=80), 10, 50, [[5], [6]]),
         (Config(max_append_bytes=3 * (10 + 34)), 7, 10, [[5, 6, 7], [8, 9, 10], [11]]),
         (Config(max_append_bytes=100), 3, 500, [[5], [6], [7]]),
     ],
-    ids=["messages in flight", "bytes in flight", "bytes of a message", "a large entry"],
+    ids=["messages in flight", "bytes of a message", "a large entry"],
 )
 def test_messages_are_limited(
     config: Config, count: int, size: int, messages: list[list[int]]

@@ -35,7 +35,7 @@ from wraft.core.wire.messages import AppendEntries, AppendReply, InstallSnapshot
 
 ABCD = Configuration.of("abcd")
 STATE = bytes(150)
-TIGHT = Config(trailing_entries=0, snapshot_chunk_bytes=40, max_inflight_snapshot_bytes=80)
+TIGHT = Config(trailing_entries=0, snapshot_chunk_bytes=40, max_inflight_messages=2)
 
 
 def take(member: Member, index: int | None = None) -> Output:

@@ -3,8 +3,7 @@
 import pytest
 
 from tests.unit.core.rig import Rig, alone, command
-from tests.unit.core.support import append, entry
-from wraft.core.config import Config
+from tests.unit.core.support import append, entry, lowered
 from wraft.core.errors import (
     Overloaded,
     RaftError,
@@ -73,15 +72,17 @@ def test_proposals_beside_a_pending_one_share_a_step() -> None:
     assert len(rig.stored) == stored + 1
 
 
+@lowered(MAX_PROPOSAL_BYTES=100)
 def test_a_proposal_can_be_too_large() -> None:
-    rig = Rig("abc", config=Config(max_proposal_bytes=100))
+    rig = Rig("abc")
     rig.driver.submit(bytes(100 - SESSION_OVERHEAD), 1.0, lambda _: None)
     with pytest.raises(TooLarge, match="has 101 bytes"):
         rig.driver.submit(bytes(101 - SESSION_OVERHEAD), 1.0, lambda _: None)
 
 
+@lowered(MAX_PENDING=3)
 def test_with_a_full_inbox_messages_are_dropped_and_proposals_refused() -> None:
-    rig = Rig("abc", config=Config(max_inbox=3)).follow()
+    rig = Rig("abc").follow()
 
     def flood() -> None:
         rig.on_send = lambda: None

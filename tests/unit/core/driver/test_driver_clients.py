@@ -6,8 +6,7 @@ import pytest
 
 from tests.unit.core.driver.client_rig import Client
 from tests.unit.core.rig import Rig, alone
-from tests.unit.core.support import append
-from wraft.core.config import Config
+from tests.unit.core.support import append, lowered
 from wraft.core.consensus.effects import Proposed
 from wraft.core.errors import ClusterVersionTooLow, Overloaded, Stopped
 from wraft.core.state_machine.sessions import Outcome
@@ -28,7 +27,7 @@ def test_a_repeated_batch_is_answered_from_the_state() -> None:
 
 
 def test_with_a_full_inbox_batches_are_refused() -> None:
-    rig = Rig("abc", config=Config(max_inbox=3)).follow()
+    rig = Rig("abc").follow()
     client = Client("client", rig)
 
     def flood() -> None:
@@ -37,7 +36,8 @@ def test_with_a_full_inbox_batches_are_refused() -> None:
             client.put()
 
     rig.on_send = flood
-    rig.deliver("b", append(1, 1, 1))
+    with lowered(MAX_PENDING=3):
+        rig.deliver("b", append(1, 1, 1))
     assert [answer.status for answer in client.refusals] == [OVERLOADED]
     assert [type(result) for result in client.results] == [Overloaded]
 

@@ -6,7 +6,7 @@ import pytest
 
 from tests.unit.core.driver.queue_rig import QueueRig, Text
 from tests.unit.core.rig import Rig
-from wraft.core.config import Config
+from tests.unit.core.support import lowered
 from wraft.core.errors import (
     ClusterVersionTooLow,
     CommandFailed,
@@ -29,8 +29,9 @@ def test_later_commands_wait_and_then_share_a_batch() -> None:
     assert rig.texts == ["a", "b", "c"]
 
 
+@lowered(MAX_PROPOSAL_BYTES=1000)
 def test_no_batch_is_larger_than_the_leader_accepts() -> None:
-    rig = QueueRig(Config(max_proposal_bytes=1000))
+    rig = QueueRig()
     texts = [f"{number:020}" for number in range(100)]
     batches = [rig.propose(*texts)]
     while batches:
@@ -190,8 +191,9 @@ def test_an_exception_of_a_callback_is_logged(caplog: pytest.LogCaptureFixture) 
 # --- limits and storages ------------------------------------------------------------------------
 
 
+@lowered(MAX_PENDING=1, MAX_PROPOSAL_BYTES=1000)
 def test_the_queue_is_limited() -> None:
-    rig = QueueRig(Config(max_inbox=1, max_proposal_bytes=1000))
+    rig = QueueRig()
     with pytest.raises(TooLarge):
         rig.add("a" * 1000)
     rig.add("a")

@@ -7,6 +7,7 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, precondition, rule
 
+from tests.unit.core.support import lowered
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.driver.proposals import MAX_SMALL_BATCHES, Proposals
@@ -45,7 +46,6 @@ class Client:
             limit=limit,
             max_bytes=4096,
             batch_bytes=1000,
-            max_proposal_bytes=8192,
         )
         self.answers: dict[int, list[Outcome | RaftError]] = {}
 
@@ -96,8 +96,9 @@ def test_a_batch_is_ready_with_a_quarter_of_the_pending_proposals() -> None:
     assert client.proposals.is_ready()
 
 
+@lowered(MAX_PROPOSAL_BYTES=1000)
 def test_no_batch_exceeds_max_proposal_bytes() -> None:
-    config = Config(max_proposal_bytes=1000)
+    config = Config()
     proposals = Proposals.for_member(config, "0123456789abcdef", first=2**63, sender="m" * 128)
     for _ in range(100):
         proposals.add(bytes(20), 0.0, 9.0, lambda _: None)

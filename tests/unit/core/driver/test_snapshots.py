@@ -5,7 +5,7 @@ from hashlib import sha256
 import pytest
 
 from tests.unit.core.rig import Rig, alone, command
-from tests.unit.core.support import entry
+from tests.unit.core.support import entry, lowered
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot
@@ -48,10 +48,11 @@ def test_a_request_without_new_entries_does_not_prevent_later_snapshots() -> Non
     assert len(rig.checkpoints) > 1
 
 
+@lowered(SNAPSHOT_BYTES=1000)
 def test_without_a_snapshot_the_member_continues_and_says_why(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    rig = alone(Config(snapshot_entries=3, snapshot_bytes=1000))
+    rig = alone(Config(snapshot_entries=3))
     rig.state.items["wrong type"] = 1  # type: ignore[assignment]
     for number in range(5):
         rig.submit(str(number), "v")
@@ -81,10 +82,11 @@ def test_a_snapshot_that_could_cause_an_election_is_logged(
     assert "did nothing else for 0.7 s" in caplog.text
 
 
+@lowered(SNAPSHOT_BYTES=1000)
 def test_a_state_without_a_size_is_compacted_above_the_quota_and_gets_the_alarm(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    rig = alone(Config(snapshot_bytes=1000, quota_bytes=10_000))
+    rig = alone(Config(quota_bytes=10_000))
     rig.wait(1.0)
     rig.submit("large", "v" * 20_000)
     for _ in range(200):

@@ -7,6 +7,7 @@ from typing import ClassVar
 import pytest
 
 from tests.unit.core.rig import Rig
+from tests.unit.core.support import lowered
 from wraft.core.config import Config
 from wraft.core.driver import state_timers
 from wraft.core.driver.proposals import Proposals
@@ -100,7 +101,8 @@ class Member:
         self.now = 0.0
         self.raft = Rig().raft
         self.machine = StateMachine(state)
-        self.proposals = Proposals.for_member(Config(max_inbox=5), "me", first=1)
+        with lowered(MAX_PENDING=5):
+            self.proposals = Proposals.for_member(Config(), "me", first=1)
         self.timers = StateTimers(Config(), self.raft, self.machine, self.proposals)
 
     def lead(self, term: int) -> "Member":
@@ -183,7 +185,7 @@ def test_many_commands_wait_for_each_other(monkeypatch: pytest.MonkeyPatch) -> N
     assert member.proposed == 2
     monkeypatch.setattr(state_timers, "_MAX_PROPOSED", 100)
     member.wait(LATE)
-    assert member.proposed == 5, "no more than max_inbox"
+    assert member.proposed == 5, "no more than may be pending"
 
 
 class Many(KeyValue, dict=True):
@@ -238,7 +240,7 @@ def test_one_of_many_timers_starts_again_if_it_stays() -> None:
 
 @pytest.mark.parametrize(
     "key, version, message",
-    [("k" * 300_000, 2, "max_proposal_bytes"), ("k", 3, "needs state_version 3")],
+    [("k" * 300_000, 2, "the limit is 262144"), ("k", 3, "needs state_version 3")],
 )
 def test_an_error_of_the_state_is_logged(
     key: str, version: int, message: str, caplog: pytest.LogCaptureFixture

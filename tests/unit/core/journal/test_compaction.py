@@ -1,9 +1,11 @@
 """When a member takes its next snapshot: after entries, after bytes, or when space gets short."""
 
+from collections.abc import Iterator
 from math import ceil
 
 import pytest
 
+from tests.unit.core.support import lowered
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Restored, Snapshot
@@ -11,10 +13,16 @@ from wraft.core.journal.writer import Compaction, threshold_factor
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.state_machine import StateMachine
 
-CONFIG = Config(snapshot_entries=100, snapshot_bytes=100_000)
+CONFIG = Config(snapshot_entries=100)
 
 FULL_THRESHOLD = "138401"
 """A member whose threshold factor is almost 1."""
+
+
+@pytest.fixture(autouse=True)
+def small_journals() -> Iterator[None]:
+    with lowered(SNAPSHOT_BYTES=100_000):
+        yield
 
 
 class LimitedStorage:

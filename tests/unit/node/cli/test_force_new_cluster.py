@@ -19,7 +19,7 @@ from wraft.node.member.member import Member
 from wraft.testing.conformance.waiting import until
 
 KEY = "0123456789abcdef0123456789abcdef"
-FAST = Config(heartbeat_interval=0.01, election_timeout=0.1, election_timeout_max=0.2)
+FAST = Config(heartbeat_interval=0.01, election_timeout=0.1)
 
 
 async def run_three_members(directory: Path) -> int:

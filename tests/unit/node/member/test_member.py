@@ -20,7 +20,7 @@ from wraft.transport.common.cluster_key import cluster_name
 
 KEY = "0123456789abcdef0123456789abcdef"
 LINK = f"http://localhost:8000/todo/#{KEY}/"
-FAST = Config(heartbeat_interval=0.01, election_timeout=0.1, election_timeout_max=0.2)
+FAST = Config(heartbeat_interval=0.01, election_timeout=0.1)
 
 
 def make_member(key: str = KEY, **options: Any) -> Member[Any, Any]:

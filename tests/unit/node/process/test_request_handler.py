@@ -30,7 +30,7 @@ from wraft.node.service.requests import (
 from wraft.testing.conformance.waiting import until
 
 KEY = "0123456789abcdef0123456789abcdef"
-FAST = Config(heartbeat_interval=0.01, election_timeout=0.1, election_timeout_max=0.2)
+FAST = Config(heartbeat_interval=0.01, election_timeout=0.1)
 
 
 @asynccontextmanager

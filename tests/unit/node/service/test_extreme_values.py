@@ -32,7 +32,7 @@ from wraft.node.service import requests
 from wraft.node.service.client_server import ClientServer
 from wraft.node.service.rights import ALL_RIGHTS, Caller
 
-CONFIG = Config(heartbeat_interval=0.25, election_timeout=1.0, election_timeout_max=2.0)
+CONFIG = Config(heartbeat_interval=0.25, election_timeout=1.0)
 MEMBERS = tuple(letter * 16 for letter in "abc")
 STRANGER = "f" * 16
 MAX_PAYLOAD = 300_000

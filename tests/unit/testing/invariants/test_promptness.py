@@ -13,14 +13,14 @@ from wraft.core.consensus.progress import PeerProgress
 from wraft.testing.invariants import InvariantViolated
 from wraft.testing.invariants.promptness import Promptness
 
-THRIFTY = Config(thrifty=True)
+THRIFTY = Config(thrifty_delay=0.005)
 
 
 def follows(match_index: int, next_index: int) -> PeerProgress:
     progress = PeerProgress(match_index + 1, 0.0)
     progress.on_accepted(match_index)
     if next_index > match_index + 1:
-        progress.on_sent(next_index - 1, 1)
+        progress.on_sent(next_index - 1)
     return progress
 
 

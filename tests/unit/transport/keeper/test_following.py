@@ -78,7 +78,7 @@ async def test_it_gets_a_snapshot_in_chunks_and_then_each_write(room: Room) -> N
 async def test_without_a_notice_it_shows_what_a_quorum_took_in_its_term(
     room: Room, keepers: int, there: int, voted: int, *, is_shown: bool
 ) -> None:
-    room.config = replace(room.config, election_timeout=60, election_timeout_max=90)  # One term.
+    room.config = replace(room.config, election_timeout=60)  # One term.
     for _ in range(keepers):
         await room.add_keeper()
     async with room.visit("ann", bootstrap=True) as ann:

@@ -42,7 +42,7 @@ class TestRelay(TransportConformance):
 
 async def test_two_members_have_one_leader_and_the_other_takes_over(room: Room) -> None:
     # A leader gives up a transfer after one election timeout.
-    room.config = replace(room.config, election_timeout=4, election_timeout_max=5)
+    room.config = replace(room.config, election_timeout=4)
     await room.begin()
     async with room.visit("bob") as bob:
         async with room.visit("eve") as eve:

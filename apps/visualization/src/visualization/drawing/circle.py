@@ -123,7 +123,7 @@ def timer(raft: Raft | None, now: float) -> float:
     """Return how much of a member's election timeout is left, from 0 to 1."""
     if raft is None or raft.role is Role.LEADER or not campaigns(raft):
         return 0.0
-    left = (raft.election_deadline - now) / raft.config.election_timeout_max
+    left = (raft.election_deadline - now) / (2 * raft.config.election_timeout)
     return min(max(left, 0.0), 1.0)
 
 

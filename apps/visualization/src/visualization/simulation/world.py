@@ -31,7 +31,6 @@ VALUES: Final = "xyzuvwabcdefghijklmnopqrst"
 CONFIG: Final = Config(
     heartbeat_interval=0.06,
     election_timeout=0.15,
-    election_timeout_max=0.3,
     idle_after=inf,
     commit_save_delay=0,
     target_size=5,

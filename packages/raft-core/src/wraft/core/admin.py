@@ -44,6 +44,7 @@ class Admin:
         running_loop: Callable[[], asyncio.AbstractEventLoop],
     ) -> None:
         self._config = config
+        self._change_timeout = config.catch_up_timeout + config.propose_timeout
         self._started = started
         self._running_loop = running_loop
 
@@ -100,7 +101,7 @@ class Admin:
         :param target_size: up to how many voters the cluster grows by itself; 0: see ``Config``
         :param expected_index: refuse the change if ``Status.configuration_index`` is another by
             then. Without it, a change is still refused after one that this member does not know
-        :param timeout: in seconds; the default is ``Config.change_timeout``
+        :param timeout: in seconds; 30 with the default ``Config``
         :raises OperationRefused: not allowed, or a new voter was too slow; no voter was changed
         :raises NoLeader: no leader was found in time; nothing was changed
         :raises OutcomeUnknown: no answer in time. Look at ``Node.status`` before you try again
@@ -173,7 +174,7 @@ class Admin:
             "token/". "link" closes the cluster: it takes no more commands
         :param expected_index: the ``metadata_index`` of what you have read. The change is refused
             if metadata or members have changed since: read again, and repeat it
-        :param timeout: in seconds; the default is ``Config.change_timeout``
+        :param timeout: in seconds; 30 with the default ``Config``
         :raises OperationRefused: too large, or not at the expected index; nothing was changed
         :raises NoLeader, OutcomeUnknown, Stopped, InvalidConfig: see ``change_members``
         """
@@ -192,7 +193,7 @@ class Admin:
         if self.metadata_index < index:  # The leader's reply can arrive before its commit index.
             known: asyncio.Future[object] = self._running_loop().create_future()
             with suppress(RaftError):  # The change is made in any case.
-                self._started().read(self._config.election_timeout_max, known.set_result)
+                self._started().read(2 * self._config.election_timeout, known.set_result)
                 await asyncio.wait([known])  # It never cancels the future.
         return index
 
@@ -210,7 +211,7 @@ class Admin:
 
         :param keepers: their ids, from a transport that connects them. Use one, or three to
             tolerate the loss of one
-        :param timeout: in seconds; the default is ``Config.change_timeout``
+        :param timeout: in seconds; 30 with the default ``Config``
         :raises OperationRefused: a keeper did not receive the log in time; no voter was changed
         :raises NoLeader, OutcomeUnknown, Stopped, InvalidConfig: see ``change_members``
         """
@@ -263,7 +264,7 @@ class Admin:
     def take_snapshot(self) -> None:
         """Store a snapshot of the state now, in place of the journal.
 
-        Members do this by themselves: see ``Config.snapshot_entries`` and ``snapshot_bytes``.
+        Members do this by themselves: see ``Config.snapshot_entries``.
 
         :raises StateFailed: the state cannot apply an entry
         :raises Stopped: this member does not run
@@ -365,7 +366,7 @@ class Admin:
     async def _change(
         self, change: MembersChange, seconds: float | None, expected_index: Index = 0
     ) -> Index:
-        limit = self._config.change_timeout if seconds is None else seconds
+        limit = self._change_timeout if seconds is None else seconds
         driver = self._started()
         index = await self._operate(
             lambda done: driver.change_members(change, expected_index, limit, done)

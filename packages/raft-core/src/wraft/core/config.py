@@ -4,7 +4,7 @@ from typing import Final
 
 from msgspec import Struct
 
-from wraft.core.checks import check_flag, check_number
+from wraft.core.checks import check_number
 from wraft.core.errors import InvalidConfig
 
 PROCESS: Final = 2
@@ -18,6 +18,22 @@ DEFAULT_QUOTA: Final = 64 * 1024 * 1024
 
 MAX_QUOTA: Final = 1024 * 1024 * 1024
 """A snapshot can be several times as large as a state counts, and msgpack ends at 4 GiB."""
+
+MAX_PROPOSAL_BYTES: Final = 256 * 1024
+"""The size of the largest command, encoded and with its session data."""
+
+MAX_UNCOMMITTED_BYTES: Final = 8 * 1024 * 1024
+"""The total size of a leader's uncommitted entries, and of a member's pending proposals. Above it,
+proposals are refused with ``Overloaded``."""
+
+MAX_PENDING: Final = 16384
+"""How many inputs may wait for a step; also how many proposals, reads, and messages that wait for
+the storage may be pending. Above it, messages are dropped and requests are refused with
+``Overloaded``."""
+
+SNAPSHOT_BYTES: Final = 1024 * 1024
+"""A member takes a snapshot when its journal has grown by this much, or by the size of its last
+checkpoint if that is larger."""
 
 _MAY_BE_ZERO: Final = frozenset(
     {
@@ -44,10 +60,9 @@ class Config(Struct, frozen=True, kw_only=True):
     """A leader sends each peer a message at least this often, unless it is idle."""
     election_timeout: float = 1.0
     """The shortest time without a leader after which a voter starts an election. Each time the
-    member draws a random value from here up to ``election_timeout_max`` (paper, 9.3). It waits only
+    member draws a random value between this and twice as much (paper, 9.3). It waits only
     a few heartbeat intervals if its connection to the leader ends. Also how long a leader waits for
     a majority before it steps down (thesis, 6.2)."""
-    election_timeout_max: float = 1.5
     storage_timeout: float = 6.0
     """A storage that completes no write for so long counts as failed until it does: a leader steps
     down, and a follower stops answering heartbeats. A faster one only slows writes down. Also how
@@ -57,18 +72,15 @@ class Config(Struct, frozen=True, kw_only=True):
     (``extensions.idle_heartbeats``). If it fails then, and its connections stay open, it is
     replaced two ``election_timeout`` later. ``math.inf``: never."""
 
-    thrifty: bool = False
-    """Whether a leader sends new entries at once only to the fastest majority, and to the other
-    members ``thrifty_delay`` later in one message (``extensions.thrifty``). This saves messages and
-    writes where processors are busy, for example if several windows share a machine. The other
-    members see new state a little later.
+    thrifty_delay: float = 0.0
+    """Above 0, the leader is *thrifty*: it sends new entries immediately only to the fastest
+    majority, and to the other members at most this much later, in one message
+    (``extensions.thrifty``). This saves messages and writes where processors are busy, for example
+    if several windows share a machine. It should be less than ``heartbeat_interval``, because a
+    heartbeat contains the entries anyway.
 
-    Safety and availability stay the same. If the fastest members are late, the leader sends to all
-    at once until they are fast again."""
-    thrifty_delay: float = 0.005
-    """How long a thrifty leader holds back new entries at most. It should be less than
-    ``heartbeat_interval``, because a heartbeat contains them anyway. Late timers, as in a hidden
-    window, make it longer."""
+    Safety and availability are unaffected. If the fastest members are late, the leader sends to all
+    members immediately until they are fast again."""
 
     commit_save_delay: float = 1.0
     """How long a new commit index waits for a write that can contain it, before the member writes
@@ -97,24 +109,18 @@ class Config(Struct, frozen=True, kw_only=True):
     compare_interval: float = 2.0
     """How long after a change the members compare digests of their states (``driver.corruption``).
     A large state is compared less often: a second for each 50 kB. ``math.inf``: never."""
-    change_timeout: float = 30.0
-    """The default timeout of ``Admin.change_members``."""
 
     max_append_entries: int = 1024
     """How many entries one message can contain. Commands proposed at the same time share one."""
     max_append_bytes: int = 64 * 1024
     """The size of the entries in one message. A larger entry is sent alone."""
     max_inflight_messages: int = 8
-    """How many AppendEntries may be sent to a peer before it replies. Under load, fewer messages
-    are larger and cheaper, and more messages arrive earlier."""
-    max_inflight_bytes: int = 1024 * 1024
-    """The size of the entries in these messages."""
+    """How many AppendEntries, or parts of a snapshot, may be sent to a peer before it replies.
+    Under load, fewer messages are larger and cheaper, and more messages arrive earlier."""
     snapshot_entries: int = 50_000
-    """A member takes a snapshot after it has applied so many entries. Each member does so up to a
-    quarter earlier, so that not all are busy at the same time (``journal.writer``)."""
-    snapshot_bytes: int = 1024 * 1024
-    """A member also takes a snapshot when its journal has grown by so many bytes, or by the size of
-    its last checkpoint if that is larger. Each member does so up to a quarter earlier."""
+    """A member takes a snapshot after it has applied this many entries, or when its journal has
+    grown by 1 MiB or the size of its last checkpoint, whichever is larger. Each member does so up
+    to a quarter earlier, so that not all are busy at the same time (``journal.writer``)."""
     trailing_entries: int = 1024
     """How many entries stay in the log after a snapshot, for peers that are a little behind.
     Together they have at most 128 KiB."""
@@ -124,44 +130,25 @@ class Config(Struct, frozen=True, kw_only=True):
     value that of the cluster whenever it leads. 0: it leaves the quota as it is."""
     snapshot_chunk_bytes: int = 32 * 1024
     """The size of the part of a snapshot in one message."""
-    max_inflight_snapshot_bytes: int = 256 * 1024
-    """How much of a snapshot may be sent to a peer before it replies. Heartbeats wait behind it."""
-    max_proposal_bytes: int = 256 * 1024
-    """The size of the largest command, encoded and with its session data."""
-    max_uncommitted_bytes: int = 8 * 1024 * 1024
-    """The size of a leader's uncommitted entries, and of a member's pending proposals. Above it
-    proposals are refused with ``Overloaded``."""
-    max_inbox: int = 16384
-    """How many inputs may wait for a step; also how many proposals, reads, and messages that wait
-    for the storage may be pending. Above it messages are dropped, and requests are refused with
-    ``Overloaded``."""
     propose_timeout: float = 10.0
-    """The default timeout of ``Node.propose``, ``read`` and ``Admin.transfer_leadership``."""
+    """The default timeout of ``Node.propose``, ``read`` and ``Admin.transfer_leadership``. That of
+    a change of members is ``catch_up_timeout`` longer."""
     retry_interval: float = 1.0
     """A request without an answer is repeated after this time. A command is still applied once."""
 
     def __post_init__(self) -> None:
         for name, kind in Config.__annotations__.items():
             value = getattr(self, name)
-            if kind is bool:
-                check_flag(name, value)
-            else:
-                check_number(name, value, whole=kind is int, may_be_zero=name in _MAY_BE_ZERO)
+            check_number(name, value, whole=kind is int, may_be_zero=name in _MAY_BE_ZERO)
         if self.election_timeout < 2 * self.heartbeat_interval:
             least = f"at least twice heartbeat_interval ({self.heartbeat_interval})"
             raise self._error("election_timeout", f"{least}, better ten times")
-        if self.election_timeout_max <= self.election_timeout:
-            least = f"above election_timeout ({self.election_timeout})"
-            raise self._error("election_timeout_max", f"{least}, or elections collide")
         if self.quota_bytes > MAX_QUOTA:
             raise self._error("quota_bytes", f"at most {MAX_QUOTA}, which is 1 GiB")
         if self.target_size % 2 == 0:
             raise self._error("target_size", "odd: one more voter adds no fault tolerance")
         if self.max_members < self.target_size:
             raise self._error("max_members", f"at least target_size ({self.target_size})")
-        if self.max_uncommitted_bytes < self.max_proposal_bytes:
-            least = f"at least max_proposal_bytes ({self.max_proposal_bytes})"
-            raise self._error("max_uncommitted_bytes", least)
 
     def _error(self, name: str, allowed: str) -> InvalidConfig:
         return InvalidConfig(f"{name} is {getattr(self, name)!r}, but must be {allowed}")

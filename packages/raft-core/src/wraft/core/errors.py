@@ -65,7 +65,7 @@ class StateMistake(RaftError, AssertionError):
 class TooLarge(RaftError, ValueError):
     """A command or a message is too large. It was not proposed or sent.
 
-    See ``Config.max_proposal_bytes`` and ``Node.send_message``.
+    A command may have 256 KiB, encoded, and a message of ``Node.send_message`` 16 KiB.
     """
 
 

@@ -18,7 +18,7 @@ from wraft.core.admin import Admin
 from wraft.core.blocking import BlockingNode, NodeThread
 from wraft.core.checks import check_flag, check_methods, check_node_id, check_type
 from wraft.core.clients import ClientPort
-from wraft.core.config import Config
+from wraft.core.config import MAX_PROPOSAL_BYTES, Config
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.consensus.extensions.amnesia import recovery_warning
 from wraft.core.consensus.log import Restored
@@ -260,7 +260,7 @@ class Node(Generic[Command, Result]):
         :raises StateFailed: no member can apply the log, perhaps because of this command. It
             may be applied later
         :raises Overloaded: too much is pending; nothing was proposed
-        :raises TooLarge: see ``Config.max_proposal_bytes``; nothing was proposed
+        :raises TooLarge: the encoded command exceeds 256 KiB; nothing was proposed
         :raises TypeError: ``apply`` does not take this command; nothing was proposed
         :raises StorageFailed: this member stopped meanwhile; the outcome is unknown
         :raises StoppedMeanwhile: likewise, because the program stopped it
@@ -358,8 +358,8 @@ class Node(Generic[Command, Result]):
         :param timeout: in seconds, for all together; the default is ``Config.propose_timeout``
         :param client: propose them for somebody who is no member: ``Context.sender`` is "client:"
             and this name, of up to 100 characters
-        :raises TooLarge: together they exceed ``Config.max_proposal_bytes``, with 5 more bytes for
-            each, or are more than ``Config.max_inbox``; nothing was proposed
+        :raises TooLarge: together they exceed 256 KiB, with 5 more bytes for each, or number more
+            than 16,384; nothing was proposed
         """
         answered: asyncio.Future[list[Any] | RaftError] = self._running_loop().create_future()
 
@@ -807,13 +807,12 @@ def _call_logged(name: str, callback: Callable[[T], None], argument: T) -> None:
 
 
 def _check_max_payload(config: Config, max_payload: int) -> None:
-    limits = (config.max_append_bytes, config.max_proposal_bytes, config.snapshot_chunk_bytes)
+    limits = (config.max_append_bytes, MAX_PROPOSAL_BYTES, config.snapshot_chunk_bytes)
     needed = max(*limits, MAX_RESULT_BYTES) + _MESSAGE_OVERHEAD
     if max_payload < needed:
         raise InvalidConfig(
             f"the max_payload of the transport is {max_payload}, but must be at least {needed} for "
-            "max_append_bytes, max_proposal_bytes, snapshot_chunk_bytes and results of "
-            f"{MAX_RESULT_BYTES} bytes"
+            "the largest command or result, max_append_bytes and snapshot_chunk_bytes"
         )
 
 

@@ -130,14 +130,14 @@ def test_followers_of_an_idle_leader_wait_for_two_more_election_timeouts() -> No
     member.raft.now += 3 * TIMEOUT - 0.01
     assert member.raft.hears_leader()
     heartbeat(member, idle=False)
-    assert member.raft.election_deadline - member.now <= Config().election_timeout_max
+    assert member.raft.election_deadline - member.now <= 2 * Config().election_timeout
 
 
 def test_candidates_do_not_wait_longer() -> None:
     member = follower()
     heartbeat(member, idle=True)
     member.become_pre_candidate()
-    assert member.raft.election_deadline - member.now <= Config().election_timeout_max
+    assert member.raft.election_deadline - member.now <= 2 * Config().election_timeout
     assert not member.raft.hears_leader()
 
 

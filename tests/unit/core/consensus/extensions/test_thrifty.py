@@ -176,7 +176,7 @@ def test_after_a_late_reply_the_next_round_goes_to_all() -> None:
 
 
 def test_a_round_that_the_fast_quorum_got_without_all_entries_goes_to_all_later() -> None:
-    member = leader(config=Config(thrifty=True, max_inflight_messages=1))
+    member = leader(config=Config(thrifty_delay=0.005, max_inflight_messages=1))
     propose(member)
     member.step(Proposed(7, b"x"), ReadRequested(1))
     assert replicated(member.out) == {"b": [[]], "c": [[5, 6]]}

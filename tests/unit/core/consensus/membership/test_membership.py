@@ -72,7 +72,7 @@ def test_a_learner_that_keeps_up_with_writes_has_caught_up() -> None:
 
 
 def test_a_learner_that_needs_longer_than_an_election_timeout_does_not_keep_up() -> None:
-    member = settled(config=Config(election_timeout=0.3, election_timeout_max=0.6))
+    member = settled(config=Config(election_timeout=0.3))
     behind = member.raft.log.last_index - 1
     for _ in range(5):
         member.step(Proposed(1, b"x"), after=HEARTBEAT)

@@ -23,7 +23,7 @@ class Received(Struct, frozen=True):
 
 
 class Proposed(Struct, frozen=True):
-    """A client of this member proposes a command, of at most ``Config.max_proposal_bytes``.
+    """A client of this member proposes a command, of at most ``MAX_PROPOSAL_BYTES``.
 
     ``request`` identifies it in ``Output.resolved`` or ``Output.answers``. ``state_version`` is as
     in a ``ForwardedProposal``.

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from operator import attrgetter
 from typing import Final
 
+from wraft.core.config import MAX_PROPOSAL_BYTES, MAX_UNCOMMITTED_BYTES
 from wraft.core.consensus import reads, replication, snapshots, transfer
 from wraft.core.consensus.effects import Applied, Proposed
 from wraft.core.consensus.extensions import amnesia, idle_heartbeats, lagging
@@ -130,8 +131,8 @@ def on_proposals(
     ):
         raft.answer(origin, [Answer(proposal.request, NOT_LEADER) for proposal in proposals])
         return
-    limit = raft.config.max_uncommitted_bytes
-    largest = raft.config.max_proposal_bytes
+    limit = MAX_UNCOMMITTED_BYTES
+    largest = MAX_PROPOSAL_BYTES
     term = raft.term
     index = raft.log.last_index
     size = leadership.uncommitted_bytes

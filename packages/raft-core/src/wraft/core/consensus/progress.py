@@ -43,7 +43,6 @@ class PeerProgress:
     __slots__ = (
         "_window",
         "goal",
-        "inflight_bytes",
         "last_heard",
         "match_index",
         "memory_epoch",
@@ -75,30 +74,26 @@ class PeerProgress:
         """The peer's latest memory epoch (``extensions.amnesia``). Earlier replies do not count."""
         self.goal: Index = 0
         """A recovering peer has recovered when it has this entry."""
-        self._window: deque[tuple[Index, int]] = deque()
-        """The last index and the size of each message without a reply."""
-        self.inflight_bytes = 0
+        self._window: deque[Index] = deque()
+        """The last index of each message without a reply."""
 
     @property
     def inflight_messages(self) -> int:
         return len(self._window)
 
-    def may_send(self, max_messages: int, max_bytes: int) -> bool:
+    def may_send(self, max_messages: int) -> bool:
         """Whether the leader may send entries now."""
         if self.paused or self.state is SNAPSHOT:
             return False
-        return self.state is PROBE or (
-            len(self._window) < max_messages and self.inflight_bytes < max_bytes
-        )
+        return self.state is PROBE or len(self._window) < max_messages
 
-    def on_sent(self, last_index: Index, size: int) -> None:
-        """A message with entries up to ``last_index``, of ``size`` bytes, was sent."""
+    def on_sent(self, last_index: Index) -> None:
+        """A message with entries up to ``last_index`` was sent."""
         if self.state is PROBE:
             self.paused = True
             return
         self.next_index = last_index + 1
-        self._window.append((last_index, size))
-        self.inflight_bytes += size
+        self._window.append(last_index)
 
     def on_accepted(self, match_index: Index) -> bool:
         """The peer has the log up to ``match_index``. Returns whether that is new.
@@ -106,8 +101,8 @@ class PeerProgress:
         A late reply never decreases ``match_index``.
         """
         window = self._window
-        while window and window[0][0] <= match_index:
-            self.inflight_bytes -= window.popleft()[1]
+        while window and window[0] <= match_index:
+            window.popleft()
         is_new = match_index > self.match_index
         if is_new:
             self.match_index = match_index
@@ -157,8 +152,8 @@ class PeerProgress:
         if self.state is PROBE:
             return
         window = self._window
-        while window and window[-1][0] >= next_index:
-            self.inflight_bytes -= window.pop()[1]
+        while window and window[-1] >= next_index:
+            window.pop()
         self.next_index = max(min(self.next_index, next_index), self.match_index + 1)
 
     def probe(self, next_index: Index) -> None:
@@ -172,7 +167,6 @@ class PeerProgress:
         self.paused = False
         self.next_index = next_index
         self._window.clear()
-        self.inflight_bytes = 0
 
     def reset(self, next_index: Index) -> None:
         """Forget what the peer acknowledged: it may have lost it."""
@@ -186,5 +180,4 @@ class PeerProgress:
         self.snapshot = snapshot = OutgoingSnapshot(encoded)
         self.next_index = encoded.index + 1
         self._window.clear()
-        self.inflight_bytes = 0
         return snapshot

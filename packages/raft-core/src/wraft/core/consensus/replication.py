@@ -124,7 +124,7 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
     """
     config = raft.config
     last = raft.log.last_index
-    messages, size = config.max_inflight_messages, config.max_inflight_bytes
+    window = config.max_inflight_messages
     behind: dict[Index, list[NodeId]] = {}
     idle: dict[Index, list[NodeId]] = {}
     held_back: list[NodeId] = []
@@ -142,7 +142,7 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
     for peer, progress in leadership.progress.items():
         if progress.next_index <= base or progress.state is SNAPSHOT:
             snapshots.send_snapshot(raft, leadership, peer, heartbeat=heartbeat)
-        elif progress.next_index <= last and progress.may_send(messages, size):
+        elif progress.next_index <= last and progress.may_send(window):
             if fast is not None and fast.holds_back_from(peer, progress):
                 held_back.append(peer)
             else:
@@ -204,15 +204,12 @@ def _send_missing(
         entries = _batch(raft, next_index)
         _send_entries(raft, leadership, peers, next_index, entries)
         upto = entries[-1].index
-        weight = sum([len(entry.data) for entry in entries])
         for peer in peers:
             progress = leadership.progress[peer]
-            progress.on_sent(upto, weight)
+            progress.on_sent(upto)
             if leadership.fast_quorum is not None:
                 leadership.fast_quorum.response_times[peer].on_sent(upto, raft.now)
-            if progress.next_index <= last and progress.may_send(
-                config.max_inflight_messages, config.max_inflight_bytes
-            ):
+            if progress.next_index <= last and progress.may_send(config.max_inflight_messages):
                 behind.setdefault(progress.next_index, []).append(peer)
 
 

@@ -5,7 +5,7 @@ See section 7 of the paper and chapter 5 of the thesis.
 
 from msgspec.structs import replace
 
-from wraft.core.config import TRAILING_BYTES
+from wraft.core.config import SNAPSHOT_BYTES, TRAILING_BYTES
 from wraft.core.consensus import reads
 from wraft.core.consensus.effects import SnapshotTaken
 from wraft.core.consensus.extensions import amnesia
@@ -71,7 +71,7 @@ def _last_to_compact(raft: RaftState, index: Index) -> Index:
         if progress.state is SNAPSHOT:
             lowest = min(lowest, progress.next_index - 1)
             # As many bytes as the log gets between two snapshots (``journal.writer``).
-            limit = max(limit, config.snapshot_bytes, size_of_state)
+            limit = max(limit, SNAPSHOT_BYTES, size_of_state)
     lowest = max(lowest, raft.log.base_index)
     size = 0
     while index > lowest:
@@ -149,7 +149,8 @@ def _send_chunks(
 
     if heartbeat or outgoing.probes_now:
         send(outgoing.next_probe(), b"")
-    size, window = config.snapshot_chunk_bytes, config.max_inflight_snapshot_bytes
+    size = config.snapshot_chunk_bytes
+    window = size * config.max_inflight_messages
     while chunk := outgoing.next_chunk(size, window):
         send(*chunk)
 

@@ -246,7 +246,9 @@ class RaftState:
             term_start=self.log.last_index + 1,
             uncommitted_bytes=self.unapplied_bytes(),
             heartbeat_deadline=self.now + self.config.heartbeat_interval,
-            fast_quorum=FastQuorum(self.config.heartbeat_interval) if self.config.thrifty else None,
+            fast_quorum=FastQuorum(self.config.heartbeat_interval)
+            if self.config.thrifty_delay
+            else None,
         )
         return self.leadership
 
@@ -266,7 +268,7 @@ class RaftState:
     def reset_election_timer(self) -> None:
         """Wait for a new random election timeout."""
         config = self.config
-        drawn = self.rng.uniform(config.election_timeout, config.election_timeout_max)
+        drawn = self.rng.uniform(config.election_timeout, 2 * config.election_timeout)
         self.election_deadline = self.now + drawn + self.idle_extension()
 
     def idle_extension(self) -> float:

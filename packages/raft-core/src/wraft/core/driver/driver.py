@@ -15,7 +15,7 @@ from typing import Any, Final, cast, get_args
 
 from msgspec.structs import replace
 
-from wraft.core.config import Config
+from wraft.core.config import MAX_PENDING, MAX_PROPOSAL_BYTES, Config
 from wraft.core.consensus.configuration import (
     MAX_CONFIGURATION_BYTES,
     MAX_METADATA_BYTES,
@@ -168,10 +168,10 @@ class Driver:
         self._reads = PendingReads(
             first=raft.rng.getrandbits(47),
             retry_interval=config.retry_interval,
-            limit=config.max_inbox,
+            limit=MAX_PENDING,
         )
         self._inbox: list[Input] = []
-        self._outbox = Outbox(send, self._enqueue, self.dropped, config.max_inbox)
+        self._outbox = Outbox(send, self._enqueue, self.dropped, MAX_PENDING)
         self.peer_headers = PeerHeaders(raft, self.dropped, self._enqueue, self._outbox.transmit)
         self._outbox.header = self.peer_headers.encoded
         self.datagrams = DatagramRouter(raft, self.dropped, self._outbox.transmit_direct)
@@ -228,8 +228,8 @@ class Driver:
         """
         if self.problem is not None:
             self.require_running()
-        if len(self._inbox) >= self._config.max_inbox:
-            raise Overloaded("inputs", self._config.max_inbox)
+        if len(self._inbox) >= MAX_PENDING:
+            raise Overloaded("inputs", MAX_PENDING)
         proposals, in_use = self._proposals, self._machine.version
         if self._pumping:  # The pump makes another step for it.
             return proposals.add(command, self._now, timeout, done, state_version, in_use=in_use)
@@ -249,8 +249,8 @@ class Driver:
     ) -> range:
         """Propose encoded commands in one entry. Otherwise like ``submit``."""
         self.require_running()
-        if len(self._inbox) >= self._config.max_inbox:
-            raise Overloaded("inputs", self._config.max_inbox)
+        if len(self._inbox) >= MAX_PENDING:
+            raise Overloaded("inputs", MAX_PENDING)
         proposals, in_use, now = self._proposals, self._machine.version, self.clock()
         requests = proposals.add_many(
             commands, now, timeout, done, state_version, in_use=in_use, sender=sender
@@ -270,8 +270,7 @@ class Driver:
         self.require_running()
         if self._machine.takes_context and _names_sender(batch):
             raise MalformedMessage("a client that is no member cannot name a sender")
-        config = self._config
-        if len(self._inbox) >= config.max_inbox or len(batch.data) > config.max_proposal_bytes:
+        if len(self._inbox) >= MAX_PENDING or len(batch.data) > MAX_PROPOSAL_BYTES:
             client.on_answers([Answer(batch.request, OVERLOADED)])
             return
         outcomes = None
@@ -451,7 +450,7 @@ class Driver:
         if type(message) in _DRIVER_MESSAGES:
             self._take_own(peer, cast("DriverMessage", message))
             return
-        if len(self._inbox) >= self._config.max_inbox:
+        if len(self._inbox) >= MAX_PENDING:
             self.dropped.count += 1
             return
         if type(message) is Forward:

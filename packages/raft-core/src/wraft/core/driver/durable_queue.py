@@ -30,7 +30,7 @@ import msgspec
 from msgspec import Struct
 from msgspec.structs import replace
 
-from wraft.core.config import Config
+from wraft.core.config import MAX_PENDING, Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.consensus.raft import Raft
 from wraft.core.driver.proposals import max_batch_bytes, require_proposable
@@ -155,9 +155,9 @@ class DurableQueue:
         data = self._machine.encode_command(command)
         version = self._machine.version_needed_by(command)
         record = _Record(self._client, self._next_sequence, data, version)
-        require_proposable(data, self._config.max_proposal_bytes, self._sender)
-        if len(self.commands) >= self._config.max_inbox:
-            raise Overloaded("queued commands", self._config.max_inbox)
+        require_proposable(data, self._sender)
+        if len(self.commands) >= MAX_PENDING:
+            raise Overloaded("queued commands", MAX_PENDING)
         item = QueuedCommand(self._next_key, record, command)
         item.done = done
         try:

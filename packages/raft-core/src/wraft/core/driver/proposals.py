@@ -12,7 +12,7 @@ from typing import Final, Self, TypeAlias
 
 from msgspec import Struct
 
-from wraft.core.config import Config
+from wraft.core.config import MAX_PENDING, MAX_PROPOSAL_BYTES, MAX_UNCOMMITTED_BYTES, Config
 from wraft.core.consensus.effects import Proposed
 from wraft.core.errors import (
     ClusterVersionTooLow,
@@ -90,19 +90,17 @@ class ProposalBatch:
         return [request for request in self.requests if request in requests]
 
 
-def require_proposable(command: bytes, max_proposal_bytes: int, sender: str) -> None:
+def require_proposable(command: bytes, sender: str) -> None:
     """:raises TooLarge: the command does not fit into an entry of the log, even alone"""
     size = len(command) + SESSION_OVERHEAD + len(sender.encode())
-    if size > max_proposal_bytes:
-        raise TooLarge(
-            f"the command has {size} bytes, but max_proposal_bytes is {max_proposal_bytes}"
-        )
+    if size > MAX_PROPOSAL_BYTES:
+        raise TooLarge(f"the command has {size} bytes, but the limit is {MAX_PROPOSAL_BYTES}")
 
 
 def max_batch_bytes(config: Config, sender: str) -> int:
     """Return the space in a batch. Each command takes its size and ``COMMAND_OVERHEAD``."""
     overhead = SESSION_OVERHEAD + len(sender.encode())
-    return min(config.max_append_bytes // 2, config.max_proposal_bytes - overhead)
+    return min(config.max_append_bytes // 2, MAX_PROPOSAL_BYTES - overhead)
 
 
 def take_fitting(waiting: Sequence[bytes], pending: int, max_bytes: int) -> tuple[bytes, ...]:
@@ -142,7 +140,6 @@ class Proposals:
     :param max_bytes: how many bytes of commands may be pending. A leader accepts no more
         uncommitted bytes anyway
     :param batch_bytes: the size of a batch; a larger command is proposed alone
-    :param max_proposal_bytes: see ``Config``; a full batch must fit into it
     :param sender: see ``SessionCommands``
     """
 
@@ -155,7 +152,6 @@ class Proposals:
         limit: int,
         max_bytes: int,
         batch_bytes: int,
-        max_proposal_bytes: int,
         sender: str = "",
     ) -> None:
         self.client = client
@@ -170,7 +166,6 @@ class Proposals:
         self._limit = limit
         self._max_bytes = max_bytes
         self._batch_bytes = batch_bytes
-        self._max_proposal_bytes = max_proposal_bytes
         self._pending: dict[RequestId, _Pending] = {}
         self._batches: dict[RequestId, ProposalBatch] = {}
         """The batches with a pending proposal, by their first requests."""
@@ -188,10 +183,9 @@ class Proposals:
             client,
             first=first,
             retry_interval=config.retry_interval,
-            limit=config.max_inbox,
-            max_bytes=config.max_uncommitted_bytes,
+            limit=MAX_PENDING,
+            max_bytes=MAX_UNCOMMITTED_BYTES,
             batch_bytes=max_batch_bytes(config, sender),
-            max_proposal_bytes=config.max_proposal_bytes,
             sender=sender,
         )
 
@@ -220,7 +214,7 @@ class Proposals:
         """
         size = len(command)
         if size > self._batch_bytes:  # Saves a call for nearly all commands.
-            require_proposable(command, self._max_proposal_bytes, self._sender)
+            require_proposable(command, self._sender)
         if len(self._pending) >= self._limit:
             raise Overloaded("proposals", self._limit)
         if self._bytes + size > self._max_bytes and self._pending:
@@ -261,10 +255,10 @@ class Proposals:
             return requests
         overhead = SESSION_OVERHEAD + len((sender or self._sender).encode())
         needed = size + count * COMMAND_OVERHEAD + overhead
-        if needed > self._max_proposal_bytes or count > self._limit:
+        if needed > MAX_PROPOSAL_BYTES or count > self._limit:
             raise TooLarge(
                 f"these are {count} commands of {needed} bytes, but the limits are {self._limit} "
-                f"(max_inbox) and {self._max_proposal_bytes} (max_proposal_bytes): propose fewer"
+                f"commands and {MAX_PROPOSAL_BYTES} bytes: propose fewer"
             )
         if len(self._pending) + count > self._limit:
             raise Overloaded("proposals", self._limit)

@@ -9,7 +9,7 @@ from math import ceil
 from typing import Any, Final, Protocol, TypeAlias
 from zlib import crc32
 
-from wraft.core.config import TRAILING_BYTES, Config
+from wraft.core.config import SNAPSHOT_BYTES, TRAILING_BYTES, Config
 from wraft.core.consensus.effects import Checkpoint, Write
 from wraft.core.consensus.log import Restored
 from wraft.core.interfaces import BoundedStorage
@@ -104,7 +104,6 @@ class Compaction:
         """Why the latest attempt to take a snapshot has failed; None if it has not."""
         self._record_bytes = restored.record_bytes
         self._checkpoint_bytes = restored.checkpoint_bytes
-        self._config = config
         self._factor = threshold_factor(restored.node_id)
         self._max_entries = ceil(config.snapshot_entries * self._factor)
         self._storage = storage
@@ -128,14 +127,13 @@ class Compaction:
 
     def is_due(self, applied_index: Index) -> bool:
         """Whether to take a snapshot of the state, which has applied all up to this index."""
-        config = self._config
         entries = applied_index - self.snapshot_index
         if entries <= 0:
             return False
         grown = self._record_bytes - self._postponed_at
         return (
             (entries >= self._max_entries and not self._postponed_at)
-            or grown >= max(config.snapshot_bytes, self._checkpoint_bytes) * self._factor
+            or grown >= max(SNAPSHOT_BYTES, self._checkpoint_bytes) * self._factor
             or self._needs_space(grown)
         )
 
@@ -165,7 +163,7 @@ class Compaction:
         if self._record_bytes - self._checked_at >= _CHECK_INTERVAL:
             self._checked_at = self._record_bytes
             free = self._storage.free_space()
-            needed = max(2 * self._checkpoint_bytes, self._config.snapshot_bytes)
+            needed = max(2 * self._checkpoint_bytes, SNAPSHOT_BYTES)
             self._is_short_of_space = free is not None and free < needed
         return self._is_short_of_space and grown >= max(
             _CHECK_INTERVAL, self._checkpoint_bytes // 4

@@ -195,7 +195,6 @@ def _config(options: argparse.Namespace) -> Config:
         target_size=options.target_size,
         heartbeat_interval=options.heartbeat_interval,
         election_timeout=options.election_timeout,
-        election_timeout_max=1.5 * options.election_timeout,
         storage_timeout=options.storage_timeout,
         quota_bytes=options.quota,
     )

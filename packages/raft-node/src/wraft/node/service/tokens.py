@@ -12,12 +12,14 @@ from typing import Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from wraft.core import Config, InvalidConfig, MsgpackDecoder, Node, OperationRefused, OutcomeUnknown
+from wraft.core import InvalidConfig, MsgpackDecoder, Node, OperationRefused, OutcomeUnknown
 from wraft.core.checks import check_number, check_type
 from wraft.node.service.requests import CreateToken, ListTokens, RevokeToken, TokenInfo
 from wraft.node.service.rights import Rights
 from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
 
+_TIMEOUT: Final = 30.0
+"""The default timeout of a change of the tokens, in seconds."""
 _PREFIX: Final = "token/"
 _MAX_BYTES: Final = 64 * 1024
 """Of all tokens together. The rest of the metadata is for others, such as a new cluster key."""
@@ -243,7 +245,7 @@ class Tokens:
 
 def _limit(timeout: float | None) -> float:
     if timeout is None:
-        return Config().change_timeout
+        return _TIMEOUT
     check_number("timeout", timeout)
     return timeout
 

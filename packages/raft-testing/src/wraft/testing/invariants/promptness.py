@@ -1,7 +1,7 @@
 """A leader sends new entries at once, or with a short delay if a quorum that replies has them.
 
-Source: ``wraft.core.consensus.extensions.thrifty``. Without ``Config.thrifty`` a leader delays
-nothing that a peer's window allows. With it, a leader delays an entry for at most
+Source: ``wraft.core.consensus.extensions.thrifty``. Without ``Config.thrifty_delay`` a leader
+delays nothing that a peer's window allows. With it, a leader delays an entry for at most
 ``thrifty_delay``, and only while the members to which it has sent everything are a quorum together
 with itself, and none that it needs has been silent for two heartbeat intervals.
 
@@ -81,7 +81,7 @@ class Promptness(Invariant):
     def _check_delay(
         self, leadership: _Leadership, leader: MemberView, waiting: list[NodeId]
     ) -> None:
-        limit = leader.config.thrifty_delay if leader.config.thrifty else 0.0
+        limit = leader.config.thrifty_delay
         appended = leadership.appended
         for peer in waiting:
             index = _progress(leader)[peer].next_index
@@ -124,5 +124,5 @@ def _waits(leader: MemberView, progress: PeerProgress) -> bool:
     """Whether a peer lacks entries that the leader could send."""
     config = leader.config
     return leader.log.first_index <= progress.next_index <= leader.log.last_index and (
-        progress.may_send(config.max_inflight_messages, config.max_inflight_bytes)
+        progress.may_send(config.max_inflight_messages)
     )

@@ -164,7 +164,7 @@ class ScriptedCluster:
         self.now += self.config.election_timeout
         for other in self.running:
             raft = self.raft(other)
-            later = self.now + (self.config.election_timeout_max - self.config.election_timeout)
+            later = self.now + self.config.election_timeout
             raft.election_deadline = max(raft.election_deadline, later)
         self.raft(member).election_deadline = self.now
         self.step(member)

@@ -111,7 +111,7 @@ class SimulatedCluster:
         if rng.random() < profile.narrow_limits:
             self.config = replace(self.config, **NARROW_LIMITS)
         if self.events.rng("thrifty").random() < profile.thrifty:
-            self.config = replace(self.config, thrifty=True)
+            self.config = replace(self.config, thrifty_delay=0.005)
         self._few_sessions = rng.random() < profile.few_sessions
         self._create_members(rng)
 

@@ -16,13 +16,11 @@ from wraft.core.errors import InvalidConfig
 
 CONFIG: Final = Config(
     election_timeout=0.3,
-    election_timeout_max=0.6,
     storage_timeout=0.5,
     idle_after=0.2,
     learner_timeout=4.0,
     replacement_timeout=0.8,
     catch_up_timeout=1.5,
-    change_timeout=2.5,
     propose_timeout=1.5,
     retry_interval=0.4,
     snapshot_entries=60,
@@ -31,6 +29,9 @@ CONFIG: Final = Config(
 )
 """Shorter times than in a real cluster, so that more happens in a history."""
 
+CHANGE_TIMEOUT: Final = 2.5
+"""How long an operator waits for a change of members."""
+
 COMPARE_INTERVAL: Final = 0.15
 """The ``Config.compare_interval`` of a profile in which members compare their states."""
 
@@ -38,14 +39,12 @@ NARROW_LIMITS: Final[dict[str, int]] = {
     "max_append_entries": 2,
     "max_append_bytes": 200,
     "max_inflight_messages": 2,
-    "max_inflight_bytes": 300,
     "trailing_entries": 3,
     "snapshot_chunk_bytes": 60,
-    "max_inflight_snapshot_bytes": 150,
 }
 """Limits so low that members reach them all the time; see ``Profile.narrow_limits``."""
 
-SLOW_CLOCK: Final[dict[str, float]] = {"election_timeout": 3.0, "election_timeout_max": 4.0}
+SLOW_CLOCK: Final[dict[str, float]] = {"election_timeout": 3.0}
 """The election time-outs of a member with a slow clock."""
 
 
@@ -75,7 +74,7 @@ class Profile(Struct, frozen=True, kw_only=True):
     narrow_limits: float = 0.5
     """The cluster has ``NARROW_LIMITS``: few entries in a message, few messages in flight."""
     thrifty: float = 0.3
-    """Leaders are thrifty; see ``Config.thrifty``."""
+    """Leaders are thrifty; see ``Config.thrifty_delay``."""
     established: float = 0.75
     """The cluster starts with all its voters, and not with its first member alone."""
 
@@ -676,7 +675,6 @@ _BY_NAME: Final = (
         reorder=0.05,
         write_every=0.2,
         read_every=0.4,
-        config=replace(CONFIG, election_timeout_max=0.45),
     ),
     # A keeper gets a snapshot while it has a deposed leader's entries. More faults would prevent
     # that: the next leader needs time to commit and to compact its log.

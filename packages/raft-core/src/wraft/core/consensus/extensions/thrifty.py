@@ -2,7 +2,8 @@
 
 A commit needs a quorum. Sending at once to the other members does not make it faster, and costs a
 message and a reply for each entry. A few milliseconds later one message carries all new entries.
-This module only delays messages, so it cannot break the algorithm. ``Config.thrifty`` turns it on.
+This module only delays messages, so it cannot break the algorithm. ``Config.thrifty_delay`` turns
+it on.
 
 Which members are in the quorum:
 

@@ -11,6 +11,7 @@ from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.actors.clients import Writers
 from wraft.testing.simulation.actors.faults import Partitions, links_between
 from wraft.testing.simulation.cluster import SimulatedCluster
+from wraft.testing.simulation.profiles import CHANGE_TIMEOUT
 from wraft.testing.simulation.random_events import random_delay
 
 _MAX_KEEPERS = 12
@@ -55,7 +56,7 @@ class Keepers(Actor):
         change = MembersChange(add=() if keepers else (name,), keepers=keepers)
         cluster.record("set keepers", name, *keepers)
         done = partial(self._record_end, "keeping on" if keepers else "keeping off")
-        member.driver.change_members(change, 0, cluster.config.change_timeout, done)
+        member.driver.change_members(change, 0, CHANGE_TIMEOUT, done)
 
     def _record_end(self, request: str, reply: object) -> None:
         outcome = type(reply).__name__ if isinstance(reply, RaftError) else "done"

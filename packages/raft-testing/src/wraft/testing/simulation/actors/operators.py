@@ -12,6 +12,7 @@ from wraft.core.types import NodeId
 from wraft.core.wire.messages import MembersChange
 from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.ledgers import PROGRAMS, is_deep
+from wraft.testing.simulation.profiles import CHANGE_TIMEOUT
 
 
 class Operators(Actor):
@@ -43,7 +44,7 @@ class Operators(Actor):
             change = replace(change, metadata=((raft.node_id, value),), by="an operator")
         expected = raft.configuration_index if rng.random() < 0.3 else 0
         cluster.record("change", raft.node_id, change)
-        timeout = cluster.config.change_timeout
+        timeout = CHANGE_TIMEOUT
         driver.change_members(change, expected, timeout, partial(self._record_end, "change"))
 
     def _random_change(self, configuration: Configuration, rng: Random) -> MembersChange:
