@@ -1,14 +1,10 @@
 """What the clients of each server send. All relay the same 1,000 bytes, as long as a short SDP."""
 
 import json
-import time
 from typing import Final
 
 ROOM: Final = 3
 """Members in a room. Only the introducer tells the others who joins."""
-
-CHECK_SECONDS: Final = 86_400
-"""The longest that the introducer allows."""
 
 _BODY: Final = {"kind": "offer", "sdp": "x" * 1000}
 
@@ -16,21 +12,12 @@ _BODY: Final = {"kind": "offer", "sdp": "x" * 1000}
 class Introducer:
     """The protocol of docs/reference/introducer.md."""
 
-    def __init__(self) -> None:
-        # In each `check_seconds`, the introducer asks a member of each room to connect again. These
-        # clients cannot do that. The first digits of a room's name say when it is due: for these
-        # rooms, that was a moment ago.
-        self._due = int(time.monotonic() / CHECK_SECONDS * 256) % 256
-
     def path(self, client: int) -> str:
         return f"/v1?room={client // ROOM:016x}"
 
     def join(self, client: int) -> bytes:
-        return b'{"type":"join","protocol":1,"room":"%02x%062x","member":"%016x"}' % (
-            self._due,
-            client // ROOM,
-            client,
-        )
+        room = client // ROOM
+        return b'{"type":"join","protocol":1,"room":"%064x","member":"%016x"}' % (room, client)
 
     def is_welcome(self, message: bytes) -> bool:
         return message.startswith(b'{"type":"welcome"')

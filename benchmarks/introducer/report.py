@@ -6,9 +6,6 @@ from typing import Final
 from msgspec import Struct
 from msgspec.structs import astuple
 
-from benchmarks.introducer.dialects import ROOM
-from wraft.introducer.limits import Limits
-
 OURS: Final = "introducer"
 KIB: Final = 1024
 MIB: Final = KIB * KIB
@@ -119,16 +116,11 @@ took while they joined."""
 
 
 def million(ours: Round) -> str:
-    """Calculate what a million windows need from the figures, step by step.
-
-    "Checks" are the members that connect again, so that load balancers can move their rooms.
-    """
+    """Calculate what a million windows need from the figures, step by step."""
     visits = WINDOWS / VISIT
     memory = ours.memory + KERNEL_MEMORY
     idle = WINDOWS * ours.idle_processor
     joins = visits * ours.join_processor
-    rooms, pause = WINDOWS / ROOM, Limits().check_seconds
-    checks = rooms / pause * ours.join_processor
     relays = visits * SIGNALS * ours.relay_processor
     storm = PROCESS_CONNECTIONS / ours.joins
     return f"""\
@@ -139,10 +131,8 @@ A million windows, each open for {VISIT // 60} minutes in a room of three:
   pings      {WINDOWS:,} x {ours.idle_processor * 1e6:.1f} us/s = {idle:.1f} cores
   joins      {WINDOWS:,} / {VISIT} s = {visits:,.0f}/s x {ours.join_processor * 1e6:.0f} us \
 = {joins:.1f} cores
-  checks     {rooms:,.0f} rooms / {pause:.0f} s = {rooms / pause:,.0f}/s \
-x {ours.join_processor * 1e6:.0f} us = {checks:.1f} cores
   signals    {visits:,.0f}/s x {SIGNALS} = {visits * SIGNALS:,.0f}/s \
 x {ours.relay_processor * 1e6:.0f} us = {relays:.1f} cores
-  together   {idle + joins + checks + relays:.1f} cores
+  together   {idle + joins + relays:.1f} cores
 When a process ends, its {PROCESS_CONNECTIONS:,} windows join elsewhere: \
 {PROCESS_CONNECTIONS:,} / {ours.joins:,.0f}/s = {storm:.0f} s of one core."""

@@ -35,17 +35,16 @@ _TEXT, _CLOSE, _PING, _PONG = 0x81, 0x88, 0x89, 0x8A
 class Member:
     """One member.
 
-    :param ports: where introducers listen. Like a load balancer, it takes the first one that
-        accepts connections and does not answer 503.
+    :param port: where the introducer listens
     :param on_joined: called when it is in its room
     """
 
-    def __init__(self, number: int, ports: list[int], on_joined: Callable[[], None]) -> None:
+    def __init__(self, number: int, port: int, on_joined: Callable[[], None]) -> None:
         self.losses = 0
         """How often it reported that it has no introducer."""
         self.attempts = 0
         self._number = number
-        self._ports = ports
+        self._port = port
         self._on_joined = on_joined
         self._loop = asyncio.get_running_loop()
         self._socket: _WebSocket | None = None
@@ -88,7 +87,7 @@ class Member:
                 case OpenSocket():
                     self._close()
                     self.attempts += 1
-                    self._socket = _WebSocket(self, self._number // _ROOM, self._ports)
+                    self._socket = _WebSocket(self, self._number // _ROOM, self._port)
                 case SendText(text):
                     if self._socket is not None:
                         self._socket.send(_TEXT, text.encode())
@@ -115,15 +114,17 @@ class Member:
 class _WebSocket:
     """A WebSocket without checks and tasks, so that the clients take little time of the servers."""
 
-    def __init__(self, member: Member, room: int, ports: list[int]) -> None:
+    def __init__(self, member: Member, room: int, port: int) -> None:
         self._member = member
         self._request = _REQUEST % room
-        self._ports = list(ports)
         self._loop = asyncio.get_running_loop()
-        self._socket: socket.socket | None = None
         self._buffer = b""
         self._is_open = False
-        self._connect()
+        connecting = socket.socket()
+        connecting.setblocking(False)
+        connecting.connect_ex(("127.0.0.1", port))
+        self._loop.add_writer(connecting.fileno(), self._on_connected, connecting)
+        self._socket: socket.socket | None = connecting
 
     def send(self, kind: int, payload: bytes) -> None:
         size = len(payload)
@@ -136,25 +137,16 @@ class _WebSocket:
     def close(self) -> None:
         if self._is_open:
             self.send(_CLOSE, b"")
-        self._ports.clear()
         self._drop()
 
-    def _connect(self) -> None:
-        """Connect to the next introducer."""
+    def _fail(self) -> None:
         self._drop()
-        if not self._ports:
-            self._loop.call_soon(self._member.on_closed, self)
-            return
-        self._buffer = b""
-        self._socket = socket.socket()
-        self._socket.setblocking(False)
-        self._socket.connect_ex(("127.0.0.1", self._ports.pop(0)))
-        self._loop.add_writer(self._socket.fileno(), self._on_connected, self._socket)
+        self._loop.call_soon(self._member.on_closed, self)
 
     def _on_connected(self, connected: socket.socket) -> None:
         self._loop.remove_writer(connected.fileno())
         if connected.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
-            self._connect()
+            self._fail()
         else:
             self._loop.add_reader(connected.fileno(), self._receive, connected)
             connected.send(self._request)
@@ -168,7 +160,7 @@ class _WebSocket:
         if not self._is_open:
             head, end, rest = self._buffer.partition(b"\r\n\r\n")
             if not data or (end and not head.startswith(b"HTTP/1.1 101")):
-                self._connect()
+                self._fail()
             if not end or not head.startswith(b"HTTP/1.1 101"):
                 return
             self._is_open, self._buffer = True, rest

@@ -6,7 +6,6 @@ moment, yet nobody should wait for long.
 
 import argparse
 import asyncio
-import signal
 import subprocess
 import sys
 import time
@@ -22,7 +21,6 @@ from tools.harness.options import whole_number
 from tools.harness.processes import kill_tree
 from wraft.introducer.process import raise_file_limit
 
-_DRAIN_SECONDS: Final = 30
 _OUTAGE: Final = 20
 _STARTS_A_SECOND: Final = 1000
 
@@ -30,13 +28,13 @@ _STARTS_A_SECOND: Final = 1000
 class Returns:
     """All members, and when they were in their rooms again."""
 
-    def __init__(self, count: int, ports: list[int]) -> None:
+    def __init__(self, count: int, port: int) -> None:
         self.count = count
         self._joined: dict[int, float] = {}
         """When each member was back for the first time."""
         self._changed = asyncio.Event()
         self.members = [
-            Member(number, ports, partial(self._on_joined, number)) for number in range(count)
+            Member(number, port, partial(self._on_joined, number)) for number in range(count)
         ]
 
     async def start(self) -> None:
@@ -75,7 +73,7 @@ class Returns:
 
 def _start(port: int, connections: int) -> subprocess.Popen[bytes]:
     options = ["--connections", str(connections + 1000), "--rooms", str(connections)]
-    options += ["--drain-seconds", str(_DRAIN_SECONDS), "--log-level", "error"]
+    options += ["--log-level", "error"]
     return subprocess.Popen(  # noqa: S603  our own program
         [sys.executable, "-m", "wraft", "introducer", "--port", str(port), *options],
         stdout=subprocess.PIPE,
@@ -84,28 +82,22 @@ def _start(port: int, connections: int) -> subprocess.Popen[bytes]:
 
 
 async def run(count: int) -> None:
-    """Drain one introducer, then kill the other one, which returns at once or later."""
-    ports = [int(address.rpartition(":")[2]) for address in free_addresses(2)]
+    """Kill the introducer, and start it again: first immediately, then after an outage."""
+    port = int(free_addresses(1)[0].rpartition(":")[2])
+    process = _start(port, count)
     with ExitStack() as stack:
-        processes = [_start(port, count) for port in ports]
-        stack.callback(lambda: kill_tree(processes[0]))
-        stack.callback(lambda: kill_tree(processes[1]))
-        for process in processes:
-            if process.stdout is not None:
-                process.stdout.readline()  # it listens
-        returns = Returns(count, ports)
+        stack.callback(lambda: kill_tree(process))
+        if process.stdout is not None:
+            process.stdout.readline()  # it listens
+        returns = Returns(count, port)
         await returns.start()
 
-        async def drain() -> None:
-            processes[0].send_signal(signal.SIGTERM)
-
         async def restart(after: float) -> None:
-            kill_tree(processes[1])
+            nonlocal process
+            kill_tree(process)
             await asyncio.sleep(after)
-            processes[1] = _start(ports[-1], count)
+            process = _start(port, count)
 
-        await returns.measure(f"Drained in {_DRAIN_SECONDS} s", drain)
-        ports.pop(0)  # like a load balancer that has noticed it
         await returns.measure("Killed, and started again", partial(restart, 0))
         await returns.measure(f"The same, {_OUTAGE} s later", partial(restart, _OUTAGE))
         for member in returns.members:

@@ -14,7 +14,7 @@ from typing import Final
 from msgspec import Struct
 
 from benchmarks.introducer.clients import Dialect
-from benchmarks.introducer.dialects import CHECK_SECONDS, BareRelay, Introducer, PeerJS
+from benchmarks.introducer.dialects import BareRelay, Introducer, PeerJS
 from benchmarks.introducer.report import OURS
 from benchmarks.servers.system import free_addresses
 from tools.harness.processes import kill_tree
@@ -37,7 +37,6 @@ class Server(Struct, frozen=True):
 
 def _introducer(port: int, connections: int) -> list[str]:
     limits = ["--connections", str(connections), "--rooms", str(connections)]
-    limits += ["--check-seconds", str(CHECK_SECONDS)]
     # With several clients at a time, one of them sends more than a member ever does.
     limits += ["--rate", "1000000", "--burst", "1000000"]
     return [sys.executable, "-m", "wraft", "introducer", "--port", str(port), *limits]

@@ -12,7 +12,7 @@ import time
 from typing import Any, Final
 
 from benchmarks.introducer.clients import TEXT, encode_frame, encode_request
-from benchmarks.introducer.dialects import CHECK_SECONDS, ROOM
+from benchmarks.introducer.dialects import ROOM
 from benchmarks.introducer.dialects import Introducer as Dialect
 from benchmarks.introducer.report import KIB
 from benchmarks.introducer.servers import Process
@@ -59,7 +59,7 @@ class Benchmark:
     """An introducer with its clients. Make it while an event loop runs."""
 
     def __init__(self, most: int) -> None:
-        limits = Limits(connections=most, rooms=most, check_seconds=CHECK_SECONDS)
+        limits = Limits(connections=most, rooms=most)
         rules = Introducer(limits)
         settings = Settings(limits=limits)
         self._server = Clients(rules, Handshake(rules, StatusPages(rules), settings), settings)

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import os
 import shutil
-import signal
 import subprocess
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
@@ -46,17 +44,14 @@ class Balancer(ABC):
         )
         wait_until_listening(self._process, self.program, self.port)
 
-    def reload(self, introducers: Sequence[int]) -> None:
-        """Change the introducers, as the balancer's service does for `systemctl reload`."""
-        self._configure(introducers)
-        assert self._process is not None
-        os.kill(self._process.pid, self._reload_signal)
+    def restart(self, introducers: Sequence[int]) -> None:
+        """Change the list of introducers."""
+        self.kill()
+        self.start(introducers)
 
     def kill(self) -> None:
         if self._process is not None:
             kill_tree(self._process)
-
-    _reload_signal: signal.Signals
 
     @abstractmethod
     def _configure(self, introducers: Sequence[int]) -> list[str]:
@@ -67,7 +62,6 @@ class Nginx(Balancer):
     """nginx with the site's configuration."""
 
     program = "nginx"
-    _reload_signal = signal.SIGHUP
 
     def _configure(self, introducers: Sequence[int]) -> list[str]:
         command = nginx(
@@ -87,7 +81,6 @@ class HAProxy(Balancer):
     """HAProxy, as master and worker like its service in Debian."""
 
     program = "haproxy"
-    _reload_signal = signal.SIGUSR2
 
     def _configure(self, introducers: Sequence[int]) -> list[str]:
         combined = self._folder / "combined.pem"

@@ -1,4 +1,4 @@
-"""Rooms behind a load balancer meet again while introducers fail, return and are added."""
+"""Rooms behind a load balancer meet again after an introducer restarts or is added."""
 
 from __future__ import annotations
 
@@ -23,7 +23,6 @@ from tools.harness.ports import free_ports
 pytestmark = pytest.mark.nightly
 
 ROOMS = [f"{number:02x}" * 32 for number in range(0, 256, 16)]
-OPTIONS = ("--check-seconds", "3", "--drain-seconds", "5")
 TIMEOUT = 120.0
 """Seconds until a test that waits in vain fails."""
 
@@ -42,11 +41,15 @@ class Rooms:
             await member.start()
         await connected(*self.cluster)
 
-    async def let_newcomers_join(self) -> None:
-        """Let one more member join each room, and wait until each room has met."""
+    def add_newcomers(self) -> None:
+        """Start one more member in each room."""
         for room, members in self.members.items():
             members.append(RoomMember(self.url, room, len(members)))
             members[-1].start()
+
+    async def let_newcomers_join(self) -> None:
+        """Let one more member join each room, and wait until each room has met."""
+        self.add_newcomers()
         waiting = list(self.members.values())
         async with asyncio.timeout(TIMEOUT):
             while waiting := [members for members in waiting if not have_met(members)]:  # noqa: ASYNC110 - nothing reports it
@@ -103,7 +106,7 @@ async def test_rooms_meet_again_while_introducers_come_and_go(balancer: Balancer
     introducers = [IntroducerProcess() for _ in range(4)]
     async with AsyncExitStack() as stack:
         for one in introducers:
-            one.start(*OPTIONS)
+            one.start()
             stack.callback(one.kill)
         ports = [one.port for one in introducers]
         balancer.start(ports[:3])
@@ -117,24 +120,17 @@ async def test_rooms_meet_again_while_introducers_come_and_go(balancer: Balancer
         assert rooms.losses == 0
 
         introducers[0].kill()
-        await rooms.let_newcomers_join()
-        losses = rooms.losses
-        assert losses > 0
-
-        await asyncio.to_thread(introducers[0].start, *OPTIONS)  # The members must go on.
+        # Newcomers that went to another introducer now would never meet those who return later.
+        rooms.add_newcomers()
+        await eventually(lambda: rooms.losses > 0)
+        await asyncio.to_thread(introducers[0].start)  # The members must keep running.
         await rooms.let_newcomers_join()
         await rooms.reach(introducers[0])
-        await rooms.let_newcomers_join()
 
-        balancer.reload(ports)
+        await asyncio.to_thread(balancer.restart, ports)
         await rooms.let_newcomers_join()
         await rooms.reach(introducers[3])
         await rooms.let_newcomers_join()
-
-        introducers[1].begin_to_stop()
-        await eventually(lambda: introducers[1].has_ended)
-        await rooms.let_newcomers_join()
-        assert rooms.losses == losses, "members moved without a loss"
 
         assert [member.lost for member in rooms.cluster] == [[], [], []]
         await check_messages(*rooms.cluster)

@@ -81,16 +81,6 @@ class IntroducerProcess:
         finally:
             os.kill(self.pid, signal.SIGCONT)
 
-    def begin_to_stop(self) -> None:
-        """Let it stop in order, as its service does."""
-        if self._process is not None:
-            self._process.terminate()
-
-    @property
-    def has_ended(self) -> bool:
-        """Whether its process has ended by itself."""
-        return self._process is not None and self._process.poll() is not None
-
     def kill(self) -> None:
         """Kill it; its clients are not notified. Do nothing if it does not run."""
         process, self._process = self._process, None

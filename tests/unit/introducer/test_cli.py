@@ -74,16 +74,6 @@ async def test_a_signal_stops_it_in_order(number: signal.Signals) -> None:
     assert "closed client=1 address=- by=introducer code=1001" in line
 
 
-async def test_it_drains_until_the_second_signal() -> None:
-    async with running("--drain-seconds", "3600") as (process, url), connect(url) as websocket:
-        await websocket.send(json.dumps(join(ANN)))
-        await websocket.recv()
-        process.send_signal(signal.SIGTERM)
-        with anyio.fail_after(TIMEOUT):
-            assert json.loads(await websocket.recv()) == {"type": "reconnect"}
-        await stop(process)
-
-
 async def test_options_reach_the_server(tmp_path: Path) -> None:
     secret = tmp_path / "secret"
     secret.write_text("north\n")

@@ -47,8 +47,7 @@ async def talk(server: introducer.Server, room: str, end: asyncio.Event) -> None
 async def test_other_rooms_notice_nothing_of_hostile_clients(
     caplog: pytest.LogCaptureFixture,
 ) -> None:
-    limits = introducer.Limits(check_seconds=86_400)  # otherwise members are asked to reconnect
-    async with introducer.serve(limits=limits) as server:
+    async with introducer.serve() as server:
         end = asyncio.Event()
         async with asyncio.TaskGroup() as tasks:
             for digit in "0123":

@@ -26,7 +26,6 @@ from wraft.introducer.settings import Settings
         ("--client-address-header X-Real-IP:", "'X-Real-IP:' is not the name of a header"),
         ("--trusted-proxy proxy.example", "--trusted-proxy: 'proxy.example' is not an address"),
         ("--metrics-address 9101", "--metrics-address: '9101' is not an address like"),
-        ("--drain-seconds -1", "--drain-seconds: '-1' is not a time from 0 to 3600"),
         ("--what", "--what"),
     ],
 )

@@ -21,7 +21,7 @@ Sec-WebSocket-Key: MDEyMzQ1Njc4OWFiY2RlZg==\r
 """
 
 paths = st.sampled_from(
-    ["/v1", "/v1?token=a.b.c", "/v1?room=0&token=%ff", "/healthz", "/readyz", "/metrics", "*", ""]
+    ["/v1", "/v1?token=a.b.c", "/v1?room=0&token=%ff", "/healthz", "/metrics", "*", ""]
 )
 values = st.one_of(
     st.text(st.characters(min_codepoint=32, max_codepoint=255), max_size=50),
@@ -93,7 +93,7 @@ async def serve_all(each: list[list[bytes]], token_secret: str) -> None:
     async with introducer.serve(token_secret=token_secret) as server:
         with anyio.fail_after(TIMEOUT):
             await asyncio.gather(*(send(server, parts) for parts in each))
-        status, _, _ = await request(server, "/readyz")
+        status, _, _ = await request(server, "/healthz")
         assert status == 200
 
 

@@ -6,9 +6,8 @@ import gc
 
 import anyio
 import pytest
-from websockets.exceptions import InvalidStatus
 
-from tests.unit.introducer.clients import TIMEOUT, Client, join_both, request
+from tests.unit.introducer.clients import TIMEOUT, Client, join_both
 from tests.unit.introducer.simulated_server import ANN, BOB
 from wraft import introducer
 from wraft.introducer.limits import Limits
@@ -55,18 +54,6 @@ async def test_stop_aborts_clients_that_do_not_read() -> None:
                 bob = await clients.enter_async_context(Client(server))
                 await bob.join(BOB)
                 bob.websocket.transport.pause_reading()
-
-
-async def test_a_server_that_drains_asks_its_clients_to_leave_and_takes_no_others() -> None:
-    async with introducer.serve() as server, Client(server) as ann:
-        await ann.join(ANN)
-        await server.drain(0.0)
-        assert await ann.receive() == {"type": "reconnect"}
-        assert (await request(server, "/readyz"))[0] == 503
-        assert (await request(server, "/healthz"))[0] == 200
-        with pytest.raises(InvalidStatus, match="503"):
-            async with Client(server):
-                pass
 
 
 async def test_a_used_port_raises_and_leaves_no_task() -> None:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from websockets.exceptions import InvalidStatus
 
-from tests.unit.keeper.running import close_code, keeper, last_refusal
+from tests.unit.keeper.running import keeper, last_refusal
 from tests.waiting import eventually
 from tools.harness.introducer import IntroducerProcess
 from tools.harness.keeper_client import KeeperClient
@@ -134,15 +134,6 @@ async def test_heartbeats_and_polls_write_nothing(tmp_path: Path) -> None:
         text = prometheus_text(server.counts(), server.metrics)
         assert "\nintroducer_keeper_copies 1\n" in text
         assert "\nintroducer_keeper_requests_total 6\n" in text
-
-
-async def test_a_keeper_that_drains_sends_its_members_away(tmp_path: Path) -> None:
-    async with keeper(tmp_path) as server, KeeperClient(server.port) as ann:
-        await ann.enter()
-        await server.drain(0.1)
-        assert await close_code(ann) == 1001
-        with pytest.raises(InvalidStatus, match="503"):
-            await KeeperClient(server.port).__aenter__()
 
 
 async def test_an_introducer_without_a_keeper_says_so() -> None:

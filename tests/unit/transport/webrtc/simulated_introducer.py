@@ -30,28 +30,12 @@ class SimulatedIntroducer:
         """Unequal delays reorder signals, which a real introducer does not."""
         self.ice_servers: list[object] = []
         self.room: dict[str, SimulatedSocket] = {}
-        self.missed: dict[str, list[object]] = {}
-        """What has arrived for each member that was asked to connect again."""
         self._rng = rng
 
     def kill(self) -> None:
         self.is_up = False
-        sockets, self.room, self.missed = list(self.room.values()), {}, {}
+        sockets, self.room = list(self.room.values()), {}
         for socket in sockets:
-            socket.break_off()
-
-    def ask_to_reconnect(self, member: str) -> None:
-        """Ask a member to connect again, and keep its place for some seconds."""
-        if member in self.room and member not in self.missed:
-            socket = self.room[member]
-            socket.deliver({"type": "reconnect"}, self.signal_delay[1])  # after all signals
-            missed = self.missed[member] = []
-            self.clock.after(5.0, lambda: self._give_up(socket, missed))
-
-    def _give_up(self, socket: "SimulatedSocket", missed: list[object]) -> None:
-        if self.missed.get(socket.member) is missed:
-            del self.missed[socket.member]
-            self.remove(socket, "lost")
             socket.break_off()
 
     def receive(self, socket: "SimulatedSocket", text: str) -> None:
@@ -66,15 +50,7 @@ class SimulatedIntroducer:
 
     def _join(self, socket: "SimulatedSocket", frame: Any) -> None:
         socket.member = frame["member"]
-        if socket.member in self.missed and frame.get("resume"):
-            missed = self.missed.pop(socket.member)
-            self.room[socket.member] = socket
-            welcome = {"type": "welcome", "members": [], "resumed": True}
-            for waiting in (welcome, *missed):
-                socket.deliver(waiting)
-            return
         if old := self.room.get(socket.member):
-            self.missed.pop(socket.member, None)
             old.deliver({"type": "refused", "code": "replaced", "message": "!", "fatal": True})
             self.remove(old, "replaced")
         others = sorted(self.room)
@@ -82,27 +58,21 @@ class SimulatedIntroducer:
         more = {"members": others, "ice_servers": self.ice_servers}
         socket.deliver({**welcome, **more})
         for member in others:
-            self._send(member, {"type": "joined", "member": socket.member})
+            self.room[member].deliver({"type": "joined", "member": socket.member})
         self.room[socket.member] = socket
 
     def remove(self, socket: "SimulatedSocket", reason: str) -> None:
-        if self.room.get(socket.member) is socket and socket.member not in self.missed:
+        if self.room.get(socket.member) is socket:
             del self.room[socket.member]
-            for other in self.room:
-                self._send(other, {"type": "left", "member": socket.member, "reason": reason})
+            for other in self.room.values():
+                other.deliver({"type": "left", "member": socket.member, "reason": reason})
 
     def relay(self, sender: str, to: str, body: object) -> None:
         copies = 2 if self._rng.random() < self.signal_duplicates else 1
         for _ in range(copies):
             if to in self.room and self._rng.random() >= self.signal_loss:
                 frame = {"type": "signal", "sender": sender, "body": body}
-                self._send(to, frame, self._rng.uniform(*self.signal_delay))
-
-    def _send(self, member: str, frame: object, delay: float = 0.001) -> None:
-        if member in self.missed:
-            self.missed[member].append(frame)
-        else:
-            self.room[member].deliver(frame, delay)
+                self.room[to].deliver(frame, self._rng.uniform(*self.signal_delay))
 
 
 class SimulatedSocket:

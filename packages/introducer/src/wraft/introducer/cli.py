@@ -10,7 +10,7 @@ from collections.abc import Sequence
 
 from wraft.introducer.network.handshake import KEEPER_PATH
 from wraft.introducer.options import Options, parse
-from wraft.introducer.process import OpenFileReports, Shutdown, raise_file_limit, write_log
+from wraft.introducer.process import OpenFileReports, raise_file_limit, write_log
 from wraft.introducer.status_pages import HEALTH_PATH, MetricsAddressError
 from wraft.introducer.websocket_server import BACKLOG, KeeperError, Server
 
@@ -37,19 +37,19 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 async def _run(options: Options) -> None:
-    shutdown = Shutdown()
+    stop = asyncio.Event()
     loop = asyncio.get_running_loop()
     loop.set_exception_handler(OpenFileReports())
     for number in (signal.SIGINT, signal.SIGTERM):
         with contextlib.suppress(NotImplementedError):
-            loop.add_signal_handler(number, shutdown.request)
+            loop.add_signal_handler(number, stop.set)
     async with Server((options.host, options.port), options.settings) as server:
         health = server.url.replace("ws:", "http:").rpartition("/")[0] + HEALTH_PATH
         print(f"The introducer listens at {server.url} (health: {health}); Ctrl-C stops it.")
         if options.settings.keeping is not None:
             print(f"Its keeper is at {server.url.rpartition('/')[0]}{KEEPER_PATH}.")
         sys.stdout.flush()
-        await shutdown.wait(server, options.drain_seconds)
+        await stop.wait()
     print("The introducer has stopped.")
 
 

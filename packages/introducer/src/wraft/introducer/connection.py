@@ -121,11 +121,10 @@ class ClientSocket:
 class Room(dict[str, ClientSocket]):
     """The connections of a room by their member ids."""
 
-    __slots__ = ("bucket", "opened_at")
+    __slots__ = ("bucket",)
 
-    def __init__(self, bucket: TokenBucket, now: float) -> None:
+    def __init__(self, bucket: TokenBucket) -> None:
         super().__init__()
-        self.opened_at = now
         self.bucket = bucket
         """For the frames of all members."""
 

@@ -24,21 +24,12 @@ ROOM_PATTERN = re.compile(r"[0-9a-f]{64}")
 MEMBER_PATTERN = re.compile(r"[0-9a-f]{16}|[a-z0-9][a-z0-9-]{0,31}-[0-9a-f]{8}")
 
 
-class Join(
-    Struct,
-    frozen=True,
-    forbid_unknown_fields=True,
-    tag_field="type",
-    tag="join",
-    omit_defaults=True,
-):
+class Join(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", tag="join"):
     """The first frame of a client: joins a room as a member."""
 
     protocol: Count
     room: str
     member: str
-    resume: bool = False
-    """The client follows a `Reconnect`, and wants the place that was kept for it."""
 
 
 class Signal(Struct, frozen=True, forbid_unknown_fields=True, tag_field="type", tag="signal"):
@@ -64,7 +55,7 @@ class WelcomeLimits(Struct, frozen=True):
     burst: int
 
 
-class Welcome(Struct, frozen=True, tag_field="type", tag="welcome", omit_defaults=True):
+class Welcome(Struct, frozen=True, tag_field="type", tag="welcome"):
     """The answer to `Join`."""
 
     protocol: int
@@ -73,8 +64,6 @@ class Welcome(Struct, frozen=True, tag_field="type", tag="welcome", omit_default
     """The others in the room."""
     limits: WelcomeLimits
     ice_servers: tuple[IceServer, ...]
-    resumed: bool = False
-    """The member's place was kept since `Reconnect`. All frames that it missed follow."""
 
 
 class NewIceServers(Struct, frozen=True, tag_field="type", tag="ice_servers"):
@@ -107,10 +96,6 @@ class RelayedSignal(Struct, frozen=True, tag_field="type", tag="signal"):
     body: Raw
 
 
-class Reconnect(Struct, frozen=True, tag_field="type", tag="reconnect"):
-    """The client should connect again now; see `reconnections.py`."""
-
-
 class Refused(Struct, frozen=True, tag_field="type", tag="refused", omit_defaults=True):
     """The introducer refused a frame or the connection."""
 
@@ -120,7 +105,7 @@ class Refused(Struct, frozen=True, tag_field="type", tag="refused", omit_default
     """This is the last frame: the introducer closes the connection."""
 
 
-ServerFrame = Welcome | NewIceServers | Joined | Left | RelayedSignal | Reconnect | Refused
+ServerFrame = Welcome | NewIceServers | Joined | Left | RelayedSignal | Refused
 
 
 class _Version(Struct, tag_field="type", tag="join"):

@@ -56,11 +56,6 @@ class Limits(Struct, frozen=True, kw_only=True):
     """Between two pings."""
     pong_seconds: Seconds = 10.0
     """For the answer to a ping."""
-    check_seconds: Seconds = 60.0
-    """Between two checks whether the load balancer still sends a room here. A member connects again
-    for each."""
-    resume_seconds: Seconds = 5.0
-    """For a member that was asked to connect again. Until then it keeps its place in the room."""
     close_seconds: Seconds = 5.0
     """For the last frames and the closing handshake."""
 

@@ -1,7 +1,6 @@
 """The options of the command `wraft introducer`."""
 
 import argparse
-import contextlib
 import os
 import re
 from collections.abc import Sequence
@@ -17,7 +16,6 @@ from wraft.introducer.network.handshake import host_name, parse_origin
 from wraft.introducer.settings import Keeping, Settings
 
 DEFAULT_PORT = 8765
-_MAX_DRAIN_SECONDS = 3600
 _MAX_COUNT = 10**15
 
 _LIMITS = {
@@ -31,7 +29,6 @@ _LIMITS = {
     "address_rate": "like --rate, for all connections of one client address together",
     "room_rate": "like --rate, for all members of a room together",
     "join_seconds": "time for the first frame of a client",
-    "check_seconds": "time between checks whether the load balancer has moved a room",
 }
 
 _KEEPER_LIMITS = {
@@ -50,8 +47,6 @@ class Options(msgspec.Struct, frozen=True):
     port: int
     log_level: str
     settings: Settings
-    drain_seconds: float = 0.0
-    """Over how long clients are sent elsewhere before the introducer stops."""
 
 
 def parse(arguments: Sequence[str] | None) -> Options:
@@ -90,13 +85,7 @@ def parse(arguments: Sequence[str] | None) -> Options:
         log_clients=given.log_clients,
         keeping=_keeping(parser, given),
     )
-    return Options(
-        given.host,
-        given.port,
-        given.log_level,
-        settings,
-        drain_seconds=given.drain_seconds,
-    )
+    return Options(given.host, given.port, given.log_level, settings)
 
 
 def _make_parser() -> argparse.ArgumentParser:
@@ -133,7 +122,6 @@ def _make_parser() -> argparse.ArgumentParser:
         metavar="HOST:PORT",
         help="serve /metrics there instead of at --port, like 127.0.0.1:9101",
     )
-    _add_processes(parser.add_argument_group("several introducers"))
     _add_admission(parser.add_argument_group("who may connect"))
     _add_keeper(parser.add_argument_group("the keeper, which stores encrypted copies of clusters"))
     _add_ice_servers(parser.add_argument_group("STUN and TURN servers for members"))
@@ -149,17 +137,6 @@ def _make_parser() -> argparse.ArgumentParser:
             help=f"{meaning} (%(default)s)",
         )
     return parser
-
-
-def _add_processes(group: argparse._ArgumentGroup) -> None:
-    group.add_argument(
-        "--drain-seconds",
-        type=_seconds,
-        default=0.0,
-        metavar="N",
-        help="when stopped, first send all clients to other introducers, spread over this time"
-        " (%(default)g)",
-    )
 
 
 def _add_admission(group: argparse._ArgumentGroup) -> None:
@@ -293,13 +270,6 @@ def _count(text: str) -> int:
     if not text.isdecimal() or int(text) > _MAX_COUNT:
         raise argparse.ArgumentTypeError(f"{text!r} is not a whole number from 0 to {_MAX_COUNT}")
     return int(text)
-
-
-def _seconds(text: str) -> float:
-    with contextlib.suppress(ValueError):
-        if 0 <= (seconds := float(text)) <= _MAX_DRAIN_SECONDS:
-            return seconds
-    raise argparse.ArgumentTypeError(f"{text!r} is not a time from 0 to {_MAX_DRAIN_SECONDS}")
 
 
 def _port(text: str) -> int:

@@ -1,11 +1,11 @@
-"""What a process needs around its server: a log, an orderly stop, and enough open files."""
+"""What a process needs around its server: a log and enough open files."""
 
 import asyncio
 import contextlib
 import errno
 import logging
 import sys
-from typing import Any, Protocol
+from typing import Any
 
 
 def write_log(level: str) -> None:
@@ -13,42 +13,6 @@ def write_log(level: str) -> None:
     logging.basicConfig(
         level=level.upper(), format="%(asctime)s %(levelname)s %(message)s", stream=sys.stderr
     )
-
-
-# --- stopping: the first request drains the server, and the second one ends it -------------------
-
-
-class Drainable(Protocol):
-    """A server that can send its clients elsewhere."""
-
-    async def drain(self, seconds: float) -> None:
-        """Do so, spread over this time."""
-
-
-class Shutdown:
-    """The requests to stop."""
-
-    def __init__(self) -> None:
-        self._first = asyncio.Event()
-        self._second = asyncio.Event()
-
-    def request(self) -> None:
-        """Stop, for example after a signal."""
-        (self._second if self._first.is_set() else self._first).set()
-
-    async def wait(self, server: Drainable, drain_seconds: float) -> None:
-        """Wait for a request, and then until the server has drained. A second one ends that."""
-        await self._first.wait()
-        if drain_seconds > 0:
-            tasks = [
-                asyncio.create_task(server.drain(drain_seconds)),
-                asyncio.create_task(self._second.wait()),
-            ]
-            done, left = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
-            for task in left:
-                task.cancel()
-            for task in done:
-                task.result()  # raises what has failed
 
 
 # --- open files: each connection needs one -------------------------------------------------------

@@ -41,7 +41,6 @@ from wraft.introducer.limits import (
     token_cost,
 )
 from wraft.introducer.metrics import Counts, Metrics
-from wraft.introducer.reconnections import Reconnections
 from wraft.introducer.refusals import (
     GOING_AWAY,
     LEFT,
@@ -89,12 +88,6 @@ class Introducer:
         # Reporting a departure can overflow the queue of another member, which then departs, too.
         # A queue avoids a recursion that is as deep as the room has members.
         self._departures: deque[_Departure] = deque()
-        self._reconnections = Reconnections(
-            limits,
-            self._rooms,
-            send=self._send,
-            give_up=lambda connection: self._end(connection, GOING_AWAY, "lost"),
-        )
 
     def counts(self) -> Counts:
         """Return how many rooms, members and connections there are."""
@@ -191,16 +184,6 @@ class Introducer:
             self._end(connection, UNANSWERED, "lost")
         return self._take_ready()
 
-    def on_time(self, now: float) -> tuple[ClientSocket, ...]:
-        """Check rooms that are due; see `reconnections.py`. Call it about once a second."""
-        self._reconnections.on_time(now)
-        return self._take_ready()
-
-    def on_drain(self, members: int, now: float) -> tuple[ClientSocket, ...]:
-        """Ask rooms to connect elsewhere, so many members since the first call."""
-        self._reconnections.ask_rooms(members, now)
-        return self._take_ready()
-
     def on_credentials_due(self) -> tuple[ClientSocket, ...]:
         """Send new ICE servers to all members: the old credentials expire soon."""
         members = [item for room in self._rooms.values() for item in room.items()]
@@ -242,9 +225,7 @@ class Introducer:
         elif connection.room is None or connection.member is None:
             raise RefusalError(Code.NOT_JOINED, "The first frame must be a join.")
         elif isinstance(frame, Signal):
-            room = self._rooms.get(connection.room)
-            if room is None:
-                return  # the client has connected again and left, before it closed this connection
+            room = self._rooms[connection.room]
             check_room_rate(self._limits, token_cost(len(encoded)), room.bucket, now)
             self._on_signal(room, connection.member, frame)
         else:
@@ -257,17 +238,10 @@ class Introducer:
                 "This connection has joined a room before. Each room and member needs its own"
                 " connection.",
             )
-        room = self._rooms.get(join.room) or Room(shared_bucket(self._limits.room_rate, now), now)
+        room = self._rooms.get(join.room) or Room(shared_bucket(self._limits.room_rate, now))
         present = room.get(join.member)
         if present is None:
             check_members(self._limits, len(room), len(self._rooms))
-        elif join.resume and self._reconnections.is_place(present):
-            missed = self._reconnections.resume(present, connection)
-            welcome = self._welcome(join.member, tuple(room)[:-1], resumed=True)
-            self._send(connection, encode(welcome))
-            for frame in missed:
-                self._send(connection, frame)
-            return
         # The others are notified that the member joins, and later that it leaves.
         check_room_rate(self._limits, 2 * len(room), room.bucket, now)
         if present is not None:
@@ -295,15 +269,14 @@ class Introducer:
         self._refuse(old, RefusalError(Code.REPLACED, _REPLACED), reason="replaced")
         self._report_departures()  # before `joined`, so that the others never see the member twice
 
-    def _welcome(self, member: str, members: tuple[str, ...], *, resumed: bool = False) -> Welcome:
+    def _welcome(self, member: str, members: tuple[str, ...]) -> Welcome:
         limits = WelcomeLimits(
             message_bytes=self._limits.message_bytes,
             room_members=self._limits.room_members,
             rate=self._limits.rate,
             burst=self._limits.burst,
         )
-        ice_servers = self._ice_servers(member)
-        return Welcome(PROTOCOL, member, members, limits, ice_servers, resumed)
+        return Welcome(PROTOCOL, member, members, limits, self._ice_servers(member))
 
     def _on_signal(self, room: Room, sender: str, signal: Signal) -> None:
         receiver = room.get(signal.to)
@@ -365,9 +338,7 @@ class Introducer:
         connection.room = connection.member = None
         if name is None or member is None:
             return
-        room = self._rooms.get(name)
-        if room is None or room.get(member) is not connection:
-            return  # the member connects again, and keeps its place
+        room = self._rooms[name]
         del room[member]
         if not room:
             del self._rooms[name]

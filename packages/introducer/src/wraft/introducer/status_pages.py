@@ -1,6 +1,6 @@
-"""The pages for orchestrators and for Prometheus: `/healthz`, `/readyz` and `/metrics`.
+"""The pages for orchestrators and for Prometheus: `/healthz` and `/metrics`.
 
-None of them has the name of a room, a member or an address.
+Neither has the name of a room, a member or an address.
 """
 
 import asyncio
@@ -18,7 +18,6 @@ from websockets.server import ServerProtocol
 from wraft.introducer.metrics import CONTENT_TYPE, Counts, Metrics, prometheus_text
 
 HEALTH_PATH: Final = "/healthz"
-READY_PATH: Final = "/readyz"
 METRICS_PATH: Final = "/metrics"
 
 
@@ -67,18 +66,12 @@ class StatusPages:
     """Makes the pages."""
 
     def __init__(self, introducer: Counted) -> None:
-        self.is_ready = True
-        """Set it to False while the introducer drains. Then a balancer sends it no new clients."""
         self._introducer = introducer
 
     def find(self, path: str) -> Page | None:
         """Return the page of a path; None if there is none."""
         if path == HEALTH_PATH:
             return self._health()
-        if path == READY_PATH:
-            if self.is_ready:
-                return Page("ready\n")
-            return Page("draining\n", status=http.HTTPStatus.SERVICE_UNAVAILABLE)
         if path == METRICS_PATH:
             counts = self._introducer.counts()
             return Page(prometheus_text(counts, self._introducer.metrics), CONTENT_TYPE)

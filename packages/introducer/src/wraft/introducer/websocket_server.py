@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import math
 import socket
 import time
 from collections.abc import AsyncIterator, Iterable
@@ -25,8 +24,6 @@ if TYPE_CHECKING:
 
 BACKLOG = 1000
 """Clients that can connect at the same moment. After a restart all of them do."""
-_DRAIN_STEP = 0.1
-"""Seconds between rooms that are asked to connect elsewhere."""
 
 
 class KeeperError(Exception):
@@ -109,21 +106,6 @@ class Server:
             metrics.keeper = {name: getattr(statistics, name) for name in KEEPER_METRICS}
             metrics.keeper_refusals = statistics.refusals
         return metrics
-
-    async def drain(self, seconds: float) -> None:
-        """Send all clients to other introducers, one room after the other, spread over this time.
-
-        New clients are refused meanwhile, so that the load balancer sends them elsewhere, too.
-        """
-        self._pages.is_ready = False
-        steps = max(1, round(seconds / _DRAIN_STEP))
-        members = self.counts().members
-        for step in range(1, steps + 1):
-            now = asyncio.get_running_loop().time()
-            self._clients.send(self._introducer.on_drain(math.ceil(members * step / steps), now))
-            if self._keeper is not None:
-                self._keeper.drain(1 / (steps - step + 1))
-            await asyncio.sleep(_DRAIN_STEP)
 
     async def __aenter__(self) -> Self:
         async with contextlib.AsyncExitStack() as exits:

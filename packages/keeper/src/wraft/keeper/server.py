@@ -6,7 +6,6 @@ each request reads the copy in its own transaction.
 
 import asyncio
 import logging
-import math
 import secrets
 import time
 from collections import Counter
@@ -33,7 +32,6 @@ from wraft.transport.keeper.frames import encode_frame
 logger = logging.getLogger("wraft.keeper")
 
 # Close codes: RFC 6455, section 7.4.1, and IANA's registry.
-_GOING_AWAY: Final = 1001
 _REFUSED: Final = 1008
 _CONNECT_AGAIN: Final = 1012
 
@@ -178,11 +176,6 @@ class KeeperServer:
     def refusal(reason: str, sentence: str) -> bytes:
         """Return the frame that tells a member why its link is closed."""
         return encode_frame(frames.Refused(reason, sentence))
-
-    def drain(self, part: float) -> None:
-        """Send this part of the rooms, from 0 to 1, to other processes."""
-        for room in list(self._rooms.values())[: math.ceil(part * len(self._rooms))]:
-            self._close_room(room, _GOING_AWAY, "the keeper stops: connect again")
 
     def statistics(self) -> Statistics:
         """Return what it has now, and what it has done."""

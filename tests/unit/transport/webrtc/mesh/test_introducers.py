@@ -71,23 +71,6 @@ def test_an_attempt_begins_anew_if_its_introducer_fails() -> None:
     network.clock.wait_for(lambda: all_connected([one, two]), within=1)
 
 
-def test_members_that_are_asked_to_connect_again_notice_nothing() -> None:
-    network = SimulatedNetwork()
-    one = SimulatedMember(network, ONE).start()
-    network.clock.run_for(1)
-    two = SimulatedMember(network, TWO).start()
-    for _ in range(10):  # also while they exchange signals
-        for name in ONE, TWO:
-            network.introducer.ask_to_reconnect(name)
-            network.clock.run_for(0.011)
-    network.clock.wait_for(lambda: all_connected([one, two]), within=1)
-    network.clock.run_for(10)
-    for member in one, two:
-        assert len(member.events_of(PeerJoined)) == 1
-        assert member.events_of(PeerLeft) == []
-        assert [event.state for event in member.events_of(IntroducerChanged)] == ["joined"]
-
-
 def test_each_change_is_reported_and_the_best_state_counts() -> None:
     network = SimulatedNetwork(introducers=2)
     first, second = network.introducers.values()

@@ -25,7 +25,7 @@ def cause_fault(network: SimulatedNetwork, members: list[SimulatedMember], rng: 
     """Begin or end one fault."""
     index = rng.randrange(len(members))
     member = members[index]
-    match rng.randrange(8):
+    match rng.randrange(7):
         case 0:
             network.introducer.signal_loss = rng.choice([0.0, 0.3, 0.9])
         case 1:
@@ -48,8 +48,6 @@ def cause_fault(network: SimulatedNetwork, members: list[SimulatedMember], rng: 
         case 6:
             ways = rng.sample(list(itertools.permutations("123", 2)), rng.randrange(4))
             network.loses = lambda sender, receiver, _: (sender[0], receiver[0]) in ways
-        case 7:
-            network.introducer.ask_to_reconnect(rng.choice(list(network.introducer.room) or [""]))
 
 
 @pytest.mark.parametrize("size", [2, 3])

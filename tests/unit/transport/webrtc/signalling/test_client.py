@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.webrtc import IceServer, IntroducerState, SignallingSettings
+from wraft.transport.webrtc import IntroducerState, SignallingSettings
 from wraft.transport.webrtc.signalling import Refusal
 from wraft.transport.webrtc.signalling.client import (
     Action,
@@ -20,7 +20,6 @@ from wraft.transport.webrtc.signalling.client import (
     SendText,
     StateChanged,
 )
-from wraft.transport.webrtc.signalling.frames import IceServers
 
 ME, OTHER = "1" * 16, "2" * 16
 ROOM = "a" * 64
@@ -154,29 +153,6 @@ def test_who_opens_a_page_or_changes_the_network_waits_only_a_moment() -> None:
     assert client.reconnect(60.0) == [CloseSocket(), OpenSocket()]
     client.on_closed(61.0)
     assert wait(client) <= 61.0 + SETTINGS.first_delay
-
-
-# ---------------------------------------------------------------------------- planned reconnections
-
-
-def make_asked() -> IntroducerClient:
-    client = make_joined()
-    assert client.on_received(60.0, '{"type":"reconnect"}') == [OpenSocket(is_planned=True)]
-    return client
-
-
-def test_when_asked_it_connects_again_and_loses_nothing() -> None:
-    client = make_asked()
-    assert client.signal(OTHER, {"number": 1}) == []
-    client.on_opened()
-    assert client.signal(OTHER, {"number": 2}) == []
-    resumed = json.dumps(json.loads(WELCOME) | {"resumed": True})
-    servers, *signals = client.on_received(60.1, resumed)
-    assert servers == IceServers([IceServer("stun:example.org")])
-    assert sent(signals) == [
-        {"type": "signal", "to": OTHER, "body": {"number": number}} for number in (1, 2)
-    ]
-    assert len(client.signal(OTHER, {"number": 3})) == 1
 
 
 @pytest.mark.parametrize("opens", [False, True])

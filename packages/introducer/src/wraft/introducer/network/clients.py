@@ -48,9 +48,6 @@ refusal `too_large`. At a larger one the library closes the connection with code
 _KEEPER_QUEUE_BYTES = 8 << 20
 """Can wait for a client of the keeper: twice its largest frame."""
 
-_CLOCK_SECONDS = 1.0
-"""Between two calls of `Introducer.on_time`."""
-
 
 class Clients:
     """All clients, from their TCP connection on. It needs a running event loop."""
@@ -86,7 +83,6 @@ class Clients:
         self._pings = Timeouts(limits.ping_seconds, self._ping)
         self._pongs = Timeouts(limits.pong_seconds, self._on_pong_timeout)
         self._ends = Timeouts(limits.close_seconds, WebSocket.abort)
-        self._clock = self._loop.call_later(_CLOCK_SECONDS, self._on_time)
         self.buffer = memoryview(bytearray(BUFFER_BYTES))
         self._most = 2 * limits.connections
         """TCP connections, also those without a WebSocket: each needs an open file."""
@@ -113,7 +109,6 @@ class Clients:
     async def stop(self) -> None:
         """Close all, and wait until they are gone. That takes up to `Limits.close_seconds`."""
         self._all_closed = asyncio.Event()
-        self._clock.cancel()
         self.send(self._introducer.on_stop())
         # Browsers open sockets in advance, without a request. They need no orderly close.
         for websocket in tuple(self._websockets):
@@ -123,10 +118,6 @@ class Clients:
             await self._all_closed.wait()
         for timeouts in (self._requests, self._joins, self._pings, self._pongs, self._ends):
             timeouts.cancel()
-
-    def _on_time(self) -> None:
-        self._clock = self._loop.call_later(_CLOCK_SECONDS, self._on_time)
-        self.send(self._introducer.on_time(self._loop.time()))
 
     # --------------------------------------------------------------------- reports of one WebSocket
 

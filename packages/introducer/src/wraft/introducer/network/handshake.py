@@ -107,11 +107,6 @@ class Handshake:
                 http.HTTPStatus.NOT_FOUND,
                 f"Not found. Open a WebSocket at {WEBSOCKET_PATH}, or see {HEALTH_PATH}.\n",
             )
-        if not self._pages.is_ready:
-            return self._reject(
-                http.HTTPStatus.SERVICE_UNAVAILABLE,
-                "This introducer stops. The load balancer should choose another one.\n",
-            )
         if not self._is_allowed(request.headers.get_all("Origin")):
             return self._reject(
                 http.HTTPStatus.FORBIDDEN,

@@ -292,10 +292,9 @@ class Introducer:
             if self._has_left:
                 return  # a report to the owner had this effect
             match action:
-                case signalling.OpenSocket(is_planned):
+                case signalling.OpenSocket():
                     self._close_socket()
-                    if not is_planned:
-                        self._owner.on_disconnected(self)
+                    self._owner.on_disconnected(self)
                     self._socket = self._backend.open_socket(self._address, self)
                 case signalling.SendText(text):
                     if self._socket is not None:
@@ -308,10 +307,6 @@ class Introducer:
                     self._owner.on_state_changed(self)
                 case signalling.InvalidFrame(reason):
                     self._owner.on_invalid_frame(reason)
-                case Welcome():
-                    # After a planned new connection, others may be there.
-                    self._owner.on_disconnected(self)
-                    self._owner.on_frame(self, action)
                 case _:
                     self._owner.on_frame(self, action)
 

@@ -18,8 +18,6 @@ from wraft.transport.webrtc.signalling.frames import (
     MAX_FRAME_LENGTH,
     PROTOCOL,
     RETRY_SOON,
-    IceServers,
-    Reconnect,
     Refusal,
     ServerFrame,
     Welcome,
@@ -31,9 +29,6 @@ _UNREACHABLE = "The introducer cannot be reached; trying again. Existing links a
 
 class OpenSocket(msgspec.Struct, frozen=True):
     """Open a WebSocket. Close an older one, and report nothing about it any more."""
-
-    is_planned: bool = False
-    """The introducer asked for it, so the member stays in the room meanwhile."""
 
 
 class SendText(msgspec.Struct, frozen=True):
@@ -101,8 +96,6 @@ class IntroducerClient:
         self._failures = 0
         self._first_delay = self._settings.first_delay
         self._joined_at = 0.0
-        self._unsent: list[Action] | None = None
-        """Signals that wait for a planned new connection; None if there is none."""
 
     def start(self, now: float) -> list[Action]:
         """Begin to connect. Call it once."""
@@ -114,7 +107,7 @@ class IntroducerClient:
             return []
         self._phase = _Phase.JOINING
         join = {"type": "join", "protocol": PROTOCOL, "room": self._room, "member": self._member}
-        return [_send(join if self._unsent is None else {**join, "resume": True})]
+        return [_send(join)]
 
     def on_received(self, now: float, text: str) -> Sequence[Action]:
         """Take a text frame. An invalid one is ignored."""
@@ -132,10 +125,6 @@ class IntroducerClient:
             return self._joined(now, frame)
         if self._phase is not _Phase.JOINED:
             return [InvalidFrame("a frame before the welcome")]
-        if isinstance(frame, Reconnect):
-            actions = self._open(now, is_planned=True)
-            self._unsent = []
-            return actions
         return [frame]
 
     def on_closed(self, now: float) -> list[Action]:
@@ -159,11 +148,9 @@ class IntroducerClient:
 
     def signal(self, to: str, body: dict[str, Any]) -> list[Action]:
         """Send a signal to another member. It is dropped if the client is not in the room."""
-        signal = _send({"type": "signal", "to": to, "body": body})
-        if self._unsent is not None:
-            self._unsent.append(signal)
+        if self._phase is not _Phase.JOINED:
             return []
-        return [signal] if self._phase is _Phase.JOINED else []
+        return [_send({"type": "signal", "to": to, "body": body})]
 
     def leave(self) -> list[Action]:
         """Leave the room and stop for good."""
@@ -183,26 +170,21 @@ class IntroducerClient:
             return self._open(now)
         return [CloseSocket(), *self._retry_later(now)]
 
-    def _open(self, now: float, *, is_planned: bool = False) -> list[Action]:
+    def _open(self, now: float) -> list[Action]:
         self._phase = _Phase.OPENING
-        self._unsent = None
         self.deadline = now + self._settings.join_timeout
-        return [OpenSocket(is_planned)]
+        return [OpenSocket()]
 
     def _joined(self, now: float, welcome: Welcome) -> list[Action]:
         self._phase = _Phase.JOINED
         self._joined_at = now
         self.deadline = None
-        unsent, self._unsent = self._unsent, None
-        if unsent is not None and welcome.resumed:
-            return [IceServers(welcome.ice_servers), *unsent]
         return [*self._set_state(IntroducerState.JOINED, None), welcome]
 
     def _retry_later(self, now: float) -> list[Action]:
         settings = self._settings
-        was_in_room = self._phase is _Phase.JOINED or self._unsent is not None
-        self._unsent = None
-        if self._phase is _Phase.JOINED and now - self._joined_at >= settings.reset_backoff_after:
+        was_in_room = self._phase is _Phase.JOINED
+        if was_in_room and now - self._joined_at >= settings.reset_backoff_after:
             self._failures = 0
         self._phase = _Phase.CLOSED
         self._failures += 1

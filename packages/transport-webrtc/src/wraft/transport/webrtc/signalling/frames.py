@@ -27,8 +27,6 @@ class Welcome(msgspec.Struct, frozen=True, tag_field="type", tag="welcome"):
     members: Annotated[list[MemberId], msgspec.Meta(max_length=1024)]
     """The others in the room."""
     ice_servers: _IceServerList = []
-    resumed: bool = False
-    """The member's place in the room was kept since `Reconnect`, and no signal was lost."""
 
 
 class IceServers(msgspec.Struct, frozen=True, tag_field="type", tag="ice_servers"):
@@ -57,10 +55,6 @@ class Signal(msgspec.Struct, frozen=True, tag_field="type", tag="signal"):
     body: Any
 
 
-class Reconnect(msgspec.Struct, frozen=True, tag_field="type", tag="reconnect"):
-    """Connect again now. The introducer keeps this member's place in the room for some seconds."""
-
-
 class Refusal(msgspec.Struct, frozen=True, tag_field="type", tag="refused"):
     """The introducer refused a frame. If `fatal`, it closes the connection."""
 
@@ -69,7 +63,7 @@ class Refusal(msgspec.Struct, frozen=True, tag_field="type", tag="refused"):
     fatal: bool
 
 
-ServerFrame = Welcome | IceServers | Joined | Left | Signal | Reconnect | Refusal
+ServerFrame = Welcome | IceServers | Joined | Left | Signal | Refusal
 
 decode = JsonDecoder(ServerFrame).decode
 """Decode a text frame. Unknown fields are ignored: a newer introducer may send more."""
