@@ -17,9 +17,8 @@ from typing import Final, NamedTuple
 
 from wraft.core import Config
 from wraft.core.consensus.effects import PeersChanged
-from wraft.core.consensus.membership.needed_peers import NeededPeers
 from wraft.core.consensus.raft import Raft
-from wraft.core.driver.driver import Driver
+from wraft.core.driver.driver import Driver, NeededPeers
 from wraft.core.driver.durable_queue import DurableQueue
 from wraft.core.driver.proposals import Proposals
 from wraft.core.interfaces import Journal

@@ -11,7 +11,7 @@ import pytest
 
 from wraft import introducer
 from wraft.core import Config, Node
-from wraft.core.consensus.membership.needed_peers import SMALL_CLUSTER
+from wraft.core.driver.driver import SMALL_CLUSTER
 from wraft.node import Member
 from wraft.node.member.network import Network
 from wraft.node.testing import Cluster

@@ -158,7 +158,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "an early reply acknowledges entries that are not durable",
         "test_no_history_breaks_an_invariant",
-        "core/consensus/output.py",
+        "core/consensus/raft.py",
         "min(upto, raft.pending_writes.durable_index)",
         "upto",
     ),

@@ -13,9 +13,9 @@ import pytest
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import Checkpoint, Input, Output, Persisted, Received, Write
-from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.raft import Raft
+from wraft.core.consensus.state import Leadership
 from wraft.core.types import Index, NodeId, Role, Term
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, Entry
 from wraft.core.wire.messages import AppendEntries, AppendReply, Message, RequestVote, VoteReply

@@ -14,7 +14,7 @@ from wraft.core.consensus.effects import (
     Received,
     StepDown,
 )
-from wraft.core.consensus.leadership import LeadershipTransfer
+from wraft.core.consensus.state import LeadershipTransfer
 from wraft.core.types import NodeId, Role
 from wraft.core.wire.messages import (
     REFUSED,

@@ -25,9 +25,8 @@ from wraft.core.consensus.effects import (
     StepDown,
     Write,
 )
-from wraft.core.consensus.log import Restored, Snapshot
+from wraft.core.consensus.log import Restored, Snapshot, prepare_snapshot
 from wraft.core.consensus.raft import Raft
-from wraft.core.consensus.snapshot_chunks import prepare_snapshot
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import first_record, restore, write_record
 from wraft.core.types import Role

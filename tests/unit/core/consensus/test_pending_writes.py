@@ -1,6 +1,6 @@
 """Which entries are durable while writes are under way."""
 
-from wraft.core.consensus.pending_writes import PendingWrites
+from wraft.core.consensus.state import PendingWrites
 
 
 def pending() -> PendingWrites:

@@ -10,12 +10,8 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.log import Snapshot
-from wraft.core.consensus.snapshot_chunks import (
-    IncomingSnapshot,
-    OutgoingSnapshot,
-    prepare_snapshot,
-)
+from wraft.core.consensus.log import IncomingSnapshot, Snapshot, prepare_snapshot
+from wraft.core.consensus.progress import OutgoingSnapshot
 from wraft.core.errors import UnsupportedVersion
 from wraft.core.wire.messages import InstallSnapshot
 

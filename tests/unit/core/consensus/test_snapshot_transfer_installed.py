@@ -10,8 +10,7 @@ from tests.unit.core.support import Member, append, indexes, only
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Checkpoint, Output
-from wraft.core.consensus.log import Snapshot
-from wraft.core.consensus.snapshot_chunks import EncodedSnapshot, prepare_snapshot
+from wraft.core.consensus.log import EncodedSnapshot, Snapshot, prepare_snapshot
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendReply, InstallSnapshot, SnapshotReply
 from wraft.core.wire.records import Incarnation

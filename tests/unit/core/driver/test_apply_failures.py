@@ -6,8 +6,7 @@ from tests.unit.core.outdated import outdated
 from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import configured, entry
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.log import Snapshot
-from wraft.core.consensus.snapshot_chunks import prepare_snapshot
+from wraft.core.consensus.log import Snapshot, prepare_snapshot
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.wire.entries import SKIPPED, Entry
 from wraft.core.wire.messages import (

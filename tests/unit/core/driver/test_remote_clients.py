@@ -4,8 +4,7 @@ from tests.unit.core.driver.client_rig import Client
 from tests.unit.core.rig import Rig, command
 from tests.unit.core.support import entry
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.log import Snapshot
-from wraft.core.consensus.snapshot_chunks import prepare_snapshot
+from wraft.core.consensus.log import Snapshot, prepare_snapshot
 from wraft.core.errors import OutcomeUnknown
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.core.state_machine.sessions import Outcome

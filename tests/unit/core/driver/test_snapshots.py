@@ -8,8 +8,7 @@ from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import entry, lowered
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.log import Snapshot
-from wraft.core.consensus.snapshot_chunks import prepare_snapshot
+from wraft.core.consensus.log import Snapshot, prepare_snapshot
 from wraft.core.errors import OutcomeUnknown
 from wraft.core.observability.status import status_of_member
 from wraft.core.state_machine.keyvalue import KeyValue

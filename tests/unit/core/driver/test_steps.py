@@ -9,7 +9,7 @@ from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, leadership_of
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
-from wraft.core.consensus.membership.needed_peers import NeededPeers
+from wraft.core.driver.driver import NeededPeers
 from wraft.core.driver.proposals import MAX_SMALL_BATCHES
 from wraft.core.errors import InvariantBroken, Removed, Stopped, StorageFailed
 from wraft.core.state_machine.keyvalue import Put

@@ -7,10 +7,9 @@ from msgspec import Struct
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output, Write
-from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.log import Log
 from wraft.core.consensus.progress import PeerProgress
-from wraft.core.consensus.state import Amnesia
+from wraft.core.consensus.state import Amnesia, Leadership
 from wraft.core.types import Role
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.records import Step

@@ -50,7 +50,7 @@ def _on_write(event: Event, _: Action) -> Happening:
         return Happening(
             f"{text}sends it to the others.", "wraft.core.consensus.leader:on_proposals"
         )
-    source = "wraft.core.consensus.forwarding:forward_proposals"
+    source = "wraft.core.consensus.follower:forward_proposals"
     if after.leader is None:
         return Happening(f"{me} knows no leader, so it cannot take a new value.", source)
     return Happening(f"{me} passes the new value on to its leader {name(after.leader)}.", source)

@@ -2,6 +2,6 @@
 
 Deterministic: time, randomness and messages come in, effects go out. No clock, no I/O, no await.
 
-Start with `raft`, which names the handler of each message, and `state` and `leadership`, which the
+Start with `raft`, which names the handler of each message, and `state`, which the
 handlers change. `membership` changes the members. `extensions` has what we added to Raft.
 """

@@ -9,11 +9,10 @@ from wraft.core.consensus import reads, replication, snapshots, transfer
 from wraft.core.consensus.effects import Applied, Proposed
 from wraft.core.consensus.extensions import amnesia, idle_heartbeats, lagging
 from wraft.core.consensus.extensions.state_versions import refuse_too_new
-from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.membership import bootstrap, changes, removal
 from wraft.core.consensus.progress import REPLICATE
 from wraft.core.consensus.quorum import is_quorum, quorum_reached
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.types import LEADER, NodeId
 from wraft.core.wire.entries import COMMAND, NOOP, Entry
 from wraft.core.wire.messages import (

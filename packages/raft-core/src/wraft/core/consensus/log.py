@@ -2,6 +2,7 @@
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
+from hashlib import sha256
 from typing import Final
 
 import msgspec
@@ -9,10 +10,11 @@ from msgspec import Struct
 from msgspec.structs import astuple
 
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.errors import InvariantBroken
+from wraft.core.errors import InvariantBroken, UnsupportedVersion
 from wraft.core.types import Index, NodeId, Term
 from wraft.core.wire.decoding import MsgpackDecoder
 from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.wire.messages import InstallSnapshot
 from wraft.core.wire.records import Incarnation
 
 
@@ -194,6 +196,78 @@ def decode_snapshot(payload: bytes) -> Snapshot | None:
         return _decode(payload)
     except msgspec.DecodeError:
         return None
+
+
+class EncodedSnapshot(Struct, frozen=True):
+    """A snapshot as it is sent to peers, in chunks.
+
+    The digest identifies it. So an interrupted transfer continues where it stopped, even with
+    another leader, if its snapshot has the same bytes.
+    """
+
+    index: Index
+    term: Term
+    payload: bytes
+    digest: bytes
+
+
+def prepare_snapshot(snapshot: Snapshot) -> EncodedSnapshot:
+    """Encode a snapshot for peers. This copies and hashes it, so do it once for all peers."""
+    payload = encode_snapshot(snapshot)
+    return EncodedSnapshot(snapshot.index, snapshot.term, payload, sha256(payload).digest())
+
+
+class IncomingSnapshot:
+    """The chunks that have arrived. They must arrive in order."""
+
+    __slots__ = ("_data", "digest", "index", "size", "term")
+
+    def __init__(self, first: InstallSnapshot) -> None:
+        self.index = first.last_index
+        self.term = first.last_term
+        self.size = first.size
+        self.digest = first.digest
+        self._data = bytearray()
+
+    @property
+    def offset(self) -> int:
+        """How many bytes have arrived."""
+        return len(self._data)
+
+    def includes(self, chunk: InstallSnapshot) -> bool:
+        """Whether the chunk is a part of this snapshot."""
+        return (chunk.digest, chunk.size, chunk.last_index, chunk.last_term) == (
+            self.digest,
+            self.size,
+            self.index,
+            self.term,
+        )
+
+    def add(self, chunk: InstallSnapshot) -> None:
+        """Add the new bytes of a chunk. Ignore it if bytes before it are missing."""
+        known = len(self._data) - chunk.offset
+        if 0 <= known < len(chunk.data):
+            self._data += chunk.data[known:]
+
+    @property
+    def is_complete(self) -> bool:
+        return len(self._data) >= self.size
+
+    def decode(self, *, has_digest: bool = True) -> Snapshot | None:
+        """Return the snapshot, or None if its bytes do not match the digest or the messages.
+
+        :param has_digest: False if a random name stands in place of the digest
+        :raises UnsupportedVersion: only a later version can read it, so do not request it again
+        """
+        payload = bytes(self._data)
+        if len(payload) != self.size or (has_digest and sha256(payload).digest() != self.digest):
+            return None
+        snapshot = decode_snapshot(payload)
+        if snapshot is None:
+            raise UnsupportedVersion("a snapshot has a newer format: update this member")
+        if (snapshot.index, snapshot.term) != (self.index, self.term):
+            return None
+        return snapshot if 0 <= snapshot.configuration_index <= snapshot.index else None
 
 
 # --- after a restart ------------------------------------------------------------------------------

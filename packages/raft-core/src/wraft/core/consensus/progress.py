@@ -16,7 +16,7 @@ broken, and repeating the whole window would keep it full.
 from collections import deque
 from enum import Enum
 
-from wraft.core.consensus.snapshot_chunks import EncodedSnapshot, OutgoingSnapshot
+from wraft.core.consensus.log import EncodedSnapshot
 from wraft.core.types import Index
 
 
@@ -173,7 +173,7 @@ class PeerProgress:
         self.match_index = self.sent_commit = 0
         self.probe(next_index)
 
-    def send_snapshot(self, encoded: EncodedSnapshot) -> OutgoingSnapshot:
+    def send_snapshot(self, encoded: EncodedSnapshot) -> "OutgoingSnapshot":
         """Start to send a snapshot, because the entries at ``next_index`` are compacted."""
         self.state = SNAPSHOT
         self.upload = None
@@ -181,3 +181,80 @@ class PeerProgress:
         self.next_index = encoded.index + 1
         self._window.clear()
         return snapshot
+
+
+class OutgoingSnapshot:
+    """A snapshot that a leader sends to one peer.
+
+    ``sent`` is ahead of ``acknowledged`` by up to a window. Each heartbeat is a *probe*: it asks
+    how many bytes have arrived. Chunks are lost if the reply to a probe that left after the last
+    chunk reports fewer bytes. Then they are sent again. A reply to an earlier probe proves nothing:
+    on a slow link chunks can take many heartbeats, and repeating them would only fill it.
+    """
+
+    __slots__ = (
+        "_probe_before_chunk",
+        "_probes",
+        "acknowledged",
+        "encoded",
+        "paused",
+        "probes_now",
+        "sent",
+    )
+
+    def __init__(self, encoded: EncodedSnapshot) -> None:
+        self.encoded = encoded
+        self.acknowledged = 0
+        self.sent = 0
+        self.paused = True
+        """No chunks are sent until the peer has replied to a probe."""
+        self.probes_now = True
+        """Send a probe at once instead of with the next heartbeat."""
+        self._probes = 0
+        self._probe_before_chunk = 0
+        """The number of the last probe before the last chunk."""
+
+    @property
+    def is_complete(self) -> bool:
+        """Whether the peer has all bytes."""
+        return self.acknowledged == len(self.encoded.payload)
+
+    def next_probe(self) -> int:
+        """Return the number of a probe to send now, from 1 on."""
+        self.probes_now = False
+        self._probes += 1
+        return self._probes
+
+    def next_chunk(self, size: int, window: int) -> tuple[int, bytes] | None:
+        """Return the offset and the bytes of a chunk to send now, or None.
+
+        :param window: how many bytes may be sent and not acknowledged
+        """
+        start = self.sent
+        payload = self.encoded.payload
+        if self.paused or start >= len(payload) or start - self.acknowledged >= window:
+            return None
+        data = payload[start : start + size]
+        self.sent = start + len(data)
+        self._probe_before_chunk = self._probes
+        return start, data
+
+    def on_reply(self, offset: int, probe: int) -> None:
+        """The peer has ``offset`` bytes. ``probe`` is 0 if this is the reply to a chunk."""
+        offset = max(0, min(offset, len(self.encoded.payload)))
+        if offset > self.acknowledged:
+            self.acknowledged = offset
+            self.sent = max(self.sent, offset)
+            self.paused = False
+        elif self._probe_before_chunk < probe <= self._probes:
+            self.acknowledged = self.sent = offset
+            self.paused = False
+
+    def on_reconnected(self) -> None:
+        """Probe at once: chunks on the old link may be lost."""
+        self.paused = self.probes_now = True
+
+    def on_unsent(self, offset: int) -> None:
+        """The transport refused the chunk at ``offset``. Wait for the reply to the next probe."""
+        self.sent = max(min(self.sent, offset), self.acknowledged)
+        self.paused = True

@@ -5,9 +5,8 @@ from enum import Enum
 from math import inf
 
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import PeerProgress
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.types import NodeId
 
 

@@ -19,10 +19,9 @@ from math import inf
 from operator import attrgetter
 from typing import Final
 
-from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.quorum import quorum_reached
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.types import NodeId, RequestId
 from wraft.core.wire.messages import ReadIndex, ReadIndexReply
 

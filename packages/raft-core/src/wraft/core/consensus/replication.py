@@ -8,10 +8,9 @@ from typing import Final
 from wraft.core.consensus import reads, snapshots
 from wraft.core.consensus.effects import Unreachable
 from wraft.core.consensus.extensions import amnesia, clones, thrifty
-from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
 from wraft.core.consensus.quorum import quorum_reached
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import Index, NodeId, is_keeper
 from wraft.core.wire.entries import Entry

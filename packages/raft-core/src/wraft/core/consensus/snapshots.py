@@ -10,16 +10,15 @@ from wraft.core.consensus import reads
 from wraft.core.consensus.effects import SnapshotTaken
 from wraft.core.consensus.extensions import amnesia
 from wraft.core.consensus.follower import diverged, follow_leader
-from wraft.core.consensus.leadership import Leadership
-from wraft.core.consensus.log import MAX_TERM_STARTS, Snapshot
-from wraft.core.consensus.progress import REPLICATE, SNAPSHOT
-from wraft.core.consensus.snapshot_chunks import (
+from wraft.core.consensus.log import (
+    MAX_TERM_STARTS,
     EncodedSnapshot,
     IncomingSnapshot,
-    OutgoingSnapshot,
+    Snapshot,
     prepare_snapshot,
 )
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.progress import REPLICATE, SNAPSHOT, OutgoingSnapshot
+from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.errors import InvariantBroken, UnsupportedVersion
 from wraft.core.types import Index, NodeId, is_keeper
 from wraft.core.wire.messages import InstallSnapshot, SnapshotReply

@@ -1,24 +1,28 @@
 """The state of one member, and what every handler may do with it.
 
 That is: change the role, vote, append and truncate, and send. Each change that must be durable is
-noted in ``pending_writes``. What only a leader has is in ``leadership``.
+noted in ``PendingWrites``. What only a leader has is in ``Leadership``.
 """
 
+from collections import defaultdict, deque
 from collections.abc import Sequence
 from math import inf
 from random import Random
+from typing import Final
 
-from msgspec import Struct
+from msgspec import Struct, field
 
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration, decode_configuration
-from wraft.core.consensus.leadership import (
-    FastQuorum,
-    Leadership,
+from wraft.core.consensus.log import (
+    EncodedSnapshot,
+    IncomingSnapshot,
+    Log,
+    Restored,
+    Snapshot,
+    nonce_in,
 )
-from wraft.core.consensus.log import Log, Restored, Snapshot, nonce_in
-from wraft.core.consensus.pending_writes import PendingWrites
-from wraft.core.consensus.snapshot_chunks import EncodedSnapshot, IncomingSnapshot
+from wraft.core.consensus.progress import REPLICATE, PeerProgress
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import FOLLOWER, LEADER, Index, NodeId, RequestId, Role, Term, WriteId
 from wraft.core.wire.entries import CONFIGURATION, NOOP, Entry
@@ -26,11 +30,13 @@ from wraft.core.wire.messages import (
     UNKNOWN,
     Answer,
     FetchLog,
+    ForwardedChange,
     ForwardReply,
     Header,
     LogSummary,
     Message,
     OperationReply,
+    TransferRequest,
 )
 
 
@@ -145,7 +151,7 @@ class RaftState:
         self.removal_notice_since = inf
         """Since when only non-members say that it is removed, while it hears no leader."""
         self.log_summaries: dict[NodeId, LogSummary] = {}
-        """The replies to a log survey (``membership.forcing``). A new leader clears them."""
+        """The replies to a log survey (``membership.bootstrap``). A new leader clears them."""
 
         # The election timer.
         self.idle = False
@@ -158,7 +164,7 @@ class RaftState:
         if self.configuration.all_voters != {self.node_id}:
             self.reset_election_timer()
 
-        # What ``output`` returns at the end of a step, and clears.
+        # What the end of a step returns, and clears.
         self.sends: list[tuple[tuple[NodeId, ...], Message, bool]] = []
         """Receivers, message, and whether it must wait until the newest write is durable."""
         self.answers: list[Answer] = []
@@ -229,7 +235,7 @@ class RaftState:
         self.candidacy = undecided
         self.reset_election_timer()
 
-    def become_leader(self) -> Leadership:
+    def become_leader(self) -> "Leadership":
         """Lead. The caller must call ``leader.start_term`` next.
 
         :raises InvariantBroken: this member is not a candidate
@@ -491,3 +497,324 @@ class Amnesia(Struct):
         """Drop which peers recover: another member leads, and they tell that one."""
         self.recovering_members.clear()
         self.clones.clear()
+
+
+class Leadership(Struct, kw_only=True):
+    """All that only a leader has. ``RaftState.leadership`` is None in every other role."""
+
+    # Replication (paper, figure 2).
+    term_start: Index
+    """The first entry of this leader's term."""
+    progress: dict[NodeId, PeerProgress] = {}
+    """How much of the log each other member has."""
+    fast_quorum: "FastQuorum | None"
+    """None unless the leader is thrifty."""
+    commits: deque[tuple[float, Index]] = field(default_factory=deque)
+    """The time and the commit index of the latest heartbeats (``lagging``)."""
+    refused_at: Index = 0
+    """The commit index when a keeper has last refused entries (``snapshots.on_keeper_full``)."""
+
+    # Proposals.
+    pending: dict[Index, tuple[NodeId, RequestId]] = {}
+    """Who proposed each entry that is not applied yet; "" is this member."""
+    proposed: set[tuple[NodeId, RequestId]] = set()
+    """The values of ``pending``."""
+    uncommitted_bytes: int
+
+    # When messages are due.
+    heartbeat_deadline: float
+    learner_deadline: float = -inf
+    """The next heartbeat after this time also goes to the learners."""
+    notice_deadline: float = inf
+    """When followers must be notified of a new commit index."""
+    rest_deadline: float = inf
+    """When a thrifty leader must send what it held back."""
+    last_active: float = -inf
+    """When the log grew last, or other peers were connected (``idle_heartbeats``)."""
+    last_active_index: Index = 0
+    busy_since: float = -inf
+    """When this leader was idle last."""
+
+    # Reads (``reads``).
+    read_round: int = 0
+    """The latest round, which each message to a follower carries; 0 before the first."""
+    round_starts: bool = False
+    """The round starts in this step: every voter must get a message."""
+    waiting_reads: deque[tuple[int, Index, NodeId, RequestId]] = field(default_factory=deque)
+    """Reads with the round and the index that each waits for. The member "" is this one."""
+
+    # Changes of the members and of the leader (``membership.changes``, ``transfer``).
+    reconsider: bool = True
+    """The members may have to change in this step."""
+    change: "PendingChange | None" = None
+    rounds: "dict[NodeId, CatchUpRound]" = {}
+    transfer: "LeadershipTransfer | None" = None
+
+
+class PendingChange(Struct):
+    """A change of members that a client requested (``consensus.membership.changes``)."""
+
+    origin: NodeId
+    """The member to reply to; "" is this member."""
+    request: ForwardedChange
+    deadline: float
+    """When the new voters must have caught up."""
+
+
+class CatchUpRound(Struct):
+    """One round in which a learner replicates what the log had at its start (thesis, 4.2.1).
+
+    A learner that finishes a round within an election timeout keeps up, so it can become a voter.
+    It may never have the whole log while clients write.
+    """
+
+    goal: Index
+    """The last entry of the log when the round started."""
+    started: float
+    keeps_up: bool
+    """Whether the learner finished the round before this one in time."""
+
+
+class LeadershipTransfer(Struct):
+    """A transfer of leadership to ``target`` (``consensus.transfer``)."""
+
+    target: NodeId
+    deadline: float
+    origin: NodeId
+    """The member to reply to; "" is this member."""
+    request: TransferRequest | None
+    """None if the leader started the transfer by itself."""
+    sent: bool = False
+    """The target was told to start an election."""
+
+
+SMOOTHING: Final = 1 / 8
+"""The weight of the newest response time in the average (RFC 6298, section 2.3)."""
+
+
+class ResponseTime:
+    """The time from a message with entries to the reply, smoothed as TCP does it."""
+
+    __slots__ = ("_average", "_unacknowledged")
+
+    def __init__(self) -> None:
+        self._unacknowledged: deque[tuple[Index, float]] = deque()
+        """The last index of each message without a reply, and when it was sent."""
+        self._average = inf
+
+    def on_sent(self, last_index: Index, now: float) -> None:
+        """A message with entries up to ``last_index`` leaves. A repetition does not count."""
+        unacknowledged = self._unacknowledged
+        if not unacknowledged or unacknowledged[-1][0] < last_index:
+            unacknowledged.append((last_index, now))
+
+    def on_acknowledged(self, match_index: Index, now: float) -> None:
+        """The member has all entries up to ``match_index``."""
+        unacknowledged = self._unacknowledged
+        taken = None
+        while unacknowledged and unacknowledged[0][0] <= match_index:
+            taken = now - unacknowledged.popleft()[1]
+        if taken is not None:
+            average = self._average
+            self._average = taken if average == inf else average + SMOOTHING * (taken - average)
+
+    def expected(self, now: float) -> float:
+        """Seconds that a reply takes; ``inf`` before the first reply.
+
+        A reply that is overdue counts with the time it has taken so far: the member may be down.
+        """
+        if not self._unacknowledged:
+            return self._average
+        return max(self._average, now - self._unacknowledged[0][1])
+
+
+class FastQuorum:
+    """What a thrifty leader knows in one term. ``extensions.thrifty`` chooses the quorum.
+
+    :param timeout: seconds that the first commit of the term may take
+    """
+
+    __slots__ = (
+        "configuration",
+        "deadline",
+        "goal",
+        "last_index",
+        "members",
+        "own_time",
+        "response_times",
+        "round",
+        "round_is_partial",
+        "sent_to_all",
+        "timeout",
+    )
+
+    def __init__(self, timeout: float) -> None:
+        self.members: frozenset[NodeId] | None = None
+        """The quorum, which may include this leader. None: everything goes to all at once."""
+        self.configuration: Configuration | None = None
+        """The configuration that the quorum was chosen from."""
+        self.sent_to_all: Index = 0
+        """No peer waits for entries up to here. Later ones must not be compacted."""
+        self.round_is_partial = False
+        """Only the quorum has been sent the latest round of ``consensus.reads``."""
+        self.response_times: defaultdict[NodeId, ResponseTime] = defaultdict(ResponseTime)
+        self.own_time = ResponseTime()
+        """How long this leader takes from an append until the entry is durable."""
+        self.last_index: Index = 0
+        """The end of the log in the last step."""
+        # What the quorum must achieve in time, or everything goes to all again.
+        self.timeout = timeout
+        self.deadline = inf
+        """``inf`` if nothing is to be achieved."""
+        self.goal: Index = 0
+        """The entry that must be committed by then."""
+        self.round = 0
+        """The round that a quorum must have acknowledged by then; 0: none."""
+
+    def holds_back_from(self, peer: NodeId, progress: PeerProgress) -> bool:
+        """Whether a peer gets its missing entries later: they are new, and it is not in the quorum.
+
+        The peer must lack entries, and its window must be open.
+        """
+        return (
+            progress.next_index > self.sent_to_all
+            and progress.state is REPLICATE
+            and self.members is not None
+            and peer not in self.members
+        )
+
+
+# --- what is not durable yet ----------------------------------------------------------------------
+
+
+CHECKPOINT_FACTOR: Final = 3
+"""A storage may take this many times longer for a checkpoint than for another write."""
+
+
+class PendingWrites:
+    """The changes since the last write, and the writes that are not durable yet.
+
+    Each step makes one write from all its changes. Writes become durable in order.
+
+    :param last_index: the last entry of the log, which is durable
+    :param commit_index: the commit index in the journal
+    :param now: the time in seconds, as for ``Raft.step``
+    """
+
+    __slots__ = (
+        "_hard_state_write",
+        "_last_progress",
+        "_newest_checkpoint",
+        "_under_way",
+        "commit_index",
+        "configuration_index",
+        "durable_index",
+        "durable_write",
+        "first_unwritten",
+        "hard_state",
+        "last_write",
+        "latency",
+        "replaces_all",
+        "save_deadline",
+        "truncated_from",
+    )
+
+    def __init__(self, last_index: Index, commit_index: Index, *, now: float) -> None:
+        self.durable_index = last_index
+        """The last entry that a crash cannot remove from the log."""
+        self.last_write: WriteId = 0
+        self.durable_write: WriteId = 0
+        self.latency = 0.0
+        """How many seconds that write took."""
+        # The changes since the last write.
+        self.hard_state = False
+        """The term, the vote or the incarnation changed."""
+        self.first_unwritten: Index = last_index + 1
+        """The first entry that no write contains."""
+        self.truncated_from: Index = 0
+        """The first written entry that was truncated; 0 if none was."""
+        self.replaces_all = False
+        """There is a new snapshot, so the next write is a checkpoint."""
+        # The contents of the last write.
+        self.configuration_index: Index = 0
+        self.commit_index = commit_index
+        self.save_deadline = inf
+        """When a new commit index needs a write of its own; ``inf`` if there is none."""
+        self._under_way: deque[tuple[WriteId, Index, float]] = deque()
+        """Each write that is not durable, with the log's last index and the time at its start."""
+        self._hard_state_write: WriteId = 0
+        self._newest_checkpoint: WriteId = 0
+        self._last_progress = now
+
+    @property
+    def next_write(self) -> WriteId:
+        """The id of the write that will contain the changes of this step."""
+        return self.last_write + 1
+
+    @property
+    def writes_hard_state(self) -> bool:
+        """Whether a write with a new term, vote or incarnation is under way."""
+        return self._hard_state_write > self.durable_write
+
+    def save_commit_index(self, commit_index: Index, deadline: float) -> None:
+        """Write the commit index no later than ``deadline``, unless the last write has it."""
+        if commit_index > self.commit_index and deadline < self.save_deadline:
+            self.save_deadline = deadline
+
+    def truncate(self, index: Index) -> None:
+        """The log was truncated: ``index`` and all after it are gone."""
+        if index < self.first_unwritten:
+            self.first_unwritten = index
+            self.truncated_from = min(self.truncated_from or index, index)
+        self.durable_index = min(self.durable_index, index - 1)
+        self._under_way = deque((w, min(last, index - 1), at) for w, last, at in self._under_way)
+
+    def install(self) -> None:
+        """A leader's snapshot replaced the log. Nothing of it is durable."""
+        self.replaces_all = True
+        self.truncated_from = 0
+        self.durable_index = 0
+        self._under_way = deque((write, 0, at) for write, _, at in self._under_way)
+
+    def start_write(
+        self, last_index: Index, commit_index: Index, configuration_index: Index, now: float
+    ) -> None:
+        """The next write starts. It contains all changes so far."""
+        self.last_write += 1
+        if self.replaces_all:
+            self._newest_checkpoint = self.last_write
+        if self.hard_state:
+            self._hard_state_write = self.last_write
+        self.commit_index = commit_index
+        self.configuration_index = configuration_index
+        self.save_deadline = inf
+        if not self._under_way:
+            self._last_progress = now
+        self._under_way.append((self.last_write, last_index, now))
+        self.first_unwritten = last_index + 1
+        self.truncated_from = 0
+        self.hard_state = self.replaces_all = False
+
+    def finish(self, write_id: WriteId, now: float) -> None:
+        """This write is durable, and so is every earlier one."""
+        self._last_progress = now
+        self.durable_write = write_id
+        writes = self._under_way
+        while writes and writes[0][0] <= write_id:
+            _, self.durable_index, started = writes.popleft()
+            self.latency = now - started
+
+    def waiting_time(self, now: float) -> float:
+        """Return for how many seconds the oldest write has been under way; 0 without one."""
+        return now - self._under_way[0][2] if self._under_way else 0.0
+
+    def is_stalled(self, now: float, timeout: float) -> bool:
+        """Whether writes are under way and none has become durable for ``timeout`` seconds.
+
+        A checkpoint may take longer, and the writes after it wait for it.
+        """
+        if not self._under_way:
+            return False
+        if self._under_way[0][0] <= self._newest_checkpoint:
+            timeout *= CHECKPOINT_FACTOR
+        return now - self._last_progress >= timeout

@@ -7,8 +7,7 @@ get lost or arrive late without harm, because the successor needs votes like any
 """
 
 from wraft.core.consensus.extensions import state_versions
-from wraft.core.consensus.leadership import Leadership, LeadershipTransfer
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import Leadership, LeadershipTransfer, RaftState
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import (
     REFUSED,

@@ -11,7 +11,7 @@ import logging
 from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf
-from typing import Any, Final, cast, get_args
+from typing import Any, Final, NamedTuple, cast, get_args
 
 from msgspec.structs import replace
 
@@ -39,8 +39,8 @@ from wraft.core.consensus.extensions.amnesia import own_incarnation
 from wraft.core.consensus.extensions.state_versions import outdated_members, refuse_too_new
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.membership.bootstrap import awaits_voters
-from wraft.core.consensus.membership.needed_peers import NeededPeers, needed_peers
 from wraft.core.consensus.raft import Raft
+from wraft.core.consensus.state import RaftState
 from wraft.core.driver.apply import apply_committed, split_forwarded
 from wraft.core.driver.audit import Audit
 from wraft.core.driver.corruption import CorruptionCheck
@@ -518,7 +518,7 @@ class Driver:
             self._inbox.append(item)
             self._pump()
 
-    def observe_needed_peers(self, callback: Callable[[NeededPeers], None]) -> None:
+    def observe_needed_peers(self, callback: Callable[["NeededPeers"], None]) -> None:
         """Call ``callback`` now, and whenever this member needs connections to other peers."""
         self._on_needed_peers = callback
         self._update_needed_peers()
@@ -823,3 +823,40 @@ def _names_sender(batch: Proposed) -> bool:
         return bool(decode_session_commands(batch.data).sender)
     except UnsupportedVersion:
         return False  # It is refused for that.
+
+
+# --- the peers that a member needs ----------------------------------------------------------------
+
+
+SMALL_CLUSTER: Final = 8
+"""Up to so many members are all connected to each other."""
+
+
+class NeededPeers(NamedTuple):
+    """The arguments of ``SelectiveTransport.choose_peers``."""
+
+    needed: frozenset[NodeId] | None
+    accept_others: bool
+
+
+def needed_peers(raft: RaftState) -> NeededPeers:
+    """Return to whom this member must be connected, in a cluster that is too large to connect all.
+
+    - A voter needs all members: it may have to lead them at any time. So does a leader.
+    - A learner needs the voters. While it hears no leader, it also accepts others: the voters may
+      be new ones that it does not know.
+    - A new member waits for the voters, which connect to it. It does not know who they are.
+    - In a small cluster all are connected: any learner can become a voter without a new connection.
+
+    A member that reaches none of those that it needs connects to all
+    (``interfaces.SelectiveTransport`` requires that).
+    """
+    configuration = raft.configuration
+    if not configuration.members:
+        return NeededPeers(frozenset(), accept_others=True)
+    needs_all = raft.node_id in configuration.all_voters or raft.leadership is not None
+    if needs_all or len(configuration.members) <= SMALL_CLUSTER:
+        return NeededPeers(None, accept_others=True)
+    if raft.leader is None:
+        return NeededPeers(configuration.all_voters, accept_others=True)
+    return NeededPeers(configuration.all_voters | {raft.leader}, accept_others=False)

@@ -376,7 +376,7 @@ class Recovered(Struct, frozen=True, array_like=True, tag=16, gc=False):
 
 
 class LogSurvey(Struct, frozen=True, array_like=True, tag=17, gc=False):
-    """Asks a peer for a LogSummary while there is no leader (``consensus.membership.forcing``)."""
+    """Asks a peer for a LogSummary while there is no leader (``membership.bootstrap``)."""
 
 
 class LogSummary(Struct, frozen=True, array_like=True, tag=18, gc=False):

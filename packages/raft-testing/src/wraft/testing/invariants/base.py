@@ -9,8 +9,7 @@ from typing import ClassVar, Protocol
 from wraft.core.config import Config
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import Output
-from wraft.core.consensus.leadership import Leadership
-from wraft.core.consensus.state import Amnesia
+from wraft.core.consensus.state import Amnesia, Leadership
 from wraft.core.types import Index, NodeId, Role, Term
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import Message

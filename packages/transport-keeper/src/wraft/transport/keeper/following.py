@@ -18,8 +18,8 @@ import msgspec
 
 from wraft.core import SourceStatus, Viewer, generation_of
 from wraft.core.consensus import log
+from wraft.core.consensus.log import IncomingSnapshot
 from wraft.core.consensus.quorum import is_quorum
-from wraft.core.consensus.snapshot_chunks import IncomingSnapshot
 from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.core.types import Index, Term
 from wraft.core.wire.codec import decode_any_message, decode_header

@@ -17,9 +17,8 @@ the new epoch counts normally, because all entries up to the goal are committed.
 """
 
 from wraft.core.consensus.extensions import clones
-from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import PeerProgress
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import AppendReply, Recovered, SnapshotReply
 from wraft.core.wire.records import Incarnation

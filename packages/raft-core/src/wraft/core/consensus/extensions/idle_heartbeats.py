@@ -21,9 +21,8 @@ It is safe, because members only wait longer:
 
 from typing import Final
 
-from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.progress import REPLICATE
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import Leadership, RaftState
 
 INTERVAL: Final = 1.0
 """The time between two heartbeats of an idle leader, as a part of ``election_timeout``."""

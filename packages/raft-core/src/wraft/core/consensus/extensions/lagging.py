@@ -5,8 +5,7 @@ not replied for longer than that. Only the leader can know this. It names these 
 AppendEntries, so all members report the same. No decision of the algorithm depends on it.
 """
 
-from wraft.core.consensus.leadership import Leadership
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.types import NodeId
 
 

@@ -13,8 +13,7 @@ from collections.abc import Collection, Iterable
 from msgspec.structs import replace
 
 from wraft.core.consensus.configuration import Configuration
-from wraft.core.consensus.leadership import Leadership
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.types import NodeId, name_of
 
 

@@ -32,9 +32,8 @@ from math import inf
 from typing import Final
 
 from wraft.core.consensus import reads
-from wraft.core.consensus.leadership import FastQuorum, Leadership
 from wraft.core.consensus.progress import REPLICATE
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import FastQuorum, Leadership, RaftState
 from wraft.core.types import NodeId
 
 TOLERANCE: Final = 2

@@ -36,9 +36,8 @@ from wraft.core.consensus.extensions.lost_storage import (
     with_own_names,
 )
 from wraft.core.consensus.extensions.state_versions import outdated_members
-from wraft.core.consensus.leadership import Leadership
 from wraft.core.consensus.membership.other_clusters import is_welcome, own_header
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.types import NodeId, name_of
 from wraft.core.wire.messages import NO_HEADER, Header
 

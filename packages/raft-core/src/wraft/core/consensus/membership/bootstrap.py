@@ -1,4 +1,4 @@
-"""How a running member without a cluster starts one: ``Admin.bootstrap``.
+"""How a cluster starts: by ``Admin.bootstrap``, or forced from one survivor of an earlier one.
 
 A member with an empty journal cannot know whether its cluster has yet to begin, or whether its disk
 was lost and the others are out of reach. No number of other empty members changes that. So only a
@@ -9,14 +9,24 @@ Until they vote, a committed entry is on one disk. So a cluster that expects oth
 ``Configuration.awaits_voters``, also a forced one: its leader then takes no commands. That is in
 the log, so it outlasts a restart. It ends with the first configuration of several voters, or of a
 keeper, that is not joint: a joint one still needs the first voter to elect a leader.
+
+Before a forced recovery (``journal.forcing``), members without a leader ask each other how far
+their logs go: a *log survey*. It decides nothing, but helps an operator to choose the survivor with
+the most complete log. Requests for votes contain the same numbers, but recovering members send
+none. The survivor then starts a new *generation* of terms (``removal.on_other_generation``).
 """
 
 from wraft.core.consensus.configuration import Configuration, encode_configuration
 from wraft.core.consensus.effects import Bootstrap
+from wraft.core.consensus.extensions import amnesia
 from wraft.core.consensus.extensions.state_versions import version_of
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId
 from wraft.core.wire.entries import CONFIGURATION, Entry
+from wraft.core.wire.messages import (
+    LogSummary,
+    LogSurvey,
+)
 
 
 def peers_in_cluster(raft: RaftState) -> tuple[NodeId, ...]:
@@ -63,3 +73,27 @@ def on_bootstrap(raft: RaftState, item: Bootstrap) -> None:
     raft.become_follower(1, None)
     raft.append((Entry(1, raft.term, CONFIGURATION, encode_configuration(first)),))
     raft.election_deadline = raft.now
+
+
+# --- log surveys ----------------------------------------------------------------------------------
+
+
+def start_survey(raft: RaftState, survey: LogSurvey) -> None:
+    """Ask all connected peers. A non-member replies that its log is empty."""
+    if raft.connected:
+        raft.send(tuple(sorted(raft.connected)), survey)
+
+
+def on_log_survey(raft: RaftState, sender: NodeId, _survey: LogSurvey) -> None:
+    """Reply, in every role, once all that the summary counts is durable."""
+    log, committed = raft.log, raft.commit_index
+    closed = any(one.is_closed for index, one in raft.configurations if index <= committed)
+    summary = LogSummary(log.last_index, log.last_term, committed, raft.recovering, closed)
+    raft.send((sender,), summary, durable=True)
+
+
+def on_log_summary(raft: RaftState, sender: NodeId, summary: LogSummary) -> None:
+    """Store a summary while there is no leader. It is not needed later."""
+    if raft.leader is None:
+        raft.log_summaries[sender] = summary
+        amnesia.note_recovering(raft, sender, recovering=summary.recovering)

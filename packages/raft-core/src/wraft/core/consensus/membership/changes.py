@@ -21,11 +21,10 @@ from wraft.core.consensus.configuration import (
 )
 from wraft.core.consensus.extensions import amnesia
 from wraft.core.consensus.extensions.state_versions import common_version
-from wraft.core.consensus.leadership import CatchUpRound, Leadership, PendingChange
 from wraft.core.consensus.membership.automatic import next_configuration, next_learners
 from wraft.core.consensus.progress import PeerProgress
 from wraft.core.consensus.quorum import majority_value
-from wraft.core.consensus.state import RaftState
+from wraft.core.consensus.state import CatchUpRound, Leadership, PendingChange, RaftState
 from wraft.core.types import NodeId, is_keeper
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import (

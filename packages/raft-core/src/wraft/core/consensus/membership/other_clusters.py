@@ -11,7 +11,7 @@ Each message has a header (``Header``). A member ignores the message, its term i
 A new member has no cluster. Until it has a configuration, it takes the cluster of its leader. So
 does a member that was sent only old entries of a forced cluster: their configurations do not
 name the latest survivor. Members of different generations are told apart by their terms
-(``forcing``).
+(``removal.on_other_generation``).
 
 Two clusters stay separate until a person stops one of them. Its members can then join the other
 one with empty storages.

@@ -6,8 +6,12 @@ from math import inf
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId, generation_of
 from wraft.core.wire.messages import (
+    AppendEntries,
+    InstallSnapshot,
     Message,
     Removal,
+    RequestVote,
+    WithTerm,
 )
 
 
@@ -63,3 +67,30 @@ def _is_news(raft: RaftState, sender: NodeId, message: Removal) -> bool:
     if theirs != ours:
         return theirs > ours
     return message.index > raft.commit_index and (sender == raft.leader or not raft.hears_leader())
+
+
+def on_other_generation(raft: RaftState, sender: NodeId, message: WithTerm) -> bool:
+    """Handle a message from before or after the forcing of a new cluster.
+
+    Returns whether the message counts.
+
+    - Messages of an older generation are ignored. Candidates and leaders of it are told that they
+      are removed.
+    - Only a leader of a newer generation counts, because it sends to its members only. A vote or a
+      reply must not raise the terms of the old cluster.
+    - A member that already has a term belongs to the old cluster, even if the survivor did not know
+      it. What it committed and acknowledged may be missing in the new one. So the message is a
+      ``Removal``, and counts if that would.
+    """
+    if message.term < raft.term:
+        is_member = bool(raft.configuration.voters)  # A new one cannot know who was removed.
+        if is_member and isinstance(message, RequestVote | AppendEntries | InstallSnapshot):
+            notify_removed(raft, (sender,))
+        return False
+    if not isinstance(message, AppendEntries | InstallSnapshot):
+        return False
+    if raft.term:
+        on_removal(raft, sender, Removal(0, message.term))
+        return False
+    raft.become_follower(message.term, None)
+    return True
