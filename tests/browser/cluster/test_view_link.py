@@ -96,48 +96,44 @@ def test_a_pasted_link_to_view_shows_who_has_booked_what(make_world: MakeWorld) 
 
 
 @pytest.mark.nightly
-def test_it_goes_on_when_keeping_is_turned_on_and_off(make_world: MakeWorld) -> None:
+def test_a_link_to_view_works_only_while_a_keeper_stores_the_list(make_world: MakeWorld) -> None:
     world = make_world()
     ann, neighbour, *_ = world.phones
     world.open(ann).add("Bread")
-    ann.by_id("invite").click()
-    ann.by_id("keep-on-devices").click()
+    for name in "invite", "keep-on-devices", "link-to-view":
+        ann.by_id(name).click()
+    expect(ann.by_id("view-needs-keeper")).to_be_visible()
+    for name in "invite-link", "code":
+        expect(ann.by_id(name)).to_be_hidden()
+    ann.picture("needs-keeper")
+    ann.by_id("keep-on-server").click()
+    expect(ann.by_id("invite-link")).to_be_visible()
+    expect(ann.by_id("view-needs-keeper")).to_be_hidden()
     ann.by_id("close-invite").click()
     neighbour.open(link_to_view(ann))
-    titles = ["Bread"]
-    neighbour.expect_titles(*titles)
-    for choice, title in ("keep-on-server", "Milk"), ("keep-on-devices", "Eggs"):
-        ann.by_id("invite").click()
-        ann.by_id(choice).click()
-        if choice == "keep-on-devices":
-            ann.by_id("confirm").click()
-            expect(ann.by_id("keeping-state")).to_be_hidden()
-        else:
-            expect(ann.by_id("keeping-state")).to_contain_text("days")
-        ann.by_id("close-invite").click()
-        ann.add(title)
-        titles.append(title)
-        neighbour.expect_titles(*titles)
-        expect(neighbour.by_id("view-bar")).to_contain_text("Changes appear")
-    ann.close()
-    expect(neighbour.by_id("view-bar")).to_contain_text("Nobody who has this list is here.")
+    neighbour.expect_titles("Bread")
+
+    for name in "invite", "keep-on-devices", "confirm":
+        ann.by_id(name).click()
+    expect(neighbour.by_id("view-bar")).to_contain_text("Ask the sender to choose")
     neighbour.reload()
-    expect(neighbour.by_id("opening")).to_contain_text("Nobody who has this list is here.")
-    neighbour.picture("nobody")
+    expect(neighbour.by_id("opening")).to_contain_text("Ask the sender to choose")
+    neighbour.picture("no-copy")
+    ann.by_id("keep-on-server").click()
+    ann.by_id("close-invite").click()
+    ann.add("Milk")
+    neighbour.expect_titles("Bread", "Milk")
+    expect(neighbour.by_id("view-bar")).to_contain_text("Changes appear")
 
 
 @pytest.mark.nightly
-@pytest.mark.parametrize("choice", ["keep-on-server", "keep-on-devices"])
 def test_a_new_link_ends_the_link_to_view_also_in_a_browser_that_moves(
-    make_world: MakeWorld, choice: str
+    make_world: MakeWorld,
 ) -> None:
     world = make_world()
     ann, neighbour, *_ = world.phones
     world.open(ann).add("Bread")
-    ann.by_id("invite").click()
-    ann.by_id(choice).click()
-    expect(ann.by_id("invite-link")).to_be_visible()
-    ann.by_id("close-invite").click()
+    world.share(ann)
     old, tab = link_to_view(ann), Window(ann.page.context, ann.origin)
     tab.open(old)
     tab.expect_titles("Bread")
@@ -146,10 +142,6 @@ def test_a_new_link_ends_the_link_to_view_also_in_a_browser_that_moves(
     ann.by_id("make-link").click()
     expect(ann.by_id("message")).to_contain_text("This is the new link.")
     ann.add("Secret")
-    if choice == "keep-on-devices":  # A person who is alone is asked after each start.
-        ann.by_id("invite").click()
-        ann.by_id(choice).click()
-        ann.by_id("close-invite").click()
     neighbour.open(link_to_view(ann))
     neighbour.expect_titles("Bread", "Secret")
     expect(tab.by_id("view-bar")).to_contain_text("has a new link")

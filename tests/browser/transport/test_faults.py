@@ -73,13 +73,8 @@ def test_links_continue_without_the_introducer_and_members_rejoin_when_it_return
 
 @pytest.mark.parametrize(
     "send",
-    [
-        "transmit(b'')",
-        "transmit(bytes(262_144))",
-        "_channel.send('a text')",
-        "_connection.createDataChannel('another')",
-    ],
-    ids=["empty", "too large", "text", "another channel"],
+    ["transmit(b'')", "transmit(bytes(262_144))", "_channel.send('a text')"],
+    ids=["empty", "too large", "text"],
 )
 def test_an_invalid_frame_ends_the_link_which_is_made_again(
     windows: list[Window], introducer: IntroducerProcess, key: str, send: str
@@ -94,16 +89,8 @@ def test_an_invalid_frame_ends_the_link_which_is_made_again(
     check_messages(one, two)
 
 
-@pytest.mark.parametrize(
-    "sdp, detail",
-    [
-        ("m=application 9", "the browser reports an error"),
-        ("m=application 9\r\nm=video 9", "must describe one data channel"),
-    ],
-    ids=["malformed", "video"],
-)
 def test_an_invalid_candidate_is_ignored_and_an_invalid_sdp_is_a_failed_attempt(
-    windows: list[Window], introducer: IntroducerProcess, key: str, sdp: str, detail: str
+    windows: list[Window], introducer: IntroducerProcess, key: str
 ) -> None:
     connect(windows[:2], introducer, key)
     one, two = windows[:2]
@@ -115,9 +102,9 @@ def test_an_invalid_candidate_is_ignored_and_an_invalid_sdp_is_a_failed_attempt(
     check_messages(one, two)
     one.run(
         "peering.connection.close()\n"  # or the receiver would keep its connection
-        f"member.signal({two.node_id!r}, Offer('made-1', {sdp!r}))"
+        f"member.signal({two.node_id!r}, Offer('made-1', 'v=0'))"
     )
-    two.wait(f"member.has_event({detail!r})")
+    two.wait("member.has_event('the browser reports an error')")
     assert len(two.get("member.lost")) == 1
     two.wait_for_peers(one)
     one.wait_for_peers(two)

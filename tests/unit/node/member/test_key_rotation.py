@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
-from contextlib import AsyncExitStack, asynccontextmanager
+from contextlib import AsyncExitStack
 from pathlib import Path
 from typing import Any
 
@@ -152,22 +152,6 @@ async def test_another_key_takes_the_place_of_one_whose_file_was_lost(
     assert voter.keyholder.keys.used == learner.keyholder.keys.used == (NEWER,)
     with pytest.raises(OperationRefused, match="has or had the key"):
         await rotate(voter, NEW)
-
-
-async def test_viewers_are_served_with_the_new_key_only(
-    members: Members, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    serving: list[str] = []
-
-    @asynccontextmanager
-    async def feed(_member: AnyMember, key: str) -> AsyncIterator[None]:
-        serving.append(key)
-        yield
-        serving.remove(key)
-
-    monkeypatch.setattr(Member, "_make_feed", feed)
-    await rotate(await members.add())
-    assert serving == [NEW]
 
 
 async def test_a_learner_that_does_not_reach_all_members_names_the_voters(members: Members) -> None:

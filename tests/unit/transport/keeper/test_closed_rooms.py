@@ -10,9 +10,9 @@ from msgspec.structs import replace
 from tests.unit.core.test_keepers import Items
 from tests.unit.transport.keeper.keepers import Room, TappedKeeper
 from tests.waiting import eventually
-from wraft.core import OperationRefused, SourceStatus, Viewer
+from wraft.core import OperationRefused, Viewer
 from wraft.keeper.sqlite import FILE_NAME
-from wraft.transport.keeper import follow, frames, view_key_of
+from wraft.transport.keeper import SourceStatus, follow, frames, view_key_of
 from wraft.transport.keeper.native import NativePlatform
 
 pytestmark = pytest.mark.real_clock

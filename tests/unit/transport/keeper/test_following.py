@@ -11,11 +11,11 @@ from msgspec.structs import replace
 from tests.unit.core.test_keepers import Items
 from tests.unit.transport.keeper.keepers import Room, Tamper
 from tests.waiting import eventually
-from wraft.core import SourceStatus, Viewer
+from wraft.core import Viewer
 from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
 from wraft.core.wire.messages import FetchReply
-from wraft.transport.keeper import follow, frames, view_key_of
+from wraft.transport.keeper import SourceStatus, follow, frames, view_key_of
 from wraft.transport.keeper.native import NativePlatform
 
 pytestmark = pytest.mark.real_clock
@@ -125,7 +125,7 @@ async def test_it_goes_on_when_keeping_is_turned_on_and_off(room: Room) -> None:
         await ann.keep()
         await watcher.sees("milk")
         await ann.transport.stop_keeping(ann.node.admin, timeout=60)
-        await eventually(lambda: watcher.status == SourceStatus(has_data=True))
+        await eventually(lambda: watcher.status == SourceStatus(has_data=True, has_no_copy=True))
         await ann.node.propose("eggs")
         await ann.keep()
         await watcher.sees("milk", "eggs")

@@ -18,8 +18,7 @@ from wraft.storage.indexeddb.fake import FakeIndexedDb, fake_browser
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.transport.common import PeerStats
 from wraft.transport.common.cluster_key import Durability, new_key
-from wraft.transport.keeper.feed import Feed
-from wraft.transport.keeper.native import NativeKeeperTransport, NativePlatform
+from wraft.transport.keeper.native import NativeKeeperTransport
 from wraft.web.page.settings import Settings
 from wraft.web.page.urls import PageAddress
 from wraft.web.services import Services
@@ -132,11 +131,7 @@ class Browser:
             window=self.window,
             connect=self._connect,
             connect_keepers=NativeKeeperTransport,
-            make_feed=lambda node: Feed(node, self.key, self._connect_viewers, NativePlatform()),
         )
-
-    def _connect_viewers(self, key: str, /, *, on_event: Callable[[Any], None]) -> Any:
-        return MemoryNetwork().transport()
 
     def _connect(self, _url: str, _key: str, *, on_event: Callable[[Any], None]) -> Any:
         kind = PartTransport if self.settings.keepers else Transport

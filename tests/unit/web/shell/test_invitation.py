@@ -2,6 +2,7 @@
 
 from typing import Any
 
+import pytest
 from msgspec.structs import replace
 
 from tests.unit.web.shell.browser import Browser
@@ -35,3 +36,19 @@ def test_the_dialog_has_the_link_as_text_and_as_a_code() -> None:
     assert page.find("testid", "copy-command").dataset.text == page.text("keep-command") != ""
     invitation.close()
     assert not page.find("part", "invite").open
+
+
+@pytest.mark.parametrize(
+    "settings, advice",
+    [
+        ({}, "This site has none."),
+        ({"keepers": ("/keeper",), "may_keep": False}, "This site has none."),
+        ({"keepers": ("/keeper",)}, "Choose “Always available” to get one."),
+    ],
+)
+def test_the_dialog_says_that_a_link_to_view_needs_a_keeper(
+    settings: dict[str, Any], advice: str
+) -> None:
+    browser = Browser()
+    make_invitation(browser, can_share=False, **settings)
+    assert browser.page.text("view-needs-keeper").endswith(advice)

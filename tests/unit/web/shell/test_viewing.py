@@ -1,36 +1,41 @@
-"""The page of a link to view shows the newest of its sources, and says whether that is live."""
+"""The page of a link to view shows what the keepers have, and says whether that is live."""
 
 from collections.abc import Callable
 from typing import Any
 
 import pytest
 
-from tests.unit.web.shell.browser import Add, Browser, Counter, Devices
-from wraft.core import Refused, SourceStatus, Viewer
+from tests.unit.web.shell.browser import Add, Browser, Counter
+from wraft.core import Refused, Viewer
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.transport.common.view_key import ViewKey
-from wraft.transport.keeper.feed import INVITED
-from wraft.web.shell.viewing import Viewing
+from wraft.transport.keeper import SourceStatus
+from wraft.transport.keeper.native import NativePlatform
+from wraft.web.shell import viewing
 
 
-class Source:
-    async def __call__(self, viewer: Viewer[Any], report: Callable[[SourceStatus], None]) -> None:
+class Keepers:
+    """Stands in for `follow`."""
+
+    async def __call__(
+        self, viewer: Viewer[Any], *_: object, report: Callable[[SourceStatus], None], token: None
+    ) -> None:
         self.viewer, self.report = viewer, report
 
-    def has(self, total: int, *, is_live: bool = True, **configuration: Any) -> None:
+    def has(self, total: int, **configuration: Any) -> None:
         """The total is also the index."""
         data = StateMachine(Counter(total)).snapshot()
         self.viewer.restore(Snapshot(total, 1, 1, Configuration(**configuration), data))
-        self.report(SourceStatus(has_data=True, is_live=is_live))
+        self.report(SourceStatus(has_data=True, is_live=True))
 
 
 class Screen:
     def __init__(self) -> None:
-        self.browser, self.keepers, self.members = Browser(), Source(), Source()
+        self.browser, self.keepers = Browser(), Keepers()
         key = ViewKey(bytes(16), bytes(32))
-        self.viewing = Viewing(self.browser.services, self.browser.app, key, "/")
+        self.viewing = viewing.Viewing(self.browser.services, self.browser.app, key, "/")
 
     def text(self, name: str) -> str:
         self.viewing.poll()
@@ -42,30 +47,28 @@ class Screen:
 
 
 @pytest.fixture
-async def screen() -> Screen:
+async def screen(monkeypatch: pytest.MonkeyPatch) -> Screen:
     screen = Screen()
-    await screen.viewing.run([screen.keepers, screen.members])
+    monkeypatch.setattr(viewing, "follow", screen.keepers)
+    await screen.viewing.run(["wss://example.org/keeper/v1"], NativePlatform(), None)
     return screen
 
 
-async def test_it_never_goes_back_within_a_generation(screen: Screen) -> None:
-    screen.members.has(5, is_live=False)
-    screen.keepers.has(4)
-    assert screen.total() == 5
-    assert screen.text("view-state").startswith("It may be out of date.")
+async def test_a_site_without_keepers_says_that_the_link_cannot_work() -> None:
+    screen = Screen()
+    await screen.viewing.run([], NativePlatform(), None)
+    assert "A link to view needs a server" in screen.text("error-text")
+    assert screen.browser.page.shell.screen == "error"
+
+
+async def test_it_says_what_to_ask_for_while_no_keeper_has_a_copy(screen: Screen) -> None:
+    screen.keepers.report(SourceStatus(has_no_copy=True))
+    assert "Ask the sender to choose “Always available”" in screen.text("opening")
     screen.keepers.has(5)
     assert screen.text("view-state") == "Changes appear as they are made."
-    screen.members.has(2, generation=1)
-    assert screen.total() == 2
-
-
-async def test_of_two_clusters_it_stays_with_one_while_that_is_live(screen: Screen) -> None:
-    screen.members.has(5, cluster="one")
+    screen.keepers.report(SourceStatus(has_data=True, has_no_copy=True))
+    assert screen.text("view-state").startswith("It may be out of date. A link to view works only")
     assert screen.total() == 5
-    screen.keepers.has(9, cluster="other")
-    assert screen.total() == 5
-    screen.members.has(5, cluster="one", is_live=False)
-    assert screen.total() == 9
 
 
 async def test_an_app_that_ignores_can_write_is_disabled_and_refused(screen: Screen) -> None:
@@ -79,22 +82,11 @@ async def test_an_app_that_ignores_can_write_is_disabled_and_refused(screen: Scr
     assert (screen.total(), app.member.can_write, app.member.status.leader) == (1, False, None)
 
 
-@pytest.mark.slow
-async def test_a_link_to_view_that_was_given_without_a_majority_works_later(
-    devices: Devices,
-) -> None:
-    ann, bob = await devices.add(bootstrap=True), await devices.add()
-    await devices.close(ann)
-    bob.runner.act("link-to-view", bob.page.shell.find("testid", "link-to-view"))
-    for device in bob, ann:
-        await devices.reload(device)
-    await ann.until(lambda: INVITED in ann.runner._node.admin.metadata)
-
-
 async def test_it_says_that_the_link_was_replaced(screen: Screen) -> None:
-    screen.members.report(SourceStatus(is_replaced=True))
+    screen.keepers.report(SourceStatus(is_replaced=True))
     assert "has a new link" in screen.text("opening")
     screen.keepers.has(1)
+    screen.keepers.report(SourceStatus(has_data=True, is_live=True, is_replaced=True))
     assert "has a new link" in screen.text("view-state")
 
 

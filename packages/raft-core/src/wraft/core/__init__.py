@@ -76,7 +76,7 @@ if TYPE_CHECKING:
     from wraft.core.journal.startup import prepare_bootstrap
     from wraft.core.node import Node
     from wraft.core.observability.status import PeerLogSummary, PeerStatus, Status
-    from wraft.core.viewer import SourceStatus, Viewer
+    from wraft.core.viewer import Viewer
     from wraft.core.wire.decoding import MsgpackDecoder
 else:
     _LOADED_LATE = (
@@ -150,7 +150,6 @@ __all__ = [
     "SelectiveTransport",
     "SizedState",
     "SnapshotState",
-    "SourceStatus",
     "State",
     "StateFailed",
     "StateMistake",

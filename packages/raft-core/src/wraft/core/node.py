@@ -54,7 +54,6 @@ from wraft.core.state_machine.commands import Call
 from wraft.core.state_machine.sessions import MAX_RESULT_BYTES, Outcome
 from wraft.core.state_machine.state_machine import StateMachine
 from wraft.core.types import NodeId, RequestId, Role, is_keeper
-from wraft.core.viewer_port import ViewerPort
 from wraft.core.wire.messages import MAX_DATAGRAM_BYTES
 
 if TYPE_CHECKING:
@@ -643,13 +642,6 @@ class Node(Generic[Command, Result]):
         :param client: is told the outcomes
         """
         return ClientPort(self._started(), self._machine, name, client)
-
-    def serve_viewers(self) -> ViewerPort:
-        """Return what reads this member for viewers. ``wraft.transport.keeper.feed`` uses it.
-
-        :raises Stopped: this node was never started
-        """
-        return ViewerPort(self._started(), self._machine)
 
     # --- the driver, the transport and the event loop ------------------------------------------
 

@@ -3,8 +3,6 @@
 from collections.abc import Callable, Iterable
 from typing import Any, Generic, TypeVar
 
-from msgspec import Struct
-
 from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.log import Snapshot
 from wraft.core.consensus.membership.other_clusters import are_other_apps, wrong_app
@@ -18,24 +16,11 @@ from wraft.core.wire.entries import CONFIGURATION, Entry
 S = TypeVar("S", bound=State[Any, Any])
 
 
-class SourceStatus(Struct, frozen=True, kw_only=True):
-    """What the source that feeds a ``Viewer`` says about it."""
-
-    has_data: bool = False
-    """The viewer has caught up with the source once."""
-    is_live: bool = False
-    """It gets changes as they are committed."""
-    problem: str = ""
-    """Why it is not live, as a sentence; "" if nobody who has the data is there."""
-    is_replaced: bool = False
-    """The members have made a new link, so nothing newer will come."""
-
-
 class Viewer(Generic[S]):
     """Applies a snapshot and committed entries to ``state``, as a member does.
 
-    A *source* gives them to it, and must check that they are authentic and of one history. The
-    attributes are read-only.
+    ``wraft.transport.keeper.follow`` supplies them, and checks that they are authentic and of one
+    history. The attributes are read-only.
 
     :param state: a new, empty state
     :raises InvalidState: see ``Node``
@@ -65,7 +50,7 @@ class Viewer(Generic[S]):
         return lambda: self._observers.remove(callback)
 
     def reset(self) -> None:
-        """Return to the empty state: the source goes on with another cluster or generation."""
+        """Return to the empty state: the keepers have another cluster or generation."""
         self.restore(self._empty)
 
     def restore(self, snapshot: Snapshot) -> None:

@@ -20,7 +20,7 @@ import wraft.core.journal.forcing
 import wraft.core.observability.fault_tolerance
 import wraft.storage.indexeddb
 import wraft.storage.localstorage
-import wraft.transport.keeper.feed
+import wraft.transport.keeper
 import wraft.transport.webrtc.browser.js_types
 import wraft.transport.webrtc.transport
 import wraft.web.app

@@ -16,8 +16,8 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import AsyncIterator, Callable, Collection, Mapping
-from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, suppress
+from collections.abc import AsyncIterator, Collection, Mapping
+from contextlib import asynccontextmanager, suppress
 from enum import IntEnum
 from pathlib import Path
 from random import SystemRandom
@@ -48,7 +48,6 @@ from wraft.transport.common.cluster_key import cluster_name, key_bytes
 from wraft.transport.keeper import KeeperTransport
 
 T = TypeVar("T")
-_Service = Callable[[str], AbstractAsyncContextManager[object]]
 
 ROTATION: Final = "key/rotation"
 _MEMBER: Final = "key/member/"
@@ -141,8 +140,6 @@ class Keyholder:
         self._given = given
         self._directory = directory
         self._private = X25519PrivateKey.generate()
-        self._make_service: _Service | None = None
-        self._service = AsyncExitStack()
 
     async def load(self) -> bool:
         """Use the stored keys, before the transport starts. Return whether there are any.
@@ -184,13 +181,8 @@ class Keyholder:
         )
 
     @asynccontextmanager
-    async def follow(self, node: Node[Any, Any], service: _Service) -> AsyncIterator[None]:
-        """Take part in rotations during the block, if the transport can change its key.
-
-        :param service: makes what else runs with a key. It begins anew when that is dropped
-        """
-        await self._service.enter_async_context(service(self.keys.used[0]))
-        self._make_service = service
+    async def follow(self, node: Node[Any, Any]) -> AsyncIterator[None]:
+        """Take part in rotations during the block, if the transport can change its key."""
         changed = asyncio.Event()
         stop_observing = node.observe_status(lambda _: changed.set())
         task = asyncio.create_task(self._run(node, changed))
@@ -200,7 +192,6 @@ class Keyholder:
             stop_observing()
             task.cancel()
             await asyncio.wait([task])
-            await self._service.aclose()
 
     async def _run(self, node: Node[Any, Any], changed: asyncio.Event) -> None:
         while self.transport is not None and node.status().problem is None:
@@ -263,9 +254,6 @@ class Keyholder:
             await asyncio.to_thread(save_keys, self._directory, keys)
         if self.transport is not None:
             await self.transport.use_keys(keys.used, keys.retired)
-        if self._make_service is not None and keys.used[0] != before.used[0]:
-            await self._service.aclose()
-            await self._service.enter_async_context(self._make_service(keys.used[0]))
         self.keys = keys
         if keys.used != before.used:
             names = " and ".join(map(cluster_name, keys.used))

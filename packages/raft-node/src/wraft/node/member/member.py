@@ -10,7 +10,7 @@ import asyncio
 import os
 import time
 from collections.abc import Callable, Sequence
-from contextlib import AbstractAsyncContextManager, AsyncExitStack, ExitStack, nullcontext
+from contextlib import AsyncExitStack, ExitStack
 from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Final, Generic, Self
@@ -154,7 +154,6 @@ class Member(Generic[Command, Result]):
         self.client_server = ClientServer(self._handle)
         """Serves programs that are not members."""
         self._state, self._storage = state, storage
-        self._network = network
         self._data_directory = None if data_directory is None else Path(data_directory)
         self.keyholder = Keyholder(key, self.transport, self._data_directory)
         """Takes the new key when `wraft key rotate` replaces it."""
@@ -220,7 +219,7 @@ class Member(Generic[Command, Result]):
             if directory is not None:  # The class may have a new name, or module.
                 directory.save_identity(replace(identity, state=self.state_reference))
             self.client_server.start(self.node, parts_of(self.transport))
-            await stack.enter_async_context(self.keyholder.follow(self.node, self._make_feed))
+            await stack.enter_async_context(self.keyholder.follow(self.node))
             self._exit = stack.pop_all()
         return self
 
@@ -260,10 +259,6 @@ class Member(Generic[Command, Result]):
         check_flag("alone", alone)
         check_number("timeout", timeout)
         return await found_cluster(self.node, self.transport, alone=alone, by=by, seconds=timeout)
-
-    def _make_feed(self, key: str) -> AbstractAsyncContextManager[object]:
-        network = self._network
-        return network.make_feed(self.node, key) if network.introducers else nullcontext()
 
     async def _handle(self, request: Request, by: str) -> object:
         if isinstance(request, Init):

@@ -8,17 +8,16 @@ import os
 from collections.abc import Callable, Collection, Sequence
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, Protocol, runtime_checkable
+from typing import TYPE_CHECKING, Final, Protocol, runtime_checkable
 
 import msgspec
 
-from wraft.core import InvalidConfig, Node, NodeId, Transport
+from wraft.core import InvalidConfig, NodeId, Transport
 from wraft.transport.common import AddressReport, CombinedTransport, PartTransport
 from wraft.transport.keeper import KeeperEvent, KeeperInfo, KeeperTransport
-from wraft.transport.webrtc import SERVING_VIEWERS, IceServer, MeshSettings, TransportEvent
+from wraft.transport.webrtc import IceServer, TransportEvent
 
 if TYPE_CHECKING:
-    from wraft.transport.keeper.feed import Feed
     from wraft.transport.tcp import TcpEvent, TcpTransport
     from wraft.transport.webrtc.native.transport import NativeTransport
 
@@ -153,12 +152,7 @@ class Network(msgspec.Struct, frozen=True):
         except OSError as error:
             raise InvalidConfig(f"certificates cannot be used: {error}") from error
 
-    def _webrtc(
-        self,
-        key: str,
-        on_event: Callable[[Event], None] | None,
-        settings: MeshSettings | None = None,
-    ) -> NativeTransport:
+    def _webrtc(self, key: str, on_event: Callable[[Event], None] | None) -> NativeTransport:
         try:
             from wraft.transport.webrtc.native.transport import NativeTransport  # noqa: PLC0415  see above
         except ModuleNotFoundError as error:
@@ -172,15 +166,7 @@ class Network(msgspec.Struct, frozen=True):
             ice_servers=self.ice_servers,
             access_token=self._access_token if self.introducer_token_file else None,
             on_event=on_event,
-            settings=settings,
         )
-
-    def make_feed(self, node: Node[Any, Any], key: str) -> Feed:
-        """Make what serves the holders of a link to view. Only for a member with an introducer."""
-        from wraft.transport.keeper.feed import Feed  # noqa: PLC0415  see above
-        from wraft.transport.keeper.native import NativePlatform  # noqa: PLC0415  see above
-
-        return Feed(node, key, partial(self._webrtc, settings=SERVING_VIEWERS), NativePlatform())
 
     def make_keeper_transport(
         self, key: str, on_event: Callable[[Event], None] | None = None

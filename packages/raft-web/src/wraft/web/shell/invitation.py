@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import re
 import shlex
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, Final
 
@@ -43,22 +43,14 @@ class Invitation:
     """The elements of the dialog, for the cluster with this key.
 
     :param platform: derives the link to view; without it the dialog offers none
-    :param on_view_link: called whenever the dialog shows the link to view
     """
 
-    def __init__(
-        self,
-        services: Services,
-        key: str,
-        platform: Platform | None = None,
-        on_view_link: Callable[[], object] = lambda: None,
-    ) -> None:
+    def __init__(self, services: Services, key: str, platform: Platform | None = None) -> None:
         settings, address = services.settings, services.address
         self._document = document = services.document
         link = own_link(address, key, settings.link)
         self._services = services
         self._key = key
-        self._on_view_link = on_view_link
         self._url = self._edit_url = link.url
         self._view_url = ""
         self._code_url = ""
@@ -73,6 +65,12 @@ class Invitation:
         document.find("testid", "copy-command").dataset.text = command
         document.show_part("other-links", shown=bool(others))
         document.show_part("link-kinds", shown=False)
+        has_keepers = bool(settings.keepers) and settings.may_keep
+        document.set_text(
+            "view-needs-keeper",
+            f"A link to view needs a server that stores the {settings.noun}. "
+            + ("Choose “Always available” to get one." if has_keepers else "This site has none."),
+        )
         self._show(link.url)
         if platform is not None:
             services.spawn(self._offer_view_link(platform))
@@ -98,8 +96,6 @@ class Invitation:
         """Show the link to view, or the link to edit."""
         self._show(self._view_url if to_view else self._edit_url)
         self._draw_code()
-        if to_view:
-            self._on_view_link()
 
     def _show(self, url: str) -> None:
         """With the link to view, the stylesheet hides all that has the cluster key."""
@@ -122,11 +118,17 @@ class Invitation:
         """Close the dialog."""
         self._document.find("part", "invite").close()
 
-    def draw(self, connection_problem: str, process: str) -> None:
-        """Say why nobody can join now, and which processes are here; "" if it does not apply."""
-        self._document.show_text("invite-problem", connection_problem)
-        self._document.show_text("process-here", process)
-        self._document.show_part("together", shown=not process)
+    def draw(self, status: Status, connection_problem: str) -> None:
+        """Say why nobody can join now, and which processes are here.
+
+        Unless keepers store the data, the stylesheet hides the link to view: it would not work.
+        """
+        document, process = self._document, process_text(status, self._services.settings.noun)
+        document.find("part", "invite").dataset.kept = "yes" if status.keepers else "no"
+        # Keepers relay between devices that have no direct path.
+        document.show_text("invite-problem", "" if status.keepers else connection_problem)
+        document.show_text("process-here", process)
+        document.show_part("together", shown=not process)
 
 
 def keep_command(settings: Settings, key: str, introducers: Iterable[str]) -> str:

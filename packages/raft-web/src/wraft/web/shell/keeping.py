@@ -131,7 +131,7 @@ class Keeping:
         lines = (
             f"The {self._noun} stays on this device.",
             "The others get changes again when they open it while this device is here.",
-            "From then on, people must be here at the same time.",
+            "From then on, people must be here at the same time, and links to view stop working.",
         )
         self._services.dialog.ask(
             Question("Delete the copy on the server?", lines, "Delete it there", "Keep it"),

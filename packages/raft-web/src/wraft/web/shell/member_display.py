@@ -18,7 +18,6 @@ from wraft.web.notices.saving import (
 )
 from wraft.web.notices.status_panel import members_text, status_rows
 from wraft.web.page.messages import error_text
-from wraft.web.shell.invitation import process_text
 from wraft.web.shell.opening_screen import Opening, OpeningScreen, has_data
 
 if TYPE_CHECKING:
@@ -252,8 +251,7 @@ class MemberDisplay:
         # Without the app there is nothing to say about its data, unless this device has stopped.
         self._document.show_part("bar", shown=self.app_shown or status.problem is not None)
         self._draw_status_bar(status, introducer, problem)
-        # Keepers relay between devices that have no direct path.
-        self.invitation.draw("" if status.keepers else problem, process_text(status, self._noun))
+        self.invitation.draw(status, problem)
         if self.keeping is not None:
             self.keeping.draw(status)
         self._new_link.draw(status, has_app=self.app_shown)

@@ -53,7 +53,6 @@ from wraft.web.shell.opening_screen import has_data
 from wraft.web.shell.window_member import WindowInternals, WindowMember
 from wraft.web.storage.browser_storage import BrowserStorage
 from wraft.web.storage.cluster_store import (
-    HAS_VIEWERS,
     MAX_TITLE,
     MemberNames,
     WaitingChanges,
@@ -63,7 +62,6 @@ from wraft.web.storage.data_file import encode_file
 
 if TYPE_CHECKING:
     from wraft.transport.keeper import KeeperEvent, KeeperTransport
-    from wraft.transport.keeper.feed import Feed
     from wraft.transport.keeper.platform import Platform
     from wraft.transport.webrtc import TransportEvent
     from wraft.transport.webrtc.browser.transport import BrowserTransport
@@ -87,7 +85,6 @@ class MemberRunner:
     :param route: the route in the URL's fragment
     :param connect: makes the `BrowserTransport`
     :param connect_keepers: makes the transport to the site's keepers, if it has any
-    :param make_feed: makes what serves the holders of a link to view
     :param platform: derives the link to view; without it there is none
     """
 
@@ -101,7 +98,6 @@ class MemberRunner:
         window: Any,
         connect: Callable[..., BrowserTransport],
         connect_keepers: Callable[..., KeeperTransport],
-        make_feed: Callable[[Node[Any, Any]], Feed],
         platform: Platform | None = None,
     ) -> None:
         self.key = store.key
@@ -112,8 +108,6 @@ class MemberRunner:
         self._window = window
         self._connect = connect
         self._connect_keepers = connect_keepers
-        self._make_feed = make_feed
-        self._feed: Feed | None = None
         self._platform = platform if getattr(page, "viewable", False) else None
         self._keepers: KeeperTransport | None = None
         self._node: Node[Any, Any]
@@ -167,11 +161,9 @@ class MemberRunner:
             self._keepers = self._keepers_of(self.key, on_event=self._on_keeper_event)
         priority = await voter_priority(self._window)
         self._make_member(member, transport, priority, bootstrap=bootstrap)
-        async with self._node as node, self._make_feed(node) as self._feed:
+        async with self._node as node:
             if bootstrap and not node.status().voters:  # It has waited for this cluster before.
                 node.admin.bootstrap()
-            if self._store.load(HAS_VIEWERS, bool):
-                self._feed.invite()
             entered()
             self._display = display = self._make_display(transport, is_new=bootstrap)
             self._stop_if_storage_lost()
@@ -289,7 +281,7 @@ class MemberRunner:
             transport=transport,
             panel=self._panel,
             connection=self._connection,
-            invitation=Invitation(self._services, self.key, self._platform, self._invite_viewers),
+            invitation=Invitation(self._services, self.key, self._platform),
             keeping=keeping,
             new_link=self._new_link,
             is_new=is_new,
@@ -332,7 +324,7 @@ class MemberRunner:
         if self._display is not None:
             self._member.presence.leave()
             self._node.admin.step_down()
-        for transport in self.transport, self._keepers, self._feed:
+        for transport in self.transport, self._keepers:
             if transport is not None:
                 transport.leave()
         if isinstance(self._storage, BrowserStorage):
@@ -452,11 +444,6 @@ class MemberRunner:
         self._panel.on_status(status)
         if self._display is not None:
             self._display.on_status()
-
-    def _invite_viewers(self) -> None:
-        self._store.save(HAS_VIEWERS, value=True)
-        if self._feed is not None:
-            self._feed.invite()
 
     def _on_peer_state(self) -> None:
         if self._display is not None:

@@ -21,10 +21,8 @@ from wraft.storage.localstorage import MemberLock, local_area, lock_member
 from wraft.transport.common import LinkSettings
 from wraft.transport.common.cluster_key import new_key
 from wraft.transport.common.view_key import ViewKey
-from wraft.transport.keeper import follow
 from wraft.transport.keeper.browser import BrowserKeeperTransport, BrowserPlatform
-from wraft.transport.keeper.feed import Feed, follow_members
-from wraft.transport.webrtc import SERVING_VIEWERS, VIEWING, MeshSettings
+from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport
 from wraft.web.app import Page
 from wraft.web.elements import JsElement
@@ -35,7 +33,7 @@ from wraft.web.page.urls import PageAddress, introducer_urls
 from wraft.web.services import Services
 from wraft.web.shell.member_runner import MemberRunner
 from wraft.web.shell.old_versions import OldVersions
-from wraft.web.shell.viewing import Source, Viewing
+from wraft.web.shell.viewing import Viewing
 from wraft.web.storage.cluster_store import ClusterStore, last_bookmark
 from wraft.web.storage.storage_manager import StorageManager
 
@@ -152,14 +150,11 @@ class Tab:
         lock = taken or await self.other_tabs.lock()
         try:
             token = partial(_fetch_token, settings.token_url) if settings.token_url else None
-            urls = introducer_urls(settings.introducer, self.services.address)
-            serve = partial(BrowserTransport, urls, settings=SERVING_VIEWERS, access_token=token)
             self.runner = MemberRunner(
                 *(self.services, page, store, route),
                 window=window,
                 connect=partial(BrowserTransport, settings=TRANSPORT_SETTINGS, access_token=token),
                 connect_keepers=partial(BrowserKeeperTransport, token=token),
-                make_feed=partial(Feed, cluster_key=key, connect=serve, platform=BrowserPlatform()),
                 platform=BrowserPlatform(),
             )
             self._old_versions = self.runner.old_versions
@@ -172,21 +167,11 @@ class Tab:
 
     async def view(self, page: Page, key: ViewKey, route: str) -> None:
         """Show the data of a link to view until the page is closed."""
-        settings, address, platform = (
-            self.services.settings,
-            self.services.address,
-            BrowserPlatform(),
-        )
+        services, settings = self.services, self.services.settings
+        keepers = introducer_urls(settings.keepers if settings.may_keep else (), services.address)
         token = partial(_fetch_token, settings.token_url) if settings.token_url else None
-        keepers = introducer_urls(settings.keepers if settings.may_keep else (), address)
-        introducers = introducer_urls(settings.introducer, address)
-        connect = partial(BrowserTransport, introducers, settings=VIEWING, access_token=token)
-        sources: list[Source] = [
-            lambda viewer, on: follow(viewer, key, keepers, platform, report=on, token=token),
-            lambda viewer, on: follow_members(key, viewer, on, connect, platform),
-        ]
-        self.viewing = Viewing(self.services, page, key, route)
-        await self.viewing.run(sources)
+        self.viewing = Viewing(services, page, key, route)
+        await self.viewing.run(keepers, BrowserPlatform(), token)
 
     def newest_key(self, key: str) -> str:
         """Return this key, or that of the new link to which this device has moved from it."""

@@ -1,4 +1,4 @@
-"""The page of a link to view: the app, live, without a member. It stores nothing."""
+"""The page of a link to view: the app, live from the keepers. It runs no member."""
 
 from __future__ import annotations
 
@@ -6,55 +6,32 @@ import asyncio
 import logging
 import time
 from collections.abc import Awaitable, Callable, Iterable, Sequence
-from functools import partial
 from itertools import islice
-from typing import TYPE_CHECKING, Any, Final, NamedTuple, TypeAlias, cast
+from typing import TYPE_CHECKING, Any, Final, cast
 
-from wraft.core import RaftError, Refused, Role, SourceStatus, Status, Viewer, WrongApp
+from wraft.core import RaftError, Refused, Role, Status, Viewer, WrongApp
+from wraft.transport.keeper import SourceStatus, follow
 from wraft.web.app import Commands, L, Person
 from wraft.web.page.messages import error_text
 from wraft.web.page.urls import format_fragment
 from wraft.web.shell.member_display import DrawScheduler
-from wraft.web.shell.opening_screen import STUCK_AFTER, nobody_text
+from wraft.web.shell.opening_screen import STUCK_AFTER
 from wraft.web.shell.window_member import Countdowns
 
 if TYPE_CHECKING:
     from wraft.transport.common.view_key import ViewKey
+    from wraft.transport.keeper import Token
+    from wraft.transport.keeper.platform import Platform
     from wraft.web.app import FullRoom, Page
     from wraft.web.services import Services
 
 _log = logging.getLogger("wraft.web")
 
-Source: TypeAlias = Callable[[Viewer[Any], Callable[[SourceStatus], None]], Awaitable[object]]
-"""Feeds a viewer of its own, and reports its status, until it is cancelled."""
-
 _NOBODY: Final = Person("viewer", "Viewer", "#6a7080", "")
 
 
-class Replica(NamedTuple):
-    """What one source has."""
-
-    viewer: Viewer[Any]
-    status: SourceStatus
-
-
-def choose_replica(replicas: Iterable[Replica], shown: Viewer[Any] | None) -> Replica | None:
-    """Return the newest that has data. Of two clusters, a live one wins, and then `shown`."""
-
-    def position(replica: Replica) -> tuple[int, int, bool]:
-        viewer = replica.viewer
-        return viewer.configuration.generation, viewer.index, replica.status.is_live
-
-    ready = [replica for replica in replicas if replica.status.has_data]
-    if not ready:
-        return None
-    first = max(ready, key=lambda one: (one.status.is_live, one.viewer is shown))
-    cluster = first.viewer.configuration.cluster
-    return max((one for one in ready if one.viewer.configuration.cluster == cluster), key=position)
-
-
 class Viewing:
-    """Runs the sources, and draws the app and its bar."""
+    """Follows the keepers, and draws the app and its bar."""
 
     def __init__(self, services: Services, page: Page, key: ViewKey, route: str) -> None:
         self.key = key
@@ -62,25 +39,27 @@ class Viewing:
         self._document = services.document
         self._noun = services.settings.noun
         self._page = page
-        self._replicas: list[Replica] = []
+        self._viewer = Viewer(page.make_state())
+        self._viewer.observe(self._on_change)
+        self._status = SourceStatus()
         self._scheduler = DrawScheduler(
             self._draw, self._document.is_hidden, asyncio.get_running_loop()
         )
-        self._room = ViewerRoom(services, key, route, page.make_state(), self._on_change)
+        self._room = ViewerRoom(services, key, route, self._viewer, self._on_change)
         self._is_mounted = self._app_changed = False
         self._began = time.monotonic()
 
-    async def run(self, sources: Sequence[Source]) -> None:
-        """Show the data until the page is closed."""
+    async def run(self, keepers: Sequence[str], platform: Platform, token: Token | None) -> None:
+        """Show the data that the keepers at these URLs have, until the page is closed."""
+        if not keepers:
+            self._document.show_error(
+                f"A link to view needs a server that stores the {self._noun}. This site has none.",
+                "Ask its sender for the link to edit.",
+            )
+            return
         self._document.show_screen("opening")
-        running = []
-        for number, source in enumerate(sources):
-            viewer = Viewer(self._page.make_state())
-            viewer.observe(self._on_change)
-            self._replicas.append(Replica(viewer, SourceStatus()))
-            running.append(source(viewer, partial(self._on_status, number)))
         self._scheduler.request()
-        await asyncio.gather(*running)
+        await follow(self._viewer, self.key, keepers, platform, report=self._on_status, token=token)
 
     def set_route(self, route: str) -> None:
         """The route in the URL has changed."""
@@ -92,8 +71,8 @@ class Viewing:
         self._scheduler.request()
         self._scheduler.flush()
 
-    def _on_status(self, number: int, status: SourceStatus) -> None:
-        self._replicas[number] = self._replicas[number]._replace(status=status)
+    def _on_status(self, status: SourceStatus) -> None:
+        self._status = status
         self._on_change()
 
     def _on_change(self) -> None:
@@ -101,25 +80,22 @@ class Viewing:
         self._scheduler.request()
 
     def _draw(self) -> None:
-        document, room = self._document, self._room
+        document, status = self._document, self._status
         if document.screen == "error":
             return
-        if error := next(filter(None, (one.viewer.problem for one in self._replicas)), None):
+        if error := self._viewer.problem:
             document.show_part("view-bar", shown=False)
             document.show_error(*self._explain(error))
             return
-        chosen = choose_replica(self._replicas, room.viewer)
-        if chosen is not None and self._app_changed:
-            room.viewer, self._app_changed = chosen.viewer, False
+        if status.has_data and self._app_changed:
+            self._app_changed = False
             self._draw_app()
-        is_replaced = any(one.status.is_replaced for one in self._replicas)
-        is_live = chosen is not None and chosen.status.is_live and not is_replaced
-        sentence = self._describe(is_live=is_live, is_replaced=is_replaced)
         if self._is_mounted:
-            document.set_text("view-state", sentence)
+            is_live = status.is_live and not status.is_replaced
+            document.set_text("view-state", self._describe(status))
             document.find("field", "view-lamp").className = "lamp safe" if is_live else "lamp"
         else:
-            document.set_text("opening", sentence)
+            document.set_text("opening", self._describe(status))
 
     def _draw_app(self) -> None:
         try:
@@ -137,23 +113,23 @@ class Viewing:
         except Exception as error:  # noqa: BLE001  (the app's code)
             self._room.report(error)
 
-    def _describe(self, *, is_live: bool, is_replaced: bool) -> str:
+    def _describe(self, status: SourceStatus) -> str:
         noun = self._noun
-        if is_live:
-            return "Changes appear as they are made."
-        if is_replaced:
+        if status.is_replaced:
             return f"This {noun} has a new link, and this one shows no more changes. Ask for it."
-        problem = next(filter(None, (one.status.problem for one in self._replicas)), "")
-        if self._document.is_offline():
-            problem = "This device is offline."
+        if status.is_live:
+            return "Changes appear as they are made."
+        if status.has_no_copy:
+            return "It may be out of date. " * self._is_mounted + (
+                f"A link to view works only while the server stores the {noun}, and it does not. "
+                "Ask the sender to choose “Always available” under “Invite”."
+            )
+        problem = "This device is offline." if self._document.is_offline() else status.problem
         if self._is_mounted:
-            nobody = f"Nobody who has this {noun} is here. Ask whether there is a new link."
-            return f"It may be out of date. {problem or nobody}"
-        if time.monotonic() - self._began < STUCK_AFTER:
-            return f"Looking for the {noun}…"
-        if not problem and any(one.viewer.index for one in self._replicas):
-            return f"Getting the {noun}…"
-        return f"{problem} This page keeps trying." if problem else nobody_text(noun)
+            return f"It may be out of date. {problem}".strip()
+        if problem and time.monotonic() - self._began >= STUCK_AFTER:
+            return f"{problem} This page keeps trying."
+        return f"Getting the {noun}…" if self._viewer.index else f"Looking for the {noun}…"
 
     def _explain(self, error: RaftError) -> tuple[str, str]:
         if isinstance(error, WrongApp):
@@ -171,29 +147,33 @@ class ViewerRoom:
     can_write = False
     changes = people = ()
     me = _NOBODY
-    viewer: Viewer[Any] | None = None
-    """Set it before the app is mounted."""
 
     def __init__(
-        self, services: Services, key: ViewKey, route: str, state: Any, refresh: Callable[[], None]
+        self,
+        services: Services,
+        key: ViewKey,
+        route: str,
+        viewer: Viewer[Any],
+        refresh: Callable[[], None],
     ) -> None:
         self._services = services
         self._key = key
+        self._viewer = viewer
         self._locals: dict[object, Any] = {}
         self.route = route
         self.refresh = refresh
-        self.do: Any = Commands(type(state), self.propose)
+        self.do: Any = Commands(type(viewer.state), self.propose)
         self.seconds_until = Countdowns(time.time, refresh).seconds_until
 
     @property
     def state(self) -> Any:
-        return self.viewer and self.viewer.state
+        return self._viewer.state
 
     optimistic_state = state
 
     @property
     def status(self) -> Status:
-        index, term = (self.viewer.index, self.viewer.term) if self.viewer else (0, 0)
+        index, term = self._viewer.index, self._viewer.term
         return Status(
             node_id=self.me.id,
             role=Role.LEARNER,

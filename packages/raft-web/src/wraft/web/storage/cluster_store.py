@@ -55,8 +55,6 @@ _NAMES: Final = "raft-web-names/{app}/{name}"
 """`MemberNames` as JSON."""
 LINK_NOTES: Final = "raft-web-link/{app}/{name}"
 """What is left to do about a new link (`administration.new_link`)."""
-HAS_VIEWERS: Final = "raft-web-viewers/{app}/{name}"
-"""This device has shown the link to view. Without a majority, the others learn of that later."""
 OLD_VERSIONS: Final = "raft-web-old/{app}/{name}/"
 """With a number and a reason behind it: a state that was given up (`shell.old_versions`)."""
 
@@ -372,7 +370,7 @@ async def delete_cluster(area: Area, browser: Browser, app: str, name: str) -> N
     delete_waiting_changes(area, app, name)
     for key in keys_under(area, OLD_VERSIONS.format(app=app, name=name)):
         area.removeItem(key)
-    for item in (_NAMES, LINK_NOTES, HAS_VIEWERS, _BOOKMARK):
+    for item in (_NAMES, LINK_NOTES, _BOOKMARK):
         area.removeItem(item.format(app=app, name=name))
 
 

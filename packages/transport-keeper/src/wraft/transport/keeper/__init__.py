@@ -5,7 +5,7 @@ A process uses `native.NativeKeeperTransport`, and a page `browser.BrowserKeeper
 
 from wraft.transport.keeper.connection import Token, is_keeper_address
 from wraft.transport.keeper.events import KeeperChanged, KeeperEvent, KeeperInfo, OtherCopy
-from wraft.transport.keeper.following import follow
+from wraft.transport.keeper.following import SourceStatus, follow
 from wraft.transport.keeper.keys import view_key_of
 from wraft.transport.keeper.transport import KeeperTransport
 
@@ -15,6 +15,7 @@ __all__ = [
     "KeeperInfo",
     "KeeperTransport",
     "OtherCopy",
+    "SourceStatus",
     "Token",
     "follow",
     "is_keeper_address",

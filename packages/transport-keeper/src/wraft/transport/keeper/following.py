@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 
 import msgspec
 
-from wraft.core import SourceStatus, Viewer, generation_of
+from wraft.core import Viewer, generation_of
 from wraft.core.consensus import log
 from wraft.core.consensus.log import IncomingSnapshot
 from wraft.core.consensus.quorum import is_quorum
@@ -41,6 +41,21 @@ _SILENCE: Final = 4 * frames.VIEWER_HEARTBEAT
 _log = logging.getLogger("wraft.transport.keeper")
 
 
+class SourceStatus(msgspec.Struct, frozen=True, kw_only=True):
+    """What `follow` reports about the keepers from which a viewer gets its data."""
+
+    has_data: bool = False
+    """The viewer has caught up with a keeper once."""
+    is_live: bool = False
+    """It gets changes as they are committed."""
+    problem: str = ""
+    """Why a keeper cannot be used, as a message for people; "" while the viewer is live."""
+    has_no_copy: bool = False
+    """All keepers say that they do not store this cluster."""
+    is_replaced: bool = False
+    """The members have made a new link, so nothing newer will come."""
+
+
 async def follow(
     viewer: Viewer[Any],
     view_key: ViewKey,
@@ -54,7 +69,7 @@ async def follow(
 
     It connects again and again, and waits while the cluster is not kept.
 
-    :param viewer: a new one, which no other source feeds
+    :param viewer: a new one, which nothing else feeds
     :param urls: the addresses of the keepers
     :param platform: a `native.NativePlatform` or a `browser.BrowserPlatform`
     :param report: called with each new status; must not raise
@@ -86,6 +101,7 @@ class _Keeper(msgspec.Struct):
     incoming: IncomingSnapshot | None = None
     is_caught_up: bool = False
     """The viewer has reached the commit index of `copy` once."""
+    has_no_copy: bool = False
     problem: str = ""
     failures: int = 0
 
@@ -132,7 +148,7 @@ class _Follower:
                 keeper.failures += 8
             except Exception:  # noqa: BLE001 - it is logged, and the next attempt may work
                 _log.exception("%s: the connection failed", name)
-            keeper.copy, keeper.is_caught_up = None, False
+            keeper.copy, keeper.is_caught_up, keeper.has_no_copy = None, False, False
             keeper.failures += 1
             self._update_status()
             await asyncio.sleep(retry_delay(rng, keeper.failures, _FIRST_DELAY, _LONGEST_DELAY))
@@ -166,7 +182,8 @@ class _Follower:
                 raise Forged
             history = cluster, generation_of(opened.term)
             request = self._on_reply(keeper, _Copy(frame.keeper_id, history, opened))
-        elif isinstance(frame, frames.Copy) and frame.keeper_id is None:
+        keeper.has_no_copy = isinstance(frame, frames.Copy) and frame.keeper_id is None
+        if keeper.has_no_copy:
             keeper.copy, keeper.is_caught_up = None, False
         keeper.problem, keeper.failures = "", 0
         self._update_status()
@@ -282,6 +299,7 @@ class _Follower:
             has_data=self._has_data,
             is_live=is_live,
             problem=next(iter(problems), ""),
+            has_no_copy=all(keeper.has_no_copy for keeper in self.keepers),
             is_replaced=self._is_replaced,
         )
         if status != self._status:

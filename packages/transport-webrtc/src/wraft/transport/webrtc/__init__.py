@@ -24,18 +24,13 @@ from wraft.transport.webrtc.events import (
 )
 from wraft.transport.webrtc.ice import TURN_ERRORS, IceServer, NetworkPath, usable_servers
 from wraft.transport.webrtc.settings import (
-    SERVING_VIEWERS,
-    VIEWING,
     MeshSettings,
     NegotiationSettings,
     SignallingSettings,
-    Topology,
 )
 
 __all__ = [
-    "SERVING_VIEWERS",
     "TURN_ERRORS",
-    "VIEWING",
     "IceServer",
     "IntroducerChanged",
     "IntroducerRefused",
@@ -49,7 +44,6 @@ __all__ = [
     "PeerLeft",
     "SignalIgnored",
     "SignallingSettings",
-    "Topology",
     "TransportError",
     "TransportEvent",
     "WebRTCUnavailable",

@@ -1,8 +1,5 @@
 """The settings of a WebRTC transport."""
 
-import enum
-from typing import Final
-
 import msgspec
 
 from wraft.transport.common import LinkSettings
@@ -47,19 +44,6 @@ class SignallingSettings(Settings, frozen=True, kw_only=True):
     """After this time in the room, the next delay is `first_delay` again."""
 
 
-class Topology(enum.Enum):
-    """Who connects to whom. Hubs and spokes make a star."""
-
-    MESH = enum.auto()
-    """Members, which trust each other."""
-    HUB = enum.auto()
-    """Begins no connection, and accepts all. It does not trust its peers: it limits how many
-    connect in a second, and ends a link that carries many frames, or a message above 64 KiB. After
-    a flood of signals it leaves the room for some seconds."""
-    SPOKE = enum.auto()
-    """Connects only to the peers of `choose_peers`, however long they take."""
-
-
 class MeshSettings(msgspec.Struct, frozen=True, kw_only=True):
     """The limits and times of a mesh. The defaults suit browsers and servers.
 
@@ -70,7 +54,6 @@ class MeshSettings(msgspec.Struct, frozen=True, kw_only=True):
     link: LinkSettings = LinkSettings()
     negotiation: NegotiationSettings = NegotiationSettings()
     signalling: SignallingSettings = SignallingSettings()
-    topology: Topology = Topology.MESH
 
     def __post_init__(self) -> None:
         for name, kind in MeshSettings.__annotations__.items():
@@ -81,16 +64,3 @@ class MeshSettings(msgspec.Struct, frozen=True, kw_only=True):
             raise ValueError(
                 f"channel_limit is {self.link.channel_limit}, but must be above {LOW_THRESHOLD}"
             )
-
-
-# Viewers ask again and again, so pings are needless. One message can have the whole state.
-_TO_VIEWERS: Final = LinkSettings(max_payload=128 * 2**20, ping_interval=5.0, dead_after=30.0)
-# The room is full only for a moment: viewers leave it when they are connected.
-_SOON_AGAIN: Final = SignallingSettings(slow_delay=5.0)
-
-SERVING_VIEWERS: Final = MeshSettings(
-    link=_TO_VIEWERS, signalling=_SOON_AGAIN, topology=Topology.HUB
-)
-"""For the second transport of a member, that of `wraft.transport.keeper.feed.Feed`."""
-VIEWING: Final = MeshSettings(link=_TO_VIEWERS, signalling=_SOON_AGAIN, topology=Topology.SPOKE)
-"""For the transport of a viewer, that of `wraft.transport.keeper.feed.follow_members`."""

@@ -182,11 +182,6 @@ class MeshTransport(MemberTransport[Mesh, TransportEvent], ABC, Generic[BackendT
         """End the link to a peer as if it had failed; it is made again. False: there is none."""
         return self._mesh is not None and self._mesh.drop(peer)
 
-    def leave_room(self) -> None:
-        """Disconnect from the introducers for good. The links continue, and none is made again."""
-        if self._mesh is not None:
-            self._mesh.introducers.leave()
-
     @abstractmethod
     async def stop(self) -> None:
         """Leave the cluster's room and close everything. Idempotent."""

@@ -23,7 +23,7 @@ from wraft.transport.webrtc.browser.js_types import (
     Window,
 )
 from wraft.transport.webrtc.ice import IceServer, NetworkPath, explain_turn_error, path_of
-from wraft.transport.webrtc.mesh.backend import Peering, check_description
+from wraft.transport.webrtc.mesh.backend import Peering
 from wraft.transport.webrtc.signalling.signals import Candidate
 
 _LABEL = "raft"
@@ -62,7 +62,6 @@ class BrowserConnection:
         self._handlers.on(self._connection, "onicecandidate", self._on_candidate)
         self._handlers.on(self._connection, "onicecandidateerror", self._on_candidate_error)
         self._handlers.on(self._connection, "onconnectionstatechange", self._on_state)
-        self._handlers.on(self._connection, "ondatachannel", self._on_other_channel)
         self._handlers.on(self._channel, "onopen", self._on_open)
         self._handlers.on_frame(self._channel, self._on_frame)
         self._handlers.on(self._channel, "onbufferedamountlow", self._on_low)
@@ -96,10 +95,6 @@ class BrowserConnection:
 
     def _on_frame(self, size: int) -> None:
         self._peering.receive(self._memory[:size].tobytes())
-
-    def _on_other_channel(self, _event: object) -> None:
-        # No limit would count its messages, but each of them takes the page's time.
-        self._peering.receive(b"")  # An invalid frame ends the link.
 
     def _on_open(self, _event: object) -> None:
         self._peering.on_opened()
@@ -177,8 +172,6 @@ class BrowserConnection:
                 await self._steps.popleft()()
         except JsException as error:
             self._end(f"the browser reports an error: {error}")
-        except ValueError as error:
-            self._end(str(error))
         except asyncio.CancelledError:
             return  # by `close`. The task would keep the exception, and with it this object.
         finally:
@@ -189,7 +182,6 @@ class BrowserConnection:
         self._peering.on_local_description(self._connection.localDescription.sdp)
 
     async def _take_description(self, kind: str, sdp: str) -> None:
-        check_description(sdp)
         await self._connection.setRemoteDescription(to_object({"type": kind, "sdp": sdp}))
 
     async def _add_candidate(self, candidate: Candidate) -> None:

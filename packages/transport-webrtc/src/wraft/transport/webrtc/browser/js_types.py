@@ -77,7 +77,6 @@ class PeerConnection(Protocol):
     onicecandidate: Proxy | None
     onicecandidateerror: Proxy | None
     onconnectionstatechange: Proxy | None
-    ondatachannel: Proxy | None
 
     def createDataChannel(self, label: str, options: object) -> DataChannel: ...
     def setLocalDescription(self) -> Awaitable[None]: ...

@@ -36,16 +36,6 @@ class WebRTCConnection(Channel, Protocol):
         """Close everything and report nothing any more. Idempotent."""
 
 
-def check_description(sdp: str) -> None:
-    """Check a peer's SDP. A browser would open sockets and decoders for each further section.
-
-    :raises ValueError: it describes anything but one data channel.
-    """
-    media = [line for line in sdp.splitlines() if line.lstrip().startswith("m=")]
-    if len(media) != 1 or not media[0].startswith("m=application "):
-        raise ValueError("the SDP must describe one data channel and nothing else")
-
-
 class Backend(Protocol):
     """What a platform provides. Only `connect` may raise."""
 
@@ -75,17 +65,13 @@ class PeeringOwner(Protocol):
 class Peering:
     """A connection to a peer, and the link over it. The connection reports here."""
 
-    __slots__ = ("_owner", "connection", "hint", "is_limited", "link", "offer", "peer", "receive")
+    __slots__ = ("_owner", "connection", "hint", "link", "offer", "peer", "receive")
 
     receive: Callable[[bytes], None]
     """Takes each frame of the channel."""
 
-    def __init__(
-        self, owner: PeeringOwner, peer: str, offer: str, *, is_limited: bool = False
-    ) -> None:
+    def __init__(self, owner: PeeringOwner, peer: str, offer: str) -> None:
         self._owner = owner
-        self.is_limited = is_limited
-        """The peer is not trusted, and may send only a few small frames: see `Topology.HUB`."""
         self.peer = peer
         self.offer = offer
         """The id of the offer that began the connection."""

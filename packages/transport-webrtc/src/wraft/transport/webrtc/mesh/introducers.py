@@ -132,11 +132,6 @@ class Introducers:
         for one in self._all:
             one.reconnect()
 
-    def back_off(self) -> None:
-        """Close the connections, and make them again later, as after a failure."""
-        for one in self._all:
-            one.back_off()
-
     def tick(self, now: float) -> None:
         """Do what is due."""
         for one in self._all:
@@ -255,11 +250,6 @@ class Introducer:
     def reconnect(self) -> None:
         """Connect anew at once, because the network changed."""
         self._execute(self.client.reconnect(self._clock()))
-
-    def back_off(self) -> None:
-        """Close the connection, and make it again later."""
-        self._close_socket()
-        self.on_closed()
 
     def tick(self, now: float) -> None:
         """Do what is due."""

@@ -28,15 +28,14 @@ from wraft.transport.webrtc.ice import IceServer, usable_servers
 from wraft.transport.webrtc.mesh import peer_negotiation as negotiation
 from wraft.transport.webrtc.mesh.backend import Backend, Peering, WebRTCConnection
 from wraft.transport.webrtc.mesh.introducers import Introducers
-from wraft.transport.webrtc.mesh.peer_links import PeerLinks, RateLimit
+from wraft.transport.webrtc.mesh.peer_links import PeerLinks
 from wraft.transport.webrtc.mesh.peer_negotiation import Stage
 from wraft.transport.webrtc.mesh.room_negotiations import Negotiator
-from wraft.transport.webrtc.settings import MeshSettings, Topology
+from wraft.transport.webrtc.settings import MeshSettings
 from wraft.transport.webrtc.signalling import frames as introducer
 from wraft.transport.webrtc.signalling.signals import (
     Authenticator,
     Candidate,
-    Offer,
     Wanted,
     read_body,
     write_body,
@@ -45,10 +44,6 @@ from wraft.transport.webrtc.signalling.signals import (
 _SUSPENDED = 20.0
 """A tick that is this many seconds late shows that the process was suspended. The introducer may
 have closed the connection meanwhile, because its pings were not answered."""
-_HUB_REQUESTS = 5.0, 256.0
-"""How many requests for a connection a hub takes in a second, and at once."""
-_HUB_FRAMES = 100.0, 3000.0
-"""The same for frames of its introducers. A spoke needs about ten to connect."""
 
 
 class Mesh:
@@ -92,12 +87,7 @@ class Mesh:
             owner=self,
             settings=settings.signalling,
         )
-        self._is_hub = settings.topology is Topology.HUB
-        self._requests = RateLimit(clock(), *_HUB_REQUESTS)
-        self._frames = RateLimit(clock(), *_HUB_FRAMES)
-        self._negotiator = Negotiator(
-            member, rng=rng, settings=settings.negotiation, topology=settings.topology
-        )
+        self._negotiator = Negotiator(member, rng=rng, settings=settings.negotiation)
         self._links = PeerLinks(
             member,
             backend=backend,
@@ -108,7 +98,6 @@ class Mesh:
             clock=clock,
             settings=settings.link,
             on_ended=self.schedule,
-            limits_peers=self._is_hub,
         )
         self._connected = self._links.connected
         self._next_tick: float | None = None
@@ -211,8 +200,7 @@ class Mesh:
         for peer in peers:
             self._callbacks.emit(PeerJoined(peer))
         self._execute(self._negotiator.on_found(self._clock(), peers))
-        if not self._is_hub:
-            self._request_offers(peers)
+        self._request_offers(peers)
 
     def on_rerouted(self, peers: Sequence[str]) -> None:
         """See `IntroducersOwner`."""
@@ -238,9 +226,6 @@ class Mesh:
 
     def on_introducer_frame(self, frame: introducer.ServerFrame) -> None:
         """See `IntroducersOwner`."""
-        if self._is_hub and not self._frames.allows(self._clock()):
-            self.introducers.back_off()  # To read and ignore them would still take all its time.
-            return
         match frame:
             case introducer.Joined(member):
                 self._callbacks.emit(PeerJoined(member))
@@ -268,8 +253,6 @@ class Mesh:
             self._callbacks.emit(SignalIgnored(sender, f"an invalid signal: {error}"))
             return
         if self._authenticator.verify(sender, body):
-            if self._is_hub and isinstance(body, Offer | Wanted) and not self._requests.allows(now):
-                return
             self._execute(self._negotiator.on_signal(now, sender, body))
         elif self._report_limiter.allows(now, sender):
             self._callbacks.emit(NotAuthenticated(sender))

@@ -6,7 +6,6 @@ the new link ends; otherwise it replaces the other one. An older incarnation is 
 """
 
 from collections.abc import Callable, Sequence
-from functools import partial
 
 from wraft.transport.common import (
     ConnectionFailed,
@@ -17,7 +16,6 @@ from wraft.transport.common import (
 )
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
-from wraft.transport.common.framing import CHUNK_BYTE
 from wraft.transport.common.incarnations import Comparison
 from wraft.transport.common.link import LEAVING, Link
 from wraft.transport.common.link_table import LinkTable
@@ -34,16 +32,12 @@ _NO_TURN_SERVER = (
     "introducer can name one."
 )
 
-_LIMITED_FRAMES = 15.0, 100.0
-"""How many frames of up to 1 KiB a limited peer may send in a second, and at once."""
-
 
 class PeerLinks(LinkTable[Peering]):
     """The links over WebRTC. Makes their connections, and tells the negotiator about them.
 
     :param owner: sends to the peers what the connections report
     :param on_ended: called when a link ended by itself; a deadline may have changed then
-    :param limits_peers: see `Topology.HUB`
     """
 
     def __init__(
@@ -58,7 +52,6 @@ class PeerLinks(LinkTable[Peering]):
         clock: Callable[[], float],
         settings: LinkSettings,
         on_ended: Callable[[], None],
-        limits_peers: bool,
     ) -> None:
         super().__init__(
             member,
@@ -72,13 +65,12 @@ class PeerLinks(LinkTable[Peering]):
         self._owner = owner
         self._negotiator = negotiator
         self._ended = on_ended
-        self._limits_peers = limits_peers
         self._attempts: dict[str, Peering] = {}
         """The connections whose links are not connected yet. Then they move to `current`."""
 
     def connect(self, peer: str, offer: str, ice_servers: Sequence[IceServer]) -> Peering | None:
         """Make a connection and its link. None if the backend cannot: then that is reported."""
-        peering = Peering(self._owner, peer, offer, is_limited=self._limits_peers)
+        peering = Peering(self._owner, peer, offer)
         if not any(server.is_relay() for server in ice_servers):
             peering.hint = _NO_TURN_SERVER
         try:
@@ -88,9 +80,6 @@ class PeerLinks(LinkTable[Peering]):
             self._callbacks.emit(ConnectionFailed(peer, LossReason.CLOSED, str(error)))
             return None
         peering.attach(connection, self._make_link(peering.peer, connection))
-        if self._limits_peers:
-            limit = RateLimit(self._clock(), *_LIMITED_FRAMES)
-            peering.receive = partial(self._receive_limited, peering.link, limit)
         self._attempts[peering.peer] = peering
         if self.deadline is None:
             self.deadline = self._clock() + self._settings.ping_interval
@@ -127,12 +116,6 @@ class PeerLinks(LinkTable[Peering]):
             peering.connection.close()
         self._attempts.clear()
         super().close()
-
-    def _receive_limited(self, link: Link, limit: "RateLimit", frame: bytes) -> None:
-        if frame[:1] != CHUNK_BYTE and limit.allows(self._clock(), len(frame)):
-            link.receive(frame)
-        else:
-            link.end(LossReason.PROTOCOL_ERROR, "it sends too much")
 
     def _peerings_of(self, peer: str) -> list[Peering]:
         return [table[peer] for table in (self._attempts, self.current) if peer in table]
@@ -171,22 +154,3 @@ class PeerLinks(LinkTable[Peering]):
             self._negotiator.go_back(self._clock(), peering.peer, standing.offer)
         hint = peering.hint if reason in _NETWORK_FAILURES else None
         self._callbacks.emit(ConnectionFailed(peering.peer, reason, detail, hint))
-
-
-class RateLimit:
-    """What one peer may still send, in KiB. Times are seconds of any clock."""
-
-    def __init__(self, now: float, rate: float, burst: float) -> None:
-        self._rate = rate
-        self._left = self._burst = burst
-        self._filled_at = now
-
-    def allows(self, now: float, size: int = 0) -> bool:
-        """Count a frame of `size` bytes, unless it is too much."""
-        self._left = min(self._burst, self._left + (now - self._filled_at) * self._rate)
-        self._filled_at = now
-        cost = max(1.0, size / 1024)
-        if self._left < cost:
-            return False
-        self._left -= cost
-        return True

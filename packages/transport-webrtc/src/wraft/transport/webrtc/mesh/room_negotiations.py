@@ -20,7 +20,7 @@ from wraft.transport.webrtc.mesh.peer_negotiation import (
     PeerNegotiation,
     Stage,
 )
-from wraft.transport.webrtc.settings import NegotiationSettings, Topology
+from wraft.transport.webrtc.settings import NegotiationSettings
 from wraft.transport.webrtc.signalling.signals import (
     Answer,
     Body,
@@ -49,7 +49,6 @@ class Negotiator:
         *,
         rng: Random,
         settings: NegotiationSettings | None = None,
-        topology: Topology = Topology.MESH,
     ) -> None:
         self._member = member
         self._rng = rng
@@ -59,9 +58,8 @@ class Negotiator:
         self._needed: frozenset[str] | None = None
         """The peers that the member needs, also those that another transport connects; None: all.
         """
-        self._topology = topology
-        self._accepts_others = topology is not Topology.SPOKE
-        self._connects_to_all = topology is Topology.MESH
+        self._accepts_others = True
+        self._connects_to_all = True
         self._excluded: frozenset[str] = frozenset()
         """Peers that another transport has connected."""
         self._check_at: float | None = None
@@ -88,10 +86,9 @@ class Negotiator:
     ) -> list[Action]:
         """Connect to these peers only; None: to all. See `MeshTransport.choose_peers`."""
         self._needed = needed
-        if self._topology is Topology.MESH:
-            self._accepts_others = accept_others
-            self._connects_to_all = needed is None
-            self._check_at = None if needed is None else now + self._settings.patience
+        self._accepts_others = accept_others
+        self._connects_to_all = needed is None
+        self._check_at = None if needed is None else now + self._settings.patience
         return self._choose_all(now) + self.tick(now)
 
     def exclude(self, now: float, peers: frozenset[str]) -> list[Action]:

@@ -12,7 +12,7 @@ from aiortc.rtcicetransport import RTCIceCandidate, parse_stun_turn_uri
 from aiortc.sdp import candidate_from_sdp
 
 from wraft.transport.webrtc.ice import IceServer
-from wraft.transport.webrtc.mesh.backend import Peering, check_description
+from wraft.transport.webrtc.mesh.backend import Peering
 from wraft.transport.webrtc.native.corrections.association import CorrectedAssociation
 from wraft.transport.webrtc.native.corrections.ice import IceChecks, close_connection
 from wraft.transport.webrtc.native.sctp import FastAssociation
@@ -50,7 +50,6 @@ class NativeConnection:
         self._channel = self._connection.createDataChannel(_LABEL, negotiated=True, id=0)
         self._association = self.association_class.of(self._connection, self._channel)
         self._checks = IceChecks.of(self._association)
-        self._association.is_limited = peering.is_limited
         self._association.received = self._on_frame
         self._association.drained = self._on_drained
         self._send = self._association.send
@@ -239,8 +238,10 @@ def clean_description(sdp: str) -> str:
 
     :raises ValueError: it describes anything but one data channel.
     """
-    check_description(sdp)
     lines = sdp.splitlines()
+    media = [line for line in lines if line.startswith("m=")]
+    if len(media) != 1 or not media[0].startswith("m=application "):
+        raise ValueError("the SDP must describe one data channel and nothing else")
     cleaned = [line for line in lines if not (line.startswith("a=candidate:") and _is_mdns(line))]
     if len(cleaned) < len(lines):
         # If no candidate is left, aiortc would give up before the peer's first packet arrives.

@@ -474,7 +474,6 @@ class PacketReceiver:
             for _, _, message in stream.pop_messages():
                 sctp._advertised_rwnd += len(message)
                 sctp.received(message)
-        sctp.check_held_chunks()
         return True
 
     def _take_sack(self, packet: bytes, start: int, end: int) -> bool:

@@ -18,7 +18,6 @@ from aiortc.rtcsctptransport import (
     USERDATA_MAX_LENGTH,
     WEBRTC_BINARY,
     Chunk,
-    DataChunk,
     RTCSctpTransport,
     SackChunk,
 )
@@ -33,9 +32,6 @@ _RTO_MIN = 0.2
 """The shortest retransmission timeout, in seconds. aiortc has the second of RFC 9260, section 16.
 With one packet in a hundred lost, every hundredth message would take that long."""
 
-_MAX_HELD_CHUNKS = 256
-"""Of a limited peer. aiortc keeps all that wait for another chunk, and reads them at each one."""
-
 
 class CorrectedAssociation(RTCSctpTransport):
     """An association in which aiortc handles every packet.
@@ -47,8 +43,6 @@ class CorrectedAssociation(RTCSctpTransport):
     """Called with each frame, and with an empty one for anything that is not a frame."""
     drained: Callable[[], None]
     """Called when the bytes in flight fall to `LOW_THRESHOLD`."""
-    is_limited = False
-    """See `Peering.is_limited`."""
     in_flight: BytesInFlight
     _acknowledged_tsn: int
     _channel: RTCDataChannel
@@ -88,17 +82,6 @@ class CorrectedAssociation(RTCSctpTransport):
         self._acknowledged_tsn = self._last_sacked_tsn
         if in_flight.size <= LOW_THRESHOLD < before:
             self.drained()
-
-    def check_held_chunks(self) -> None:
-        """Report an invalid frame if a limited peer has sent too many chunks that must wait."""
-        if self.is_limited:
-            held = sum(1 + len(stream.reassembly) for stream in self._inbound_streams.values())
-            if max(held, len(self._sack_misordered)) > _MAX_HELD_CHUNKS:
-                self.received(b"")
-
-    async def _receive_data_chunk(self, chunk: DataChunk) -> None:
-        await super()._receive_data_chunk(chunk)
-        self.check_held_chunks()
 
     def _update_rto(self, R: float) -> None:  # noqa: N803 - its name in aiortc and in the RFC
         super()._update_rto(R)
