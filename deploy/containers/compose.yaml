@@ -35,7 +35,8 @@ services:
     # WebRTC uses any UDP port. Behind the network of a container it would need a TURN server.
     network_mode: host
     command: >-
-      wraft run --name always-there --state todo --introducer ws://127.0.0.1:8765/v1 --metrics-port 9470
+      wraft run --name always-there --state todo --introducer ws://127.0.0.1:8765/v1
+      --metrics-address 127.0.0.1:9470
     # Not /readyz: while nobody has the page open, this member may well be without a majority.
     healthcheck:
       test: [CMD, python, -c, "import urllib.request as r; r.urlopen('http://127.0.0.1:9470/healthz')"]

@@ -34,5 +34,5 @@ def test_the_services_run_commands_that_exist() -> None:
     assert (program, name) == ("wraft", "run")
     options = run.parser().parse_args(arguments)
     assert options.introducer == ["ws://127.0.0.1:8765/v1"]
-    for service, port in (("introducer", 8765), ("member", options.metrics_port)):
+    for service, port in (("introducer", 8765), ("member", options.metrics_address[1])):
         assert f"http://127.0.0.1:{port}/healthz" in services[service]["healthcheck"]["test"][-1]

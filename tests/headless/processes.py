@@ -133,7 +133,7 @@ class MemberProcess:
     def start_without_waiting(self, *options: str | Path) -> None:
         assert self._process is None
         given = _use_last_introducer([*map(str, self.options), *map(str, options)])
-        command = ["run", "--data", str(self.directory), "--log-format", "json", *given]
+        command = ["run", "--data", str(self.directory), "--json", *given]
         with self._log.open("a") as log:
             self._process = subprocess.Popen(
                 [*self.host, sys.executable, "-m", "wraft", *command],

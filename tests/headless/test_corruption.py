@@ -59,7 +59,7 @@ def test_processes_with_a_random_state_say_so_and_take_one_state(
     for member in members:
         doctor = member.call("doctor")
         assert doctor.code == 1
-        for text in (doctor.out, member.call("status", "--once").out, member.log):
+        for text in (doctor.out, member.call("status").out, member.log):
             assert f"came to differ at entry {entry}" in " ".join(text.split())
     assert not (leader.directory / "corrupt-first.json").exists()
     for member in followers:

@@ -36,7 +36,7 @@ def test_a_leader_whose_disk_hangs_is_replaced_and_counts_nowhere(new_cluster: C
     ports = dict(zip(members, free_ports(3), strict=True))
     for member, port in ports.items():
         member.program = ROOT
-        member.start_without_waiting("--metrics-port", str(port))
+        member.start_without_waiting("--metrics-address", f"127.0.0.1:{port}")
     members[0].init()
     for member in members:
         member.run("wait")

@@ -74,7 +74,7 @@ def test_processes_that_never_run_together_share_their_data(processes: Processes
     ann.kill()
 
     [port] = free_ports(1)
-    bob = processes.start_member("bob", "--metrics-port", str(port))
+    bob = processes.start_member("bob", "--metrics-address", f"127.0.0.1:{port}")
     bob.run("wait")
     assert bob.run("get", "milk") == "a secret of ann\n"
     bob.run("put", "eggs", "a secret of bob")

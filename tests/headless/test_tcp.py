@@ -26,9 +26,8 @@ def test_no_write_fails_while_the_authority_is_changed(servers: Cluster) -> None
     old, new = Authority(), Authority()
     folders = [servers.directory / f"certificates-{name}" for name in "abc"]
     for name, folder in zip("abc", folders, strict=True):
-        certificate, key, ca = map(str, old.issue(folder))
-        options = ("--tls-cert", certificate, "--tls-key", key, "--tls-ca", ca)
-        servers.member(name, *options).start_without_waiting()
+        old.issue(folder)
+        servers.member(name, "--certificates", str(folder)).start_without_waiting()
     members = servers.members
     members[0].init()
     loads: dict[MemberProcess, int] = {}

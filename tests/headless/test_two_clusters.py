@@ -49,7 +49,7 @@ def test_the_members_of_the_other_cluster_save_their_data_and_join(
     assert (one.run("get", "colour"), other.run("get", "colour")) == ("red\n", "blue\n")
     (event,) = one.events("OtherClusterFound")
     assert event["level"] == "warning"
-    before, report = other.node_id, " ".join(one.call("status", "--once").out.split())
+    before, report = other.node_id, " ".join(one.call("status").out.split())
     assert other.status["cluster"] in report
     assert "wraft state --local > saved.json" in report
 

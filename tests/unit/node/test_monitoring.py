@@ -58,7 +58,7 @@ async def test_prometheus_can_read_the_metrics_of_a_member() -> None:
         for other in (b"GET / HTTP/1.1", b"POST /metrics HTTP/1.1", b""):
             assert (await fetch(port, other))[0] == "HTTP/1.1 404 Not Found"
 
-        with pytest.raises(NodeError, match="choose another --metrics-port"):
+        with pytest.raises(NodeError, match="choose another --metrics-address"):
             await metrics.serve(node, "127.0.0.1", port).__aenter__()
 
 

@@ -16,7 +16,7 @@ STATE = ("--state", "coordination")
 def clean_environment(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("WRAFT_KEY", raising=False)
     monkeypatch.delenv("WRAFT_INTRODUCER", raising=False)
-    monkeypatch.setattr(log, "configure", lambda *_: None)  # it changes the root logger
+    monkeypatch.setattr(log, "configure", lambda *_, **__: None)  # it changes the root logger
 
 
 @pytest.mark.parametrize(
@@ -29,14 +29,9 @@ def clean_environment(monkeypatch: pytest.MonkeyPatch) -> None:
         ([*KEY, *STATE], ExitCode.USAGE, "no way to other members: give --join"),
         ([*KEY, *STATE, "--join", "db1"], ExitCode.USAGE, "'db1' is not an address like"),
         (
-            [*KEY, *STATE, "--join", "db1:1", "--tls-key", "x"],
+            [*KEY, *STATE, "--join", "db1:1", "--certificates", "missing"],
             ExitCode.USAGE,
-            "--tls-cert, --tls-key and --tls-ca together",
-        ),
-        (
-            [*KEY, *STATE, "--join", "db1:1", "--heartbeat-interval", "2", "--election-timeout=3"],
-            ExitCode.USAGE,
-            "election_timeout is 3.0, but must be at least twice heartbeat_interval (2.0)",
+            "certificates cannot be used",
         ),
         ([*KEY, *STATE, "--introducer", "localhost"], ExitCode.USAGE, "is not an address like"),
         (

@@ -21,7 +21,7 @@ def restore_root_logger() -> Iterator[None]:
 
 def test_a_json_line_has_the_fields_and_the_exception_of_the_record() -> None:
     stream = io.StringIO()
-    log.configure("info", "json", stream)
+    log.configure("info", as_json=True, stream=stream)
     logger = logging.getLogger("wraft.node")
     logger.info("one\ntwo %s", 3, extra={"fields": {"event": "Thing", "number": 4}})
     logger.debug("not logged")
@@ -43,7 +43,7 @@ def test_a_json_line_has_the_fields_and_the_exception_of_the_record() -> None:
 
 def test_no_text_passes_for_a_record_of_its_own() -> None:
     stream = io.StringIO()
-    log.configure("info", "text", stream)
+    log.configure("info", as_json=False, stream=stream)
     forged = "2030-01-01 12:00:00,000 INFO    audit: entry 9, by 'ann' through a: removed b"
     logging.getLogger("wraft.node").info("learners x%s", f"\n{forged}\r{forged}\x1b[2K\u2028")
     _, second = stream.getvalue().splitlines()
@@ -53,7 +53,7 @@ def test_no_text_passes_for_a_record_of_its_own() -> None:
 
 def test_libraries_log_only_warnings() -> None:
     stream = io.StringIO()
-    log.configure("debug", "text", stream)
+    log.configure("debug", as_json=False, stream=stream)
     logging.getLogger("aioice.ice").info("not logged")
     logging.getLogger("filelock").debug("not logged")
     logging.getLogger("aiortc").warning("logged")

@@ -92,7 +92,7 @@ class Metrics:
         except OSError as error:
             raise NodeError(
                 f"metrics cannot be served on {host} port {port} ({error.strerror or error}): "
-                "choose another --metrics-port"
+                "choose another --metrics-address"
             ) from error
         try:
             yield server.sockets[0].getsockname()[1]

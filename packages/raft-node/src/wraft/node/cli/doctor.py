@@ -11,7 +11,6 @@ from wraft.node.cli import run as run_command
 from wraft.node.cli.options import (
     DATA_VARIABLE,
     InvalidArgument,
-    add_json_option,
     cluster_key,
     write_json,
     write_line,
@@ -28,7 +27,6 @@ from wraft.node.stuck_entry import describe_unfinished, skip_advice, unfinished_
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Add those of `run`: in the command of a member, `run` can be replaced by `doctor`."""
     run_command.add_arguments(parser)
-    add_json_option(parser)
     parser.epilog = (
         "A running member needs only --data. For another one, write `doctor` in place of `run` in "
         "its command. With --introducer alone, it checks the way to members in browser windows."

@@ -121,25 +121,15 @@ def secret_file(path: Path) -> Iterator[TextIO]:
         raise
 
 
-def add_certificate_options(parser: argparse._ActionsContainer) -> None:
-    """Add `--tls-cert`, `--tls-key` and `--tls-ca`."""
-    for name, what in (
-        ("cert", "a certificate of your own, in place of a generated one"),
-        ("key", "its private key"),
-        ("ca", "the authority that has issued the certificates of all members"),
-    ):
-        parser.add_argument(f"--tls-{name}", type=Path, metavar="FILE", help=f"{what} (PEM)")
-
-
-def certificate_files(options: argparse.Namespace) -> tuple[Path, Path, Path] | None:
-    """Return the files, or None.
-
-    :raises InvalidArgument: one is missing
-    """
-    files = (options.tls_cert, options.tls_key, options.tls_ca)
-    if any(files) and not all(files):
-        raise InvalidArgument("give --tls-cert, --tls-key and --tls-ca together")
-    return files if all(files) else None
+def add_certificates_option(parser: argparse._ActionsContainer) -> None:
+    """Add `--certificates DIR`. Its value is the three files."""
+    parser.add_argument(
+        "--certificates",
+        type=lambda text: [_directory(text) / f"{name}.pem" for name in ("cert", "key", "ca")],
+        metavar="DIR",
+        help="if the members have certificates of their own: a directory with a certificate in "
+        "cert.pem, its private key in key.pem, and the authority of all members in ca.pem",
+    )
 
 
 SERVER_VARIABLE: Final = "WRAFT_SERVER"
@@ -186,9 +176,7 @@ def add_member_options(parser: argparse.ArgumentParser) -> None:
         help="a file with the cluster key, in place of a token. It also works without a leader, "
         f"but not for put, get, delete, watch and lock (default without a token: ${KEY_VARIABLE})",
     )
-    add_certificate_options(
-        parser.add_argument_group("For --server, if the members have certificates of their own")
-    )
+    add_certificates_option(parser)
     add_json_option(parser)
 
 
@@ -216,19 +204,12 @@ def add_request_options(
 
 
 def add_local_option(parser: argparse.ArgumentParser) -> None:
-    """Add `--local` and its opposite, the default."""
-    consistency = parser.add_mutually_exclusive_group()
-    consistency.add_argument(
-        "--linearizable",
-        dest="local",
-        action="store_false",
-        default=False,
-        help="read the newest committed state (default). Needs a leader",
-    )
-    consistency.add_argument(
+    """Add `--local`."""
+    parser.add_argument(
         "--local",
         action="store_true",
-        help="read this member's replica, which may be behind. Works without a leader",
+        help="read this member's replica, which may be behind, and works without a leader "
+        "(default: read the newest committed state)",
     )
 
 
@@ -268,7 +249,7 @@ def find_member(options: argparse.Namespace, *, takes_token: bool = True) -> Con
         return LocalConnector(data_directory(options))
     credential = _credential(options, takes_token=takes_token)
     with _errors_of_server():
-        return connector(server, credential, certificate_files(options))
+        return connector(server, credential, options.certificates)
 
 
 def _credential(options: argparse.Namespace, *, takes_token: bool) -> ClientToken | str:
@@ -296,9 +277,9 @@ def make_client(options: argparse.Namespace) -> Client:
             "this command takes a token, not the cluster key: give --token-file FILE. `wraft token "
             "create` makes one"
         )
-    token, files = _token(options.token_file), certificate_files(options)
+    token = _token(options.token_file)
     with _errors_of_server():
-        return Client(server, token, certificates=files, timeout=options.timeout)
+        return Client(server, token, certificates=options.certificates, timeout=options.timeout)
 
 
 @contextmanager

@@ -6,20 +6,16 @@ import argparse
 import asyncio
 import os
 import re
-from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
-
-import msgspec
 
 from wraft.core import Config
 from wraft.node.cli.options import (
     INTRODUCER_VARIABLE,
     KEY_VARIABLE,
     InvalidArgument,
-    add_certificate_options,
+    add_certificates_option,
     add_data_option,
-    certificate_files,
     cluster_key,
     data_directory,
 )
@@ -31,9 +27,8 @@ from wraft.node.member.state_loader import load_state
 from wraft.node.process import log
 from wraft.node.process.member_process import Settings, raise_file_limit, run_member
 from wraft.transport.common import NAME_DESCRIPTION, is_member_name
-from wraft.transport.common.decoding import JsonDecoder
 from wraft.transport.keeper import is_keeper_address
-from wraft.transport.webrtc import IceServer, usable_servers
+from wraft.transport.tcp import parse_address
 from wraft.transport.webrtc.signalling import is_introducer_address
 
 
@@ -97,10 +92,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 def _add_timeouts(parser: argparse.ArgumentParser) -> None:
     timeouts = parser.add_argument_group("timeouts", "Give the same ones to all members.")
     meanings = {
-        "heartbeat_interval": "how often the leader sends heartbeats: about one round trip",
-        "election_timeout": "how long a member waits for the leader before it starts an election, "
-        "and at random up to half as long again: about ten heartbeat intervals. A slow disk needs "
-        "no higher one",
+        "election_timeout": "how long a member waits for the leader before it starts an election: "
+        "at least ten round trips. A slow disk needs no higher one",
         "storage_timeout": "how long a write to the disk may take, and how far a member may be "
         "behind, before it counts as failed. A leader then steps down",
     }
@@ -116,14 +109,11 @@ def _add_timeouts(parser: argparse.ArgumentParser) -> None:
 
 def _add_monitoring_arguments(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
-        "--metrics-port",
-        type=_port,
-        metavar="PORT",
-        help="serve /metrics for Prometheus, and /healthz and /readyz for probes, over HTTP; 0 "
-        "chooses a free port",
-    )
-    parser.add_argument(
-        "--metrics-host", default="127.0.0.1", metavar="HOST", help="(default: %(default)s)"
+        "--metrics-address",
+        type=_metrics_address,
+        metavar="HOST:PORT",
+        help="serve /metrics for Prometheus, and /healthz and /readyz for probes, over HTTP and "
+        "without a key; for example at 127.0.0.1:9100",
     )
     parser.add_argument(
         "--log-level",
@@ -132,10 +122,7 @@ def _add_monitoring_arguments(parser: argparse.ArgumentParser) -> None:
         help="the lowest level that is logged to standard error (default: %(default)s)",
     )
     parser.add_argument(
-        "--log-format",
-        choices=("text", "json"),
-        default="text",
-        help="text, or one JSON object for each line (default: %(default)s)",
+        "--json", action="store_true", help="write JSON instead of text: one object per line"
     )
 
 
@@ -162,17 +149,17 @@ def _quota(text: str) -> int:
     return size
 
 
-def _port(text: str) -> int:
-    value = int(text)
-    if not 0 <= value <= 65535:
-        raise argparse.ArgumentTypeError(f"{text} is invalid: the port must be 0 to 65535")
-    return value
+def _metrics_address(text: str) -> tuple[str, int]:
+    try:
+        return parse_address(text, listen=True)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from None
 
 
 @subcommand("run", add_arguments)
 def run(options: argparse.Namespace) -> ExitCode:
     """Run a member in this process."""
-    log.configure(options.log_level, options.log_format)
+    log.configure(options.log_level, as_json=options.json)
     directory = data_directory(options)
     state_name = _state_name(options.state, directory)
     settings = Settings(
@@ -183,8 +170,7 @@ def run(options: argparse.Namespace) -> ExitCode:
         data_directory=directory,
         name=options.name,
         config=_config(options),
-        metrics_host=options.metrics_host,
-        metrics_port=options.metrics_port,
+        metrics_address=options.metrics_address,
     )
     raise_file_limit()
     return asyncio.run(run_member(settings))
@@ -193,7 +179,7 @@ def run(options: argparse.Namespace) -> ExitCode:
 def _config(options: argparse.Namespace) -> Config:
     return Config(
         target_size=options.target_size,
-        heartbeat_interval=options.heartbeat_interval,
+        heartbeat_interval=options.election_timeout / 10,
         election_timeout=options.election_timeout,
         storage_timeout=options.storage_timeout,
         quota_bytes=options.quota,
@@ -240,7 +226,7 @@ def _add_tcp(parser: argparse.ArgumentParser) -> None:
         help="where others reach this member, if not at its own addresses: in a container, or "
         "behind a router",
     )
-    add_certificate_options(tcp)
+    add_certificates_option(tcp)
 
 
 def _add_webrtc(parser: argparse.ArgumentParser) -> None:
@@ -259,20 +245,6 @@ def _add_webrtc(parser: argparse.ArgumentParser) -> None:
         metavar="FILE",
         help="a file with the token that the introducer needs, if it admits only visitors of a "
         "site. It is read before each connection",
-    )
-    webrtc.add_argument(
-        "--ice-server",
-        type=ice_server,
-        action="append",
-        default=[],
-        metavar="URL[,USERNAME,CREDENTIAL]",
-        help="a STUN or TURN server besides those of the introducer. Can be repeated",
-    )
-    webrtc.add_argument(
-        "--ice-servers-file",
-        type=Path,
-        metavar="FILE",
-        help="a JSON file with the `iceServers` of an RTCPeerConnection",
     )
 
 
@@ -297,9 +269,8 @@ def read_network(options: argparse.Namespace, *, may_be_empty: bool = False) -> 
         listen=options.listen,
         join=options.join,
         advertise=options.advertise,
-        certificates=certificate_files(options),
+        certificates=options.certificates,
         introducer=tuple(introducers),
-        ice_servers=ice_servers(options.ice_server, options.ice_servers_file),
         introducer_token_file=options.introducer_token_file,
         keeper=tuple(dict.fromkeys(options.keeper)),
     )
@@ -313,40 +284,3 @@ def read_network(options: argparse.Namespace, *, may_be_empty: bool = False) -> 
 
 def _addresses(text: str) -> tuple[str, ...]:
     return tuple(part.strip() for part in text.split(",") if part.strip())
-
-
-def ice_server(text: str) -> IceServer:
-    """Convert the argument `URL` or `URL,USERNAME,CREDENTIAL`.
-
-    :raises ArgumentTypeError: the URL is invalid, or a TURN server has no credentials
-    """
-    url, *credentials = text.split(",", 2)
-    if not any(usable_servers([IceServer(url, "", "")])):
-        raise argparse.ArgumentTypeError(
-            f"{url} is not a STUN or TURN server: write stun:stun.example.org:3478 or "
-            "turn:turn.example.org:3478,USERNAME,CREDENTIAL"
-        )
-    if url.lower().startswith("turn") and len(credentials) != 2:
-        raise argparse.ArgumentTypeError(
-            f"{url} is a TURN server and needs credentials: {url},USERNAME,CREDENTIAL"
-        )
-    return IceServer(url, *credentials)
-
-
-def ice_servers(arguments: Sequence[IceServer], file: Path | None) -> tuple[IceServer, ...]:
-    """Return the servers of the arguments, followed by those in a JSON file.
-
-    :raises InvalidArgument: the file does not contain a list of servers
-    """
-    if file is None:
-        return tuple(arguments)
-    try:
-        in_file = JsonDecoder(list[IceServer]).decode(file.read_bytes())
-    except OSError as error:
-        raise InvalidArgument(f"--ice-servers-file: {file}: {error.strerror}") from error
-    except msgspec.MsgspecError as error:
-        raise InvalidArgument(
-            f"--ice-servers-file: {file} must contain the `iceServers` of an RTCPeerConnection, "
-            f'like [{{"urls": "stun:stun.example.org:3478"}}]: {error}'
-        ) from error
-    return (*arguments, *in_file)

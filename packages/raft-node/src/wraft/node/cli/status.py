@@ -3,10 +3,7 @@
 from __future__ import annotations
 
 import argparse
-import asyncio
-import sys
 import time
-from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -22,15 +19,12 @@ from wraft.node.cli.options import (
     write_line,
 )
 from wraft.node.cli.subcommand import subcommand
-from wraft.node.client.command_connection import CommandConnection, call_member
-from wraft.node.client.reconnection import Connector
+from wraft.node.client.command_connection import call_member
 from wraft.node.errors import ExitCode, RequestFailed
 from wraft.node.service.control_socket import LocalConnector
 from wraft.node.service.requests import GetStatus, Report
 from wraft.node.stuck_entry import describe_unfinished, skip_advice, unfinished_entry
 
-REFRESH_INTERVAL: Final = 0.5
-"""Seconds between two updates of a live status."""
 _POLL_INTERVAL: Final = 0.1
 _SHORTEST_CHECK: Final = 2.0
 """Seconds that a member has for its answer to `wait`, also when the timeout is nearly over."""
@@ -39,9 +33,6 @@ _SHORTEST_CHECK: Final = 2.0
 def add_status_arguments(parser: argparse.ArgumentParser) -> None:
     """Add the arguments of `status`."""
     add_member_options(parser)
-    parser.add_argument(
-        "--once", action="store_true", help="print once instead of updating until Ctrl-C"
-    )
     parser.epilog = (
         "It exits with 0 only if the cluster is complete and all voters keep up, with 10 if writes "
         "succeed all the same, and with 5 if they wait."
@@ -50,17 +41,18 @@ def add_status_arguments(parser: argparse.ArgumentParser) -> None:
 
 @subcommand("status", add_status_arguments)
 def status(options: argparse.Namespace) -> ExitCode:
-    """Show the member. Unless it is shown live, the exit code says how its cluster is."""
+    """Show the member. The exit code says how its cluster is."""
     member = find_member(options)
     if isinstance(member, LocalConnector):
         _require_answering(data_directory(options))
+    report = call_member(member, GetStatus(), Report)
     if options.json:
-        write_json(report := call_member(member, GetStatus(), Report))
-        return _exit_code(report)
-    with suppress(KeyboardInterrupt):
-        report = asyncio.run(_show(member, once=options.once or not sys.stdout.isatty()))
-        return _exit_code(report)
-    return ExitCode.DONE
+        write_json(report)
+    else:
+        from wraft.node.cli.status_table import print_report  # noqa: PLC0415  rich loads slowly
+
+        print_report(report)
+    return _exit_code(report)
 
 
 def _require_answering(directory: Path) -> None:
@@ -87,28 +79,6 @@ def exit_code_of_status(status: Status) -> ExitCode:
     if status.leader is None or describe_fault_tolerance(status).level is Level.HALTED:
         return ExitCode.NO_LEADER
     return ExitCode.DONE if is_complete(status) else ExitCode.DEGRADED
-
-
-async def _show(member: Connector, *, once: bool) -> Report:
-    from rich.console import Console, Group  # noqa: PLC0415  rich loads slowly
-    from rich.live import Live  # noqa: PLC0415  likewise
-
-    from wraft.node.cli.status_table import report_table  # noqa: PLC0415  it imports rich
-
-    console = Console()
-    async with CommandConnection(member) as connection:
-        report = await connection.call(GetStatus(), Report)
-        table = report_table(report)
-        if once:
-            console.print(table, soft_wrap=True)
-            return report
-        with Live(console=console, auto_refresh=False) as live:
-            while True:
-                live.update(
-                    Group(table, "[dim]Updates until you press Ctrl-C.[/dim]"), refresh=True
-                )
-                await asyncio.sleep(REFRESH_INTERVAL)
-                table = report_table(await connection.call(GetStatus(), Report))
 
 
 @subcommand("wait", partial(add_request_options, timeout=60.0))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Final
 
-from rich.console import Group, RenderableType
+from rich.console import Console, Group, RenderableType
 from rich.table import Table
 from rich.text import Text
 
@@ -27,6 +27,11 @@ INTRODUCER_STATES: Final = {
     "lost": "not connected: it is needed only to find members that are not connected yet",
     "refused": "refuses this member",
 }
+
+
+def print_report(report: Report) -> None:
+    """Print the report, in colour if the output is a terminal."""
+    Console().print(report_table(report), soft_wrap=True)
 
 
 def report_table(report: Report) -> RenderableType:

@@ -63,7 +63,7 @@ class Subcommand:
         parser = self.parser()
         parser.epilog = f"{parser.epilog or ''} {EXIT_CODES}"
         options = parser.parse_args(arguments)
-        as_json = getattr(options, "json", False) or getattr(options, "log_format", "") == "json"
+        as_json = options.json
         try:
             return self._run(options)
         except (InvalidArgument, InvalidConfig) as error:

@@ -28,7 +28,7 @@ _ADVICE: Final = (
         "rotated",
         "Stop this member, and run `wraft key adopt` with the new key. Start it with that.",
     ),
-    ("cluster key", "Give both members the same --key-file and --tls-ca."),
+    ("cluster key", "Give both members the same --key-file, and the same authority in ca.pem."),
     ("TLS failed", "Another program seems to listen there. Correct the address."),
     ("version", "Update the older of the two programs."),
     ("ame", "Correct the name, or add it to the DNS or to /etc/hosts."),  # "Name or service ..."

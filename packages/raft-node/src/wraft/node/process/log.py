@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 import sys
 from datetime import UTC, datetime
-from typing import Any, Final, Literal, TextIO
+from typing import Any, Final, TextIO
 
 import msgspec
 
@@ -18,8 +18,6 @@ from wraft.transport import common as common_events
 from wraft.transport import webrtc as transport_events
 from wraft.transport.keeper import KeeperChanged, KeeperEvent, is_keeper_address
 from wraft.transport.webrtc.signalling import RETRY_SOON
-
-Format = Literal["text", "json"]
 
 _NOISY: Final = ("aiortc", "aioice", "websockets", "asyncio", "filelock")
 """Libraries of which only warnings are logged."""
@@ -53,14 +51,14 @@ class JsonFormatter(logging.Formatter):
         return msgspec.json.encode(fields).decode()
 
 
-def configure(level: str, form: Format, stream: TextIO | None = None) -> None:
+def configure(level: str, *, as_json: bool, stream: TextIO | None = None) -> None:
     """Replace the handlers of the root logger.
 
     :param level: a level's name, in any case
     :param stream: standard error by default
     """
     handler = logging.StreamHandler(stream or sys.stderr)
-    handler.setFormatter(JsonFormatter() if form == "json" else TextFormatter())
+    handler.setFormatter(JsonFormatter() if as_json else TextFormatter())
     logging.basicConfig(level=level.upper(), handlers=[handler], force=True)
     for name in _NOISY:
         logging.getLogger(name).setLevel(logging.WARNING)

@@ -45,8 +45,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     data_directory: Path
     name: str | None = None
     config: Config = Config()
-    metrics_host: str = "127.0.0.1"
-    metrics_port: int | None = None
+    metrics_address: tuple[str, int] | None = None
     """None: no metrics server."""
 
 
@@ -79,7 +78,7 @@ async def _wait_for_disk(path: Path, shutdown: Shutdown) -> bool:
 
 async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
     metrics = None
-    if settings.metrics_port is not None:
+    if settings.metrics_address is not None:
         from wraft.node.monitoring import Metrics  # noqa: PLC0415  loads slowly
 
         metrics = Metrics()
@@ -100,9 +99,10 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
             stack.callback(control.stop_listening)
             member.node.observe_events(shutdown.on_event)
             member.node.observe_status(shutdown.on_status)
-            if metrics is not None and settings.metrics_port is not None:
-                address = (settings.metrics_host, settings.metrics_port)
-                await stack.enter_async_context(metrics.serve(member.node, *address))
+            if metrics is not None and settings.metrics_address is not None:
+                await stack.enter_async_context(
+                    metrics.serve(member.node, *settings.metrics_address)
+                )
             await control.start()
             _log_start(member, settings)
             status = member.node.status()
