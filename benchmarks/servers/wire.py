@@ -13,14 +13,12 @@ class Setup(Struct, frozen=True):
     position: int
     """The number of the process among those of its system."""
     addresses: tuple[str, ...]
-    """Of the introducer, or of all members."""
+    """Of all members."""
     session: str = ""
     journal: str = ""
     """The folder for its journal; "" keeps the data in memory."""
     patient: bool = True
     """Whether to start an election only after seconds, so that a busy machine causes none."""
-    fast_path: bool = True
-    """Whether a member that connects over WebRTC uses the fast path of SCTP."""
     coordination: bool = False
     """Whether the State is `Coordination`, which takes `Fill`. Otherwise it is `KeyValue`."""
 
@@ -36,8 +34,6 @@ class Load(Struct, frozen=True, tag=True):
     """How many requests wait for an answer at any time."""
     seconds: float
     reads: bool = False
-    large: int = 0
-    """Bytes of each value, which all go to one key; 0: the values of `closed_loop.item`."""
     prefix: str = ""
     """Read all keys that begin with this, instead of one."""
 

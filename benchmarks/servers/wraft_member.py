@@ -42,14 +42,13 @@ def status(node: Node[Any, Any]) -> wire.Status:
 async def run_load(node: Node[Any, Any], load: wire.Load) -> wire.LoadResult | wire.Failed:
     """Run a closed loop with `Node.submit` or `Node.submit_read`."""
     ended: asyncio.Future[wire.LoadResult | wire.Failed] = asyncio.Future()
-    large = Put("large", "x" * load.large) if load.large else None
     put = Put if isinstance(node.state, KeyValue) else coordination.Put
 
     def write(number: int, done: Done) -> None:
         def answer(result: object) -> None:
             done(result if isinstance(result, RaftError) else None)
 
-        node.submit(large or put(*item(number)), answer, timeout=TIMEOUT)
+        node.submit(put(*item(number)), answer, timeout=TIMEOUT)
 
     def read(number: int, done: Done) -> None:
         key, _ = item(number)

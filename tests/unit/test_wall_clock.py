@@ -29,7 +29,6 @@ ALLOWED = {
     "transport/tcp/certificates.py": "when a certificate of an own authority expires",
     "transport/tcp/client.py": "compares clocks for a person",
     "transport/tcp/mesh.py": "tells its clock to the one above",
-    "transport/webrtc/native/sctp.py": "used by aiortc",
 }
 
 

@@ -5,7 +5,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from tests.browser.transport.conftest import Window, check_messages
+from tests.browser.transport.conftest import Window
 from tests.headless.transport.member_process import MemberProcess
 from tests.waiting import wait_until
 from tools.harness.introducer import IntroducerProcess
@@ -59,22 +59,3 @@ def test_a_window_loses_a_killed_process(
         process.kill()
         window.wait("member.peers == []")
         assert window.get("member.lost") == [[process.node_id, "silent"]]
-
-
-def test_without_the_introducer_windows_connect_again_through_a_process(
-    windows: list[Window], introducer: IntroducerProcess, key: str
-) -> None:
-    one, two = windows[:2]
-    with running(introducer, key, 9) as process:
-        for window in one, two:
-            window.start_member(introducer, key)
-        for window in one, two:
-            window.wait("len(member.peers) == 2")
-        wait_until(lambda: len(process.peers) == 2, "the process is connected")
-        introducer.kill()
-        one.wait("member.state == 'lost'")
-        one.run(f"member.transport.drop({two.node_id!r})")
-        two.wait("member.lost")
-        for window in one, two:
-            window.wait("len(member.peers) == 2")
-        check_messages(one, two)

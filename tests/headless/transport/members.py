@@ -12,7 +12,6 @@ from wraft.transport.webrtc import MeshSettings, TransportEvent
 from wraft.transport.webrtc.mesh.backend import Peering
 from wraft.transport.webrtc.mesh.peer_negotiation import SendBody
 from wraft.transport.webrtc.native.connection import NativeConnection
-from wraft.transport.webrtc.native.sctp import FastAssociation
 from wraft.transport.webrtc.native.transport import NativeTransport
 from wraft.transport.webrtc.signalling.signals import Body
 
@@ -71,25 +70,17 @@ class Member:
 
     def filter_packets(self, peer: "Member", passes: Callable[[bytes], bool]) -> Callable[[], None]:
         """Lose SCTP packets to a peer. Returns a function that ends this."""
-        association = self.connection(peer)._association
-        assert isinstance(association, FastAssociation)
-        dtls, packets = association.transport, association.sender
-        send_data, put = dtls._send_data, packets.put
+        dtls = self.connection(peer)._association.transport
+        send_data = dtls._send_data
 
         async def send_some(data: bytes) -> None:
             if passes(data):
                 await send_data(data)
 
-        def put_some(packet: bytes) -> None:
-            if passes(packet):
-                put(packet)
-
         def end() -> None:
             dtls._send_data = send_data  # type: ignore[method-assign]
-            packets.put = put
 
         dtls._send_data = send_some  # type: ignore[method-assign]
-        packets.put = put_some
         return end
 
     async def send_all(self, peer: "Member", sizes: list[int]) -> int:

@@ -109,23 +109,6 @@ async def test_links_continue_without_the_introducer_and_members_rejoin_when_it_
             await member.transport.stop()
 
 
-async def test_without_the_introducer_a_link_is_made_again_through_a_third_member(
-    leftovers: Leftovers, key: str
-) -> None:
-    async with AsyncExitStack() as stack:
-        async with introducer.serve() as server:
-            one, two, three = (Member(str(number) * 16, server.url, key) for number in (1, 2, 3))
-            for member in one, two, three:
-                stack.push_async_callback(member.transport.stop)
-                await member.start()
-            await connected(one, two, three)
-        await one.wait_for_introducer("lost")
-        one.transport.drop(two.node_id)
-        await eventually(lambda: one.lost and two.lost, "both lose the link")
-        await connected(one, two, three)
-        await check_messages(one, two, three)
-
-
 async def failure(member: Member, detail: str) -> None:
     """Wait until an attempt of a member has failed for this reason."""
     await eventually(

@@ -11,7 +11,7 @@ from tests.unit.transport.common.leftovers import Leftovers
 from tests.waiting import eventually
 from wraft.transport.common import LinkSettings
 from wraft.transport.webrtc import MeshSettings
-from wraft.transport.webrtc.native.corrections.association import MAX_IN_FLIGHT
+from wraft.transport.webrtc.native.corrections import MAX_IN_FLIGHT
 
 pytestmark = pytest.mark.slow
 
@@ -72,9 +72,7 @@ async def test_the_bytes_that_wait_have_a_limit(make_member: MakeMember) -> None
     limit = LinkSettings().send_limit
     assert limit < buffered <= limit + max(sizes)
     assert 0 < in_flight <= MAX_IN_FLIGHT + 16_384, "a burst can exceed it a little"
-    await eventually(
-        lambda: one.transport.stats()[two.node_id].buffered == 0, "all acknowledgements"
-    )
+    await eventually(lambda: one.transport.stats()[two.node_id].buffered == 0, "an empty buffer")
 
 
 async def test_lost_packets_lose_no_message(make_member: MakeMember) -> None:
@@ -83,7 +81,10 @@ async def test_lost_packets_lose_no_message(make_member: MakeMember) -> None:
     sizes = [1000, 10, 3000] * 10
     await one.send_all(two, sizes)
     await asyncio.sleep(0.05)
-    assert one.transport.stats()[two.node_id].buffered >= sum(sizes)
+    association = one.connection(two)._association
+    chunks = [*association._sent_queue, *association._outbound_queue]
+    unacknowledged = sum(len(chunk.user_data) for chunk in chunks)
+    assert one.transport.stats()[two.node_id].buffered + unacknowledged >= sum(sizes)
     assert two.received[one.node_id] == []
     restore()
     every_second = itertools.cycle((True, False))
@@ -113,6 +114,12 @@ async def test_an_invalid_frame_ends_the_link_which_is_made_again(
     await eventually(lambda: two.lost == [(one.node_id, "protocol_error")], "the end of the link")
     await connected(one, two)
     await check_messages(one, two)
+
+
+async def test_a_second_channel_ends_the_link(make_member: MakeMember) -> None:
+    one, two = await connect(make_member, 2)
+    one.connection(two)._connection.createDataChannel("another")
+    await eventually(lambda: two.lost == [(one.node_id, "protocol_error")], "the end of the link")
 
 
 async def test_a_stopped_transport_leaves_nothing_and_calls_nothing(

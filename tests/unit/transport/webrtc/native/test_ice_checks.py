@@ -9,8 +9,8 @@ import aioice.stun
 import pytest
 
 from tests.waiting import eventually
-from wraft.transport.webrtc.native.corrections import ice
-from wraft.transport.webrtc.native.corrections.ice import IceChecks
+from wraft.transport.webrtc.native import corrections
+from wraft.transport.webrtc.native.corrections import IceChecks
 
 pytestmark = pytest.mark.real_clock
 
@@ -52,7 +52,7 @@ class Pair:
 
 @pytest.fixture
 async def pair(monkeypatch: pytest.MonkeyPatch) -> AsyncIterator[Pair]:
-    monkeypatch.setattr(ice, "CHECK_INTERVAL", 0.02)
+    monkeypatch.setattr(corrections, "CHECK_INTERVAL", 0.02)
     monkeypatch.setattr(aioice.stun, "RETRY_RTO", 3600.0)  # aioice itself repeats nothing
     made = Pair()
     await made.gather()

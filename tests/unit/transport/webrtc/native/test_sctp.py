@@ -1,89 +1,100 @@
-"""The association: which packets aiortc handles, and the faults of aiortc that are corrected."""
+"""Each correction of aiortc's SCTP fixes a bug that stock aiortc still has.
+
+If an assertion about stock aiortc fails after an upgrade, delete that correction.
+"""
+
+import asyncio
+from collections.abc import AsyncIterator
 
 import pytest
 from aiortc import RTCConfiguration, RTCPeerConnection
 from aiortc.rtcdtlstransport import SSL
-from aiortc.rtcsctptransport import SCTP_TSN_MODULO, RTCSctpTransport
+from aiortc.rtcsctptransport import SCTP_TSN_MODULO, RTCSctpTransport, SackChunk
 
-from tests.unit.transport.webrtc.native.association_end import (
-    AssociationEnd,
-    data,
-    run_loop,
-    sack,
-)
-from wraft.transport.webrtc.native.sctp import FastAssociation
+from wraft.transport.webrtc.native.corrections import MAX_IN_FLIGHT, CorrectedAssociation
 
 
-async def test_anything_but_a_binary_message_on_the_channel_is_an_empty_frame(
-    end: AssociationEnd,
-) -> None:
-    await end.receive(data(100, b"text", kind=51))
-    await end.receive(data(101, b"\x03", kind=50))  # the peer opens another channel
-    await end.receive(data(102, b"x", stream=1))
-    assert end.received == [b""] * 3
+class End:
+    """One end of an established association, whose packets go nowhere."""
+
+    def __init__(self) -> None:
+        self.connection = RTCPeerConnection(RTCConfiguration([]))
+        self.channel = self.connection.createDataChannel("test", negotiated=True, id=0)
+        assert self.connection.sctp is not None
+        self.sctp = self.connection.sctp
+        self.sctp.transport._send_data = self._send  # type: ignore[method-assign]
+        self.sctp._remote_port = 5000
+        self.sctp._ssthresh = 2**30
+        self.sctp._set_state(RTCSctpTransport.State.ESTABLISHED)
+        self.error: Exception | None = None
+        """Raised for each packet."""
+
+    async def _send(self, data: bytes) -> None:
+        if self.error is not None:
+            raise self.error
+
+    async def most_in_flight(self, size: int) -> int:
+        """Send `size` bytes to a peer that acknowledges each packet and has a small window."""
+        for _ in range(size // 50_000):
+            self.channel.send(bytes(50_000))
+        await asyncio.sleep(0)
+        most = 0
+        while self.sctp._sent_queue:
+            most = max(most, self.sctp._flight_size)
+            sack = SackChunk()
+            sack.cumulative_tsn, sack.advertised_rwnd = self.sctp._sent_queue[0].tsn, MAX_IN_FLIGHT
+            await self.sctp._receive_sack_chunk(sack)
+        return most
 
 
-async def test_lost_packets_are_sent_again_after_a_timeout(end: AssociationEnd) -> None:
-    await end.send(b"one", b"two")
-    end.association._t3_expired()
-    await run_loop()
-    assert end.sent() == [b"one", b"two", b"one", b"two"]
-    await end.acknowledge()
-    await end.send(b"three")
-    assert end.sent()[4:] == [b"three"]
-    assert not end.association.sender.lossy
+@pytest.fixture
+async def stock() -> AsyncIterator[End]:
+    end = End()
+    yield end
+    end.error = None
+    await end.connection.close()
 
 
-async def test_a_lost_packet_is_sent_again_after_three_reports_of_a_gap(
-    end: AssociationEnd,
-) -> None:
-    for number in range(6):
-        await end.send(bytes([number]))
-    for last in 2, 3, 4:
-        await end.receive(sack(999, [(2, last + 1)]))
-    assert end.sent()[6:] == [b"\x00"]
+@pytest.fixture
+async def corrected() -> AsyncIterator[End]:
+    end = End()
+    CorrectedAssociation.install(end.connection)
+    yield end
+    await end.connection.close()
 
 
-async def test_frames_that_are_sent_during_a_loss_arrive_in_order(end: AssociationEnd) -> None:
-    frames = [bytes([number]) * 1000 for number in range(40)]
-    await end.send(*frames[:20])
-    before = len(end.sent())
-    assert 0 < before < 20
-    end.association._t3_expired()
-    await run_loop()
-    assert end.association.sender.lossy
-    await end.send(*frames[20:])
-    while end.association._sent_queue:
-        await end.acknowledge(end.association._sent_queue[0].tsn)
-    assert end.sent()[before:] == frames
-    assert end.association.in_flight.size == 0
+async def test_the_bytes_in_flight_have_a_limit(stock: End, corrected: End) -> None:
+    assert await stock.most_in_flight(1_000_000) > 2 * MAX_IN_FLIGHT
+    assert MAX_IN_FLIGHT // 2 < await corrected.most_in_flight(1_000_000) <= MAX_IN_FLIGHT + 4096
+
+
+async def test_a_fast_network_gets_a_short_timeout(stock: End, corrected: End) -> None:
+    for end in stock, corrected:
+        end.sctp._update_rto(0.001)
+    assert (stock.sctp._rto, corrected.sctp._rto) == (1, 0.2)
 
 
 @pytest.mark.parametrize("error", [ConnectionError("closed"), SSL.Error("protocol is shutdown")])
-async def test_a_closed_connection_raises_nothing(end: AssociationEnd, error: Exception) -> None:
-    await end.send(b"lost")
-    end.error = error
-    end.association._t3_expired()
-    await end.association._transmit()
-    assert end.association.in_flight.size == 4
+async def test_a_closed_connection_raises_nothing(
+    stock: End, corrected: End, error: Exception
+) -> None:
+    for end in stock, corrected:
+        end.channel.send(b"lost")
+        await asyncio.sleep(0)
+        end.sctp._sent_queue[0]._retransmit = True
+        end.error = error
+    with pytest.raises(type(error)):
+        await stock.sctp._transmit()
+    await corrected.sctp._transmit()
+    assert corrected.sctp._sent_queue[0]._sent_count == 2
 
 
 async def test_chunks_out_of_order_are_acknowledged_when_the_numbers_wrap_around(
-    end: AssociationEnd,
+    stock: End, corrected: End
 ) -> None:
-    end.association._last_received_tsn = SCTP_TSN_MODULO - 3
-    chunks = [data(100 + place, b"%d" % place) for place in range(3)]
-    for chunk, tsn in zip(chunks, (SCTP_TSN_MODULO - 2, SCTP_TSN_MODULO - 1, 0), strict=True):
-        chunk.tsn = tsn
-    for chunk in reversed(chunks):
-        await end.receive(chunk)
-    assert end.received == [b"0", b"1", b"2"]
-    assert end.association._last_received_tsn == 0
-
-
-async def test_other_connections_in_the_process_are_not_changed(end: AssociationEnd) -> None:
-    other = RTCPeerConnection(RTCConfiguration([]))
-    other.createDataChannel("another")
-    assert type(other.sctp) is RTCSctpTransport
-    assert type(end.connection.sctp) is FastAssociation
-    await other.close()
+    for end in stock, corrected:
+        end.sctp._last_received_tsn = SCTP_TSN_MODULO - 3
+        for tsn in 0, SCTP_TSN_MODULO - 1, SCTP_TSN_MODULO - 2:
+            end.sctp._mark_received(tsn)
+    assert stock.sctp._last_received_tsn == SCTP_TSN_MODULO - 3
+    assert corrected.sctp._last_received_tsn == 0

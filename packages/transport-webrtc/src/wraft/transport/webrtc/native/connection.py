@@ -11,14 +11,20 @@ from aiortc import RTCConfiguration, RTCIceServer, RTCPeerConnection, RTCSession
 from aiortc.rtcicetransport import RTCIceCandidate, parse_stun_turn_uri
 from aiortc.sdp import candidate_from_sdp
 
+from wraft.transport.common.link import LOW_THRESHOLD
 from wraft.transport.webrtc.ice import IceServer
 from wraft.transport.webrtc.mesh.backend import Peering
-from wraft.transport.webrtc.native.corrections.association import CorrectedAssociation
-from wraft.transport.webrtc.native.corrections.ice import IceChecks, close_connection
-from wraft.transport.webrtc.native.sctp import FastAssociation
+from wraft.transport.webrtc.native.corrections import (
+    CorrectedAssociation,
+    IceChecks,
+    close_connection,
+    enlarge_buffers,
+)
 from wraft.transport.webrtc.signalling.signals import Candidate
 
 _LABEL = "raft"
+_INVALID_FRAME = b""
+"""Stands for anything but a binary message on the one channel, and ends the link."""
 
 
 class NativeConnection:
@@ -27,9 +33,6 @@ class NativeConnection:
     :param on_closing: gets a task when the connection is closed. Wait for it before the event loop
         ends, and do not cancel it: otherwise tasks and sockets are left behind.
     """
-
-    association_class: type[CorrectedAssociation] = FastAssociation
-    """A benchmark replaces it, to measure what the fast path gains."""
 
     def __init__(
         self,
@@ -48,34 +51,40 @@ class NativeConnection:
         self._relay = next((it.urls for it in servers if str(it.urls).startswith("turn")), None)
         self._connection = RTCPeerConnection(RTCConfiguration(servers))
         self._channel = self._connection.createDataChannel(_LABEL, negotiated=True, id=0)
-        self._association = self.association_class.of(self._connection, self._channel)
+        self._channel.bufferedAmountLowThreshold = LOW_THRESHOLD
+        self._association = CorrectedAssociation.install(self._connection)
         self._checks = IceChecks.of(self._association)
-        self._association.received = self._on_frame
-        self._association.drained = self._on_drained
-        self._send = self._association.send
-        self._in_flight = self._association.in_flight
         self._connection.on("connectionstatechange", self._on_state)
+        self._connection.on("datachannel", self._on_other_channel)
         self._channel.on("open", self._on_open)
+        self._channel.on("message", self._on_message)
+        self._channel.on("bufferedamountlow", self._on_drained)
         self._channel.on("close", self._on_close)
 
     # ---------------------------------------------------------------------------------- the channel
 
     def transmit(self, frame: bytes) -> bool:
-        """See `link.Channel`. A frame that is sent before the channel is open waits for that."""
-        if self._channel.readyState in {"closing", "closed"}:
+        """See `link.Channel`."""
+        if self._channel.readyState == "connecting":
+            # The peer's hello overtook the end of SCTP's handshake. Both ends repeat their hello.
+            return True
+        if self._channel.readyState != "open":
             # Report it later: the caller is not prepared for the end of the link.
             self._loop.call_soon(self._end, "the channel was closed")
             return False
-        self._send(frame)
+        self._channel.send(frame)
         return True
 
     def buffered(self) -> int:
-        """See `link.Channel`. Bytes count until the peer has acknowledged them."""
-        return self._in_flight.size
+        """See `link.Channel`."""
+        return self._channel.bufferedAmount
 
-    def _on_frame(self, frame: bytes) -> None:
+    def _on_message(self, message: bytes | str) -> None:
         if not self._closed:
-            self._peering.receive(frame)
+            self._peering.receive(message if isinstance(message, bytes) else _INVALID_FRAME)
+
+    def _on_other_channel(self, _channel: object) -> None:
+        self._on_message(_INVALID_FRAME)
 
     def _on_open(self) -> None:
         if not self._closed:
@@ -125,7 +134,6 @@ class NativeConnection:
         # seconds if a STUN or TURN server does not answer.
         if self._task is not None:
             await asyncio.wait({self._task})
-        self._association.detach()
         await close_connection(self._connection, self._association)
 
     def _run_later(self, step: Callable[[], Awaitable[None]]) -> None:
@@ -147,7 +155,7 @@ class NativeConnection:
 
     async def _describe(self) -> None:
         await self._connection.setLocalDescription()
-        self._association.attach()
+        enlarge_buffers(self._association)
         if self._closed:
             return
         self._checks.start()

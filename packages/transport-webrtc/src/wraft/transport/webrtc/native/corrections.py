@@ -1,11 +1,77 @@
-"""Corrections of aioice: frequent checks, larger buffers, and a close without leaks."""
+"""Fixes for bugs in aiortc 1.16 and aioice 0.13, through their private attributes.
+
+Only the objects of this package's connections are changed, so other users of the two libraries in
+the process are not affected.
+"""
 
 import asyncio
 import socket
 from typing import Any
 
 from aiortc import RTCPeerConnection
-from aiortc.rtcsctptransport import RTCSctpTransport
+from aiortc.rtcdtlstransport import SSL
+from aiortc.rtcsctptransport import (
+    SCTP_RTO_MAX,
+    SCTP_TSN_MODULO,
+    Chunk,
+    RTCSctpTransport,
+    SackChunk,
+)
+
+# ---------------------------------------------------------------------------------- SCTP (RFC 9260)
+
+
+MAX_IN_FLIGHT = 128 * 2**10
+"""The largest congestion window, in bytes. aiortc ignores the peer's receiver window."""
+
+_RTO_MIN = 0.2
+"""The shortest retransmission timeout, in seconds. aiortc uses the one second of RFC 9260, section
+16, which is long enough for a single lost packet to cause an election."""
+
+
+class CorrectedAssociation(RTCSctpTransport):
+    """aiortc's SCTP association, with a bounded window, a shorter timeout and two bug fixes."""
+
+    @classmethod
+    def install(cls, connection: RTCPeerConnection) -> RTCSctpTransport:
+        """Change the class of a connection's association, for which aiortc has no parameter."""
+        sctp = connection.sctp
+        assert sctp is not None, "the connection has a data channel"
+        sctp.__class__ = cls
+        return sctp
+
+    async def _receive_sack_chunk(self, chunk: SackChunk) -> None:
+        await super()._receive_sack_chunk(chunk)
+        self._cwnd = min(self._cwnd, MAX_IN_FLIGHT)
+
+    def _update_rto(self, R: float) -> None:  # noqa: N803 - its name in aiortc and in the RFC
+        super()._update_rto(R)
+        if self._srtt is not None and self._rttvar is not None:
+            self._rto = max(_RTO_MIN, min(self._srtt + 4 * self._rttvar, SCTP_RTO_MAX))
+
+    async def _send_chunk(self, chunk: Chunk) -> None:
+        try:
+            await super()._send_chunk(chunk)
+        except (ConnectionError, SSL.Error):
+            # Treat the packet as lost. aiortc would let the error escape from a task, and the end
+            # of the connection is reported elsewhere. DTLS raises its own error between its
+            # shutdown and the change of its state.
+            return
+
+    def _mark_received(self, tsn: int) -> bool:
+        is_duplicate: bool = super()._mark_received(tsn)
+        # aiortc sorts the chunks that came out of order by TSN. But a TSN starts again at 0 after
+        # the highest one (RFC 1982), and then aiortc never acknowledges them.
+        last = self._last_received_tsn
+        assert last is not None, "the handshake has set it"
+        while (tsn := (last + 1) % SCTP_TSN_MODULO) in self._sack_misordered:
+            self._sack_misordered.remove(tsn)
+            last = self._last_received_tsn = tsn
+        return is_duplicate
+
+
+# ----------------------------------------------------------------------------------- ICE (RFC 8445)
+
 
 CHECK_INTERVAL = 1.0
 """Seconds between two repetitions."""
