@@ -13,8 +13,8 @@ from msgspec import Struct
 
 from tests.unit.core.cluster import A
 from tests.waiting import eventually
-from wraft.core import blocking
-from wraft.core.blocking import BlockingNode, NodeThread
+from wraft.core import clients
+from wraft.core.clients import NodeThread
 from wraft.core.errors import (
     CommandFailed,
     NoLeader,
@@ -25,7 +25,7 @@ from wraft.core.errors import (
     WrongThread,
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
-from wraft.core.node import Node
+from wraft.core.node import BlockingNode, Node
 
 pytestmark = pytest.mark.real_clock
 
@@ -111,7 +111,7 @@ async def test_all_other_methods_can_be_called_as_well(node: Node[int, int]) -> 
 
 
 async def test_a_timeout_ends_the_call(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(blocking, "_SECONDS_BETWEEN_CHECKS", 0.001)
+    monkeypatch.setattr(clients, "_SECONDS_BETWEEN_CHECKS", 0.001)
     async with summing(bootstrap=False) as node:
         with pytest.raises(NoLeader):
             await run_sync(partial(node.blocking().propose, 1, timeout=0.01))

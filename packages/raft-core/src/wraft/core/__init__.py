@@ -69,12 +69,11 @@ from wraft.core.types import CLOSED, NodeId, Role, generation_of, is_keeper, nam
 
 if TYPE_CHECKING:
     from wraft.core.admin import Admin
-    from wraft.core.blocking import BlockingNode
     from wraft.core.driver.corruption import Comparison, CorruptState, Mismatch
     from wraft.core.driver.durable_queue import QueuedCommand
     from wraft.core.driver.quota import QuotaUsage
     from wraft.core.journal.startup import prepare_bootstrap
-    from wraft.core.node import Node
+    from wraft.core.node import BlockingNode, Node
     from wraft.core.observability.status import PeerLogSummary, PeerStatus, Status
     from wraft.core.viewer import Viewer
     from wraft.core.wire.decoding import MsgpackDecoder
@@ -82,7 +81,6 @@ else:
     _LOADED_LATE = (
         "wire.decoding",
         "admin",
-        "blocking",
         "node",
         "observability.status",
         "driver.durable_queue",

@@ -6,11 +6,17 @@ Such a client batches and repeats its commands with ``Proposals``, as a member d
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, Any
+import asyncio
+import os
+from collections.abc import Callable, Coroutine
+from concurrent.futures import CancelledError
+from contextlib import suppress
+from threading import get_ident
+from typing import TYPE_CHECKING, Any, Final, TypeVar
 
-from wraft.core.blocking import NodeThread
 from wraft.core.consensus.effects import Proposed
 from wraft.core.driver.proposals import Proposals
+from wraft.core.errors import OutcomeUnknown, Stopped
 from wraft.core.state_machine.sessions import Outcome, SessionCommands, decode_session_commands
 from wraft.core.types import Count, FirstNumber, Name, RequestId, generation_of
 from wraft.core.wire.messages import EXPIRED, FAILED, NOT_LEADER, Answer
@@ -37,6 +43,54 @@ __all__ = [
     "SessionCommands",
     "decode_session_commands",
 ]
+
+
+T = TypeVar("T")
+
+_LOOP_ENDED: Final = "the event loop of this node has ended"
+_SECONDS_BETWEEN_CHECKS: Final = 1.0
+"""How often a waiting call checks that the node's event loop still runs."""
+
+
+class NodeThread:
+    """The thread that runs a node or a client. Make this in a coroutine of that thread."""
+
+    __slots__ = ("_process", "ident", "loop")
+
+    def __init__(self) -> None:
+        self.loop = asyncio.get_running_loop()
+        self.ident = get_ident()
+        self._process = os.getpid()
+
+    def run(self, start: Callable[[], Coroutine[Any, Any, T]]) -> T:
+        """Await ``start()`` in this thread, and return its result.
+
+        :raises RuntimeError, Stopped, OutcomeUnknown: see ``BlockingNode``
+        """
+        if os.getpid() != self._process:
+            raise Stopped("the node runs in the process that this one was forked from, not here")
+        if not self.loop.is_running():
+            raise Stopped(_LOOP_ENDED)
+        if get_ident() == self.ident:
+            raise RuntimeError(
+                "this thread runs the node: use the node itself, and await its calls"
+            )
+
+        async def call() -> T:
+            return await start()
+
+        coroutine = call()
+        try:
+            future = asyncio.run_coroutine_threadsafe(coroutine, self.loop)
+        except RuntimeError:
+            coroutine.close()
+            raise Stopped(_LOOP_ENDED) from None
+        while not future.done() and self.loop.is_running():
+            with suppress(TimeoutError, CancelledError):
+                future.exception(_SECONDS_BETWEEN_CHECKS)
+        if not future.done() or future.cancelled():
+            raise OutcomeUnknown(_LOOP_ENDED)
+        return future.result()
 
 
 class ClientPort:

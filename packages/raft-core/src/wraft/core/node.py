@@ -3,8 +3,9 @@
 import asyncio
 import logging
 import time
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Coroutine, Iterable
 from contextlib import AsyncExitStack
+from copy import deepcopy
 from math import inf
 from random import Random
 from secrets import randbits, token_hex
@@ -15,9 +16,8 @@ from typing import TYPE_CHECKING, Any, Final, Generic, Self, TypeVar, overload
 import anyio
 
 from wraft.core.admin import Admin
-from wraft.core.blocking import BlockingNode, NodeThread
 from wraft.core.checks import check_flag, check_methods, check_node_id, check_type
-from wraft.core.clients import ClientPort
+from wraft.core.clients import ClientPort, NodeThread
 from wraft.core.config import MAX_PROPOSAL_BYTES, Config
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.consensus.extensions.amnesia import recovery_warning
@@ -624,7 +624,7 @@ class Node(Generic[Command, Result]):
 
     # --- other threads and processes -----------------------------------------------------------
 
-    def blocking(self) -> BlockingNode[Command, Result]:
+    def blocking(self) -> "BlockingNode[Command, Result]":
         """Return the calls for other threads: ``node.blocking().propose(command)``.
 
         :raises Stopped: this node was never started
@@ -754,6 +754,80 @@ class Node(Generic[Command, Result]):
         if thread is not None and loop is not thread.loop:
             raise WrongThread("another event loop runs this node: call `node.blocking()` instead")
         return loop
+
+
+class BlockingNode(Generic[Command, Result]):
+    """What ``Node.blocking`` returns. Any number of threads can share it.
+
+    Each call runs in the thread of the node, and raises what the method of ``Node`` raises. It goes
+    on there if the calling thread is interrupted. Also:
+
+    :raises RuntimeError: the call comes from the node's own thread, which it would block for ever
+    :raises Stopped: the node's event loop has ended, or the node runs in the process that this one
+        was forked from; nothing was done
+    :raises OutcomeUnknown: the event loop ended during the call
+    """
+
+    def __init__(self, node: Node[Command, Result], thread: NodeThread) -> None:
+        self._node = node
+        self._thread = thread
+
+    @overload
+    def propose(self, command: Call[T], *, timeout: float | None = None) -> T: ...
+    @overload
+    def propose(self, command: Command, *, timeout: float | None = None) -> Result: ...
+    def propose(self, command: Any, *, timeout: float | None = None) -> Any:
+        """Replicate ``command`` and return the result of ``apply``. See ``Node.propose``."""
+        return self._thread.run(lambda: self._node.propose(command, timeout=timeout))
+
+    @overload
+    def propose_many(
+        self, commands: Iterable[Call[T]], *, timeout: float | None = None
+    ) -> list[T | RaftError]: ...
+    @overload
+    def propose_many(
+        self, commands: Iterable[Command], *, timeout: float | None = None
+    ) -> list[Result | RaftError]: ...
+    def propose_many(self, commands: Iterable[Any], *, timeout: float | None = None) -> list[Any]:
+        """Replicate ``commands`` in their order. See ``Node.propose_many``."""
+        listed = tuple(commands)  # A generator shall not run in the node's thread.
+        return self._thread.run(lambda: self._node.propose_many(listed, timeout=timeout))
+
+    def read(self, query: Callable[[Any], T], *, timeout: float | None = None) -> T:
+        """Return ``query(state)`` for a state that is up to date. See ``Node.read``.
+
+        ``query`` runs in the thread of the node. Do not return a part of the state that can change.
+        """
+        return self._thread.run(lambda: self._node.read(query, timeout=timeout))
+
+    def state(self) -> State[Command, Result]:
+        """Return a copy of this member's replica, which may be behind. The copy is the caller's.
+
+        It needs no leader. The node waits while its state is copied, which takes about a
+        microsecond for each value: ``read`` only what you need of a large state.
+        """
+        return self._run(lambda: deepcopy(self._node.state))
+
+    def status(self) -> Status:
+        """Return what this member knows now. See ``Node.status``."""
+        return self._run(self._node.status)
+
+    def send_message(self, data: bytes, to: NodeId | None = None) -> None:
+        """Send data to the other members. See ``Node.send_message``."""
+        self._run(lambda: self._node.send_message(data, to))
+
+    def call(self, start: Callable[[], Coroutine[Any, Any, T]]) -> T:
+        """Await ``start()`` in the thread of the node, and return its result.
+
+        For the other methods of ``Node``: ``call(lambda: node.admin.transfer_leadership())``.
+        """
+        return self._thread.run(start)
+
+    def _run(self, function: Callable[[], T]) -> T:
+        async def call() -> T:
+            return function()
+
+        return self._thread.run(call)
 
 
 class _Timer:
