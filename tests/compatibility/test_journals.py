@@ -9,8 +9,7 @@ import msgspec
 import pytest
 
 from tests.compatibility.kept import FILES, kept
-from wraft.core import Config, Node, Storage, StorageError
-from wraft.core.journal.forcing import force_new_cluster
+from wraft.core import Config, Node, Storage
 from wraft.core.journal.records import restore
 from wraft.core.memory import MemoryNetwork
 from wraft.core.state_machine.keyvalue import KeyValue, Put
@@ -127,25 +126,6 @@ async def test_a_member_that_may_have_forgotten_still_knows_it(tmp_path: Path) -
         status = node.status()
         assert (status.recovering, status.term, len(status.voters)) == (True, 4, 3)
         assert node.state == KeyValue({**BEFORE, "again": "later"})
-
-
-async def test_a_cluster_without_an_id_neither_starts_nor_is_forced(tmp_path: Path) -> None:
-    """Versions before the first release made such clusters."""
-    opened = in_a_file(Path(shutil.copy(FILES / "without-cluster-id.sqlite", tmp_path)))
-    member, storage = await opened()
-    before = await storage.load()
-    await storage.close()
-    _, storage = await opened()
-    transport = MemoryNetwork().transport()
-    with pytest.raises(StorageError, match="a cluster without an id"):
-        async with Node(KeyValue(), node_id=member, storage=storage, transport=transport):
-            pass
-    _, storage = await opened()
-    with pytest.raises(StorageError, match="a cluster without an id"):
-        await force_new_cluster(storage, member, others_are_gone_for_ever=True)
-    _, storage = await opened()
-    assert await storage.load() == before
-    await storage.close()
 
 
 async def test_a_data_directory_is_still_its_members(tmp_path: Path) -> None:

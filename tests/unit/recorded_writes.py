@@ -7,7 +7,7 @@ from random import Random
 from msgspec import Struct
 
 from wraft.core import Storage
-from wraft.core.interfaces import LoadedJournal
+from wraft.core.interfaces import Journal
 
 
 class Write(Struct):
@@ -19,7 +19,7 @@ class Write(Struct):
 class RecordedWrites:
     """The writes to a loaded storage, and how many of them were acknowledged."""
 
-    def __init__(self, storage: Storage, loaded: LoadedJournal, random: Random) -> None:
+    def __init__(self, storage: Storage, loaded: Journal, random: Random) -> None:
         self.storage = storage
         self.loaded = loaded
         self.writes: list[Write] = []
@@ -58,7 +58,7 @@ class RecordedWrites:
         checkpoint = self._random.random() < 0.1
         return Write(record, not checkpoint and self._random.random() < 0.35, checkpoint)
 
-    def stored(self, found: LoadedJournal) -> int:
+    def stored(self, found: Journal) -> int:
         """Return how many writes are in the journal that the next storage has loaded."""
         journals = [self._journal_after(count) for count in range(len(self.writes) + 1)]
         journal = found.checkpoint, list(found.records)

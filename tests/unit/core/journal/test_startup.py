@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.core.storages import LossyStorage
 from wraft.core.consensus.log import Restored
-from wraft.core.errors import StorageError, StorageFailed, Superseded, WrongJournal
+from wraft.core.errors import StorageFailed, Superseded, WrongJournal
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import bootstrap_record, first_record, restore, synced_record
 from wraft.core.journal.startup import MAX_NONCES, open_journal, prepare_bootstrap, record_start
@@ -72,15 +72,6 @@ async def test_errors_leave_the_journal_as_it_is() -> None:
     with pytest.raises(WrongJournal):
         await open_journal(storage, "a", bootstrap=True, cluster="c1")
     assert storage.records == [first_record("b")]
-
-
-async def test_a_cluster_without_an_id_is_refused_before_anything_is_changed() -> None:
-    storage = MemoryStorage(may_tear=True)
-    records = [first_record("a"), bootstrap_record("a", ""), b"incomplete"]
-    storage.records = list(records)
-    with pytest.raises(StorageError, match=r"without an id.*start a new cluster"):
-        await open_journal(storage, "a", bootstrap=True, cluster="c1")
-    assert storage.records == records
 
 
 async def test_a_superseded_member_does_not_start() -> None:

@@ -127,63 +127,28 @@ class SelectiveTransport(Protocol):
 # --- storage -----------------------------------------------------------------------------------
 
 
-class LoadedJournal(Protocol):
-    """What ``Storage.load`` returns: a ``Journal``, or any object with these attributes."""
-
-    @property
-    def records(self) -> Sequence[bytes]:
-        """All records after the checkpoint, in the order in which they were appended."""
-        ...
-
-    @property
-    def checkpoint(self) -> bytes | None:
-        """The latest checkpoint, or None."""
-        ...
-
-    @property
-    def may_tear(self) -> bool:
-        """Whether a crash can leave the last record incomplete, as in a file (a torn write).
-
-        Such a storage must be a ``TearingStorage``.
-        """
-        ...
-
-
-@runtime_checkable
-class LossyJournal(Protocol):
-    """The additional attributes of a journal from a lossy storage.
-
-    In a crash such a storage can lose its newest records, but no synced ones. What remains must be
-    an earlier state of the same journal. ``docs/explanation/durability.md`` describes how a storage
-    detects the loss.
-    """
-
-    @property
-    def unclean_shutdown(self) -> bool:
-        """Whether acknowledged records may be missing.
-
-        It must stay True in later loads until a synced record, appended after such a load, is
-        durable. The member's own records say it from then on.
-        """
-        ...
-
-    @property
-    def last_synced(self) -> bytes | None:
-        """The newest record appended with ``sync=True``, even if ``records`` contains it."""
-        ...
-
-
 class Journal(Struct):
-    """A plain ``LoadedJournal`` and ``LossyJournal``.
+    """What ``Storage.load`` returns.
+
+    Only a lossy storage sets the last two fields. In a crash it can lose its newest records, but no
+    synced ones, and what remains must be an earlier state of the same journal.
+    ``docs/explanation/durability.md`` describes how a storage detects the loss.
 
     :raises InvalidConfig: a value has the wrong type
     """
 
     records: Sequence[bytes]
+    """All records after the checkpoint, in the order in which they were appended."""
     checkpoint: bytes | None = None
+    """The latest checkpoint."""
     may_tear: bool = False
+    """Whether a crash can leave the last record incomplete, as in a file (a torn write). Such a
+    storage must be a ``TearingStorage``."""
     unclean_shutdown: bool = False
+    """Whether acknowledged records may be missing. It must stay True in later loads until a synced
+    record, appended after such a load, is durable. From then on the member's own records say it."""
     last_synced: bytes | None = None
+    """The newest record appended with ``sync=True``, even if ``records`` contains it."""
 
     def __post_init__(self) -> None:
         records: object = self.records
@@ -205,7 +170,7 @@ class Storage(Protocol):
     The member calls ``load`` first and ``close`` last.
     """
 
-    async def load(self) -> LoadedJournal:
+    async def load(self) -> Journal:
         """Return everything stored. Raise an exception with a clear message if it is damaged."""
         ...
 

@@ -168,7 +168,7 @@ class MemoryStorage:
     To restart a member, pass the same object to the next node. It is also a ``TearingStorage`` and
     a ``BoundedStorage``.
 
-    :param may_tear: see ``LoadedJournal.may_tear``
+    :param may_tear: see ``Journal.may_tear``
     :param quota: how many bytes can be stored; None: no limit. You can change it at any time. After
         a refused write all others are refused, until the next ``load``
     :raises InvalidConfig: an argument has a wrong type or value

@@ -19,7 +19,7 @@ from wraft.core.consensus.log import Restored
 from wraft.core.errors import OperationRefused, UnsupportedVersion
 from wraft.core.interfaces import Storage, TearingStorage
 from wraft.core.journal.records import restore
-from wraft.core.journal.startup import append_and_wait, check_cluster_id, latest_configuration
+from wraft.core.journal.startup import append_and_wait, latest_configuration
 from wraft.core.state_machine.sessions import decode_session_commands
 from wraft.core.types import MAX_NAME, Index, NodeId, Term, generation_of, next_generation
 from wraft.core.wire.entries import COMMAND, CONFIGURATION, NOOP, SKIPPED, Entry
@@ -301,7 +301,6 @@ def _record(restored: Restored, term: Term, entries: tuple[Entry, ...]) -> bytes
 def _recoverable_configuration(restored: Restored) -> Configuration:
     """:raises OperationRefused: this member has nothing to recover, or must not be recovered"""
     node_id = restored.node_id
-    check_cluster_id(restored)
     configuration = latest_configuration(restored)
     if not configuration.voters:
         raise OperationRefused(f"member {node_id} was never in a cluster: start it as a new one")

@@ -13,7 +13,7 @@ from wraft.core.consensus.configuration import Configuration, encode_configurati
 from wraft.core.consensus.effects import Checkpoint, Write
 from wraft.core.consensus.log import Log, Restored, decode_snapshot, encode_snapshot
 from wraft.core.errors import InvariantBroken, JournalDamaged, UnsupportedVersion, WrongJournal
-from wraft.core.interfaces import LoadedJournal, LossyJournal
+from wraft.core.interfaces import Journal
 from wraft.core.types import MAX_COUNT, NodeId, Term, generation_of
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.records import (
@@ -89,7 +89,7 @@ def checkpoint_record(sequence: int, node_id: NodeId, checkpoint: Checkpoint) ->
     )
 
 
-def restore(journal: LoadedJournal, node_id: NodeId) -> Restored:
+def restore(journal: Journal, node_id: NodeId) -> Restored:
     """Return what the member ``node_id`` must remember. An empty journal is that of a new member.
 
     If the storage can tear, an incomplete last record is ignored: nobody relies on it. Any other
@@ -127,8 +127,7 @@ def restore(journal: LoadedJournal, node_id: NodeId) -> Restored:
         else:
             raise JournalDamaged(f"record {number} of {count} is a checkpoint")
     restored.entries = log.slice(log.first_index, log.last_index + 1)
-    if isinstance(journal, LossyJournal):
-        _apply_loss(restored, journal)
+    _apply_loss(restored, journal)
     return restored
 
 
@@ -206,7 +205,7 @@ def _apply_step(restored: Restored, log: Log, record: Step) -> None:
     restored.commit_index = max(restored.commit_index, record.commit_index)
 
 
-def _apply_loss(restored: Restored, journal: LossyJournal) -> None:
+def _apply_loss(restored: Restored, journal: Journal) -> None:
     """Restore what a lossy storage never loses, and let the member recover the rest."""
     if journal.last_synced is not None:
         _apply_synced(restored, journal.last_synced)

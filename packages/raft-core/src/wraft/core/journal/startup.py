@@ -19,7 +19,7 @@ from wraft.core.consensus.configuration import Configuration, decode_configurati
 from wraft.core.consensus.effects import Checkpoint
 from wraft.core.consensus.log import Restored, Snapshot
 from wraft.core.consensus.membership.other_clusters import are_other_apps, wrong_app
-from wraft.core.errors import StorageError, StorageFailed, Superseded
+from wraft.core.errors import StorageFailed, Superseded
 from wraft.core.interfaces import Journal, State, Storage, TearingStorage
 from wraft.core.journal.records import (
     BOOTSTRAP_TERM,
@@ -59,10 +59,8 @@ async def open_journal(
     :raises UnsupportedVersion: a later version wrote it
     :raises Superseded: a newer incarnation of this member runs from a clone of this journal
     :raises StorageFailed: the storage refused a record
-    :raises StorageError: its cluster has no id
     """
     restored = restore(await storage.load(), node_id)
-    check_cluster_id(restored)
     if are_other_apps(stored := latest_configuration(restored).app, app):
         raise wrong_app("the stored data", stored, app)
     if restored.torn and isinstance(storage, TearingStorage):
@@ -75,20 +73,6 @@ async def open_journal(
     if bootstrap or restored.bootstraps:
         records.append(bootstrap_record(node_id, cluster, state_version, app))
     return await _write_first_records(storage, restored, records)
-
-
-def check_cluster_id(restored: Restored) -> None:
-    """Refuse a cluster without an id: its members would follow the leader of any other cluster.
-
-    :raises StorageError: the journal is of such a cluster
-    """
-    configuration = latest_configuration(restored)
-    if configuration.voters and not configuration.cluster:
-        raise StorageError(
-            f"the journal of member {restored.node_id} is of a cluster without an id, which only "
-            "versions before the first release made. It was not changed: read its data with the "
-            "version that wrote it, and start a new cluster with empty storages"
-        )
 
 
 def latest_configuration(restored: Restored) -> Configuration:

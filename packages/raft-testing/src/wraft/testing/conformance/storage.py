@@ -7,8 +7,7 @@ from unittest import SkipTest
 
 from wraft.core.interfaces import (
     BoundedStorage,
-    LoadedJournal,
-    LossyJournal,
+    Journal,
     Storage,
     TearingStorage,
 )
@@ -337,7 +336,7 @@ class StorageConformance:
 class LossyStorageConformance(StorageConformance):
     """The suite for a lossy storage, which has a fast place and a safe one.
 
-    ``interfaces.LossyJournal`` and ``docs/explanation/durability.md`` describe them.
+    ``interfaces.Journal`` and ``docs/explanation/durability.md`` describe them.
 
     It contains all of ``StorageConformance``. Its ``crash`` must lose nothing. With the two hooks
     below, the suite simulates a crash in which the fast place loses its newest writes.
@@ -357,25 +356,25 @@ class LossyStorageConformance(StorageConformance):
 
     async def test_a_clean_shutdown_is_recognized(self) -> None:
         async with self._medium() as medium:
-            assert not _lossy(medium.journal).unclean_shutdown, "a new storage has lost nothing"
+            assert not medium.journal.unclean_shutdown, "a new storage has lost nothing"
             for record in (b"one", b"two"):
                 medium.append(record, sync=True)
                 await medium.store([b"plain"])
-                assert not _lossy(await medium.restart()).unclean_shutdown, "this one was clean"
+                assert not (await medium.restart()).unclean_shutdown, "this one was clean"
 
     async def test_an_unclean_shutdown_is_reported_until_a_synced_record_is_stored(self) -> None:
         async with self._medium() as medium:
             medium.append(b"synced", sync=True)
             await medium.store([b"plain"])
-            assert _lossy(await medium.restart_after_crash()).unclean_shutdown
+            assert (await medium.restart_after_crash()).unclean_shutdown
             await medium.store([b"plain"])
             for _ in range(2):
-                assert _lossy(await medium.restart()).unclean_shutdown, (
+                assert (await medium.restart()).unclean_shutdown, (
                     "no synced record was stored since the crash"
                 )
             medium.append(b"synced", sync=True)
             await medium.stored()
-            assert not _lossy(await medium.restart()).unclean_shutdown
+            assert not (await medium.restart()).unclean_shutdown
 
     async def test_the_newest_synced_record_is_known_after_a_crash(self) -> None:
         async with self._medium() as medium:
@@ -419,26 +418,20 @@ class LossyStorageConformance(StorageConformance):
             await medium.stored()
             await medium.storage.close()
             await self.save_fast_place()
-            assert not _lossy(await medium.start()).unclean_shutdown
+            assert not (await medium.start()).unclean_shutdown
             await medium.store([b"acknowledged and lost"])
             await self.crash(medium.storage)
             await self.restore_fast_place()
             journal = await medium.start()
             assert [bytes(record) for record in journal.records] == [b"synced"]
-            assert _lossy(journal).unclean_shutdown, "a lost record is not reported"
+            assert journal.unclean_shutdown, "a lost record is not reported"
 
 
-def _lossy(journal: LoadedJournal) -> LossyJournal:
-    assert isinstance(journal, LossyJournal), "the journal lacks unclean_shutdown or last_synced"
-    return journal
-
-
-def _expect_synced(journal: LoadedJournal, record: bytes) -> None:
-    lossy = _lossy(journal)
-    assert lossy.unclean_shutdown, "the crash is not reported"
-    assert lossy.last_synced is not None, "the newest synced record is lost"
-    assert bytes(lossy.last_synced) == record, (
-        f"{lossy.last_synced!r} is not the newest synced record"
+def _expect_synced(journal: Journal, record: bytes) -> None:
+    assert journal.unclean_shutdown, "the crash is not reported"
+    assert journal.last_synced is not None, "the newest synced record is lost"
+    assert bytes(journal.last_synced) == record, (
+        f"{journal.last_synced!r} is not the newest synced record"
     )
 
 
@@ -452,7 +445,7 @@ class Medium:
     def __init__(self, suite: StorageConformance) -> None:
         self.storage: Storage
         """The current storage."""
-        self.journal: LoadedJournal
+        self.journal: Journal
         """What it has loaded."""
         self.answers: list[Answer] = []
         """All calls of ``done`` since the start of this storage, in order."""
@@ -469,7 +462,7 @@ class Medium:
         for storage in self._storages:
             await storage.close()
 
-    async def start(self) -> LoadedJournal:
+    async def start(self) -> Journal:
         """Open and load the next storage."""
         self.storage = await self._suite.open()
         if not any(storage is self.storage for storage in self._storages):
@@ -479,12 +472,12 @@ class Medium:
         self.journal = await self.storage.load()
         return self.journal
 
-    async def restart(self) -> LoadedJournal:
+    async def restart(self) -> Journal:
         """Close the storage, and start the next one."""
         await self.storage.close()
         return await self.start()
 
-    async def restart_after_crash(self) -> LoadedJournal:
+    async def restart_after_crash(self) -> Journal:
         """Crash the storage, and start the next one."""
         await self._suite.crash(self.storage)
         return await self.start()
@@ -540,9 +533,7 @@ class Medium:
         await self.stored()
 
 
-def expect(
-    journal: LoadedJournal, records: Sequence[bytes], checkpoint: bytes | None = None
-) -> None:
+def expect(journal: Journal, records: Sequence[bytes], checkpoint: bytes | None = None) -> None:
     """Check that the journal has exactly this content.
 
     :raises AssertionError: with the first difference
@@ -561,7 +552,7 @@ def expect(
         )
 
 
-def expect_first(journal: LoadedJournal, records: Sequence[bytes], at_least: int) -> None:
+def expect_first(journal: Journal, records: Sequence[bytes], at_least: int) -> None:
     """Check that the journal has the first of these records, and perhaps a torn one after them.
 
     :param at_least: how many were acknowledged

@@ -4,7 +4,7 @@ The journal is in local storage. A write there takes microseconds, but a browser
 last seconds. Beside it a `SyncedRecordStore` in IndexedDB keeps two things on disk: the newest
 synced record (a term, a vote), and the number of the last incarnation. At a clean shutdown that
 number goes into local storage, after all records. If the next `load` finds it there, no record was
-lost. Otherwise some may be missing, and `Loaded.unclean_shutdown` says so.
+lost. Otherwise some may be missing, and `Journal.unclean_shutdown` says so.
 
 The order of writes:
 
@@ -23,12 +23,12 @@ from __future__ import annotations
 import asyncio
 import secrets
 from collections import deque
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from enum import Enum
 
 from msgspec import Struct
 
-from wraft.core import StorageError
+from wraft.core import Journal, StorageError
 from wraft.storage.indexeddb import SyncedRecordStore, call_each
 from wraft.storage.localstorage import QUOTA, LocalStorage
 
@@ -48,18 +48,6 @@ class _Write(Struct, frozen=True):
     kind: _Kind
     record: bytes
     done: Done
-
-
-class Loaded(Struct):
-    """A journal that may lack its newest records; a `wraft.core.interfaces.LoadedJournal`."""
-
-    records: Sequence[bytes]
-    checkpoint: bytes | None
-    unclean_shutdown: bool
-    """Acknowledged records may be missing."""
-    last_synced: bytes | None
-    """The newest synced record. It is never lost, even if `records` lacks it."""
-    may_tear: bool = False
 
 
 class BrowserStorage:
@@ -100,7 +88,7 @@ class BrowserStorage:
         """Code units of local storage that the journal takes."""
         return self._journal.used
 
-    async def load(self) -> Loaded:
+    async def load(self) -> Journal:
         """Read the journal and start a new incarnation.
 
         :raises StorageError: the data is damaged, or cannot be read
@@ -122,7 +110,7 @@ class BrowserStorage:
         if self._journal.problem is not None and self._journal.problem is not problem:
             raise self._journal.problem  # stopped or lost meanwhile
         self._incarnations = (incarnation,)
-        return Loaded(found.records, found.checkpoint, self._unclean, stored.record)
+        return Journal(found.records, found.checkpoint, self._unclean, stored.record)
 
     def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
         """Store a record after all others.

@@ -3,8 +3,8 @@
 A storage that does not wait for the disk can lose its newest records when its process is killed.
 What it loads afterwards looks valid. Terms and votes survive, because such a storage writes synced
 records to a slower, safer place. But acknowledged entries may be lost. So after such a crash the
-member *recovers* (``LossyJournal``) and starts a new *memory epoch*. These are the rules;
-``docs/explanation/durability.md`` explains why they are sufficient:
+member *recovers* (``Journal.unclean_shutdown``) and starts a new *memory epoch*. These are the
+rules; ``docs/explanation/durability.md`` explains why they are sufficient:
 
 - A recovering member votes for nobody, itself included. Otherwise it is a normal follower.
 - Its replies contain its memory epoch. When the leader first sees a new epoch, it forgets what the
