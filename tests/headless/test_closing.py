@@ -13,7 +13,7 @@ from anyio.to_thread import run_sync
 from tests.headless.processes import open_files
 from tests.waiting import eventually
 from wraft import introducer
-from wraft.core import OutcomeUnknown, RaftError, Stopped, StoppedMeanwhile, StorageFailed
+from wraft.core import OutcomeUnknown, RaftError, Stopped
 from wraft.core.state_machine.keyvalue import KeyValue, KeyValueCommand, Put
 from wraft.node import Member
 from wraft.transport.common.cluster_key import Durability, new_key
@@ -77,9 +77,9 @@ async def stop_node(member: One) -> None:
 @pytest.mark.parametrize(
     "close_first, errors",
     [
-        (close_storage, {StorageFailed, Stopped}),
+        (close_storage, {OutcomeUnknown, Stopped}),
         (stop_transport, {OutcomeUnknown}),
-        (stop_node, {StoppedMeanwhile, Stopped}),
+        (stop_node, {OutcomeUnknown, Stopped}),
     ],
 )
 async def test_all_calls_end_and_the_other_members_continue(

@@ -116,8 +116,8 @@ MUTANTS: tuple[Mutant, ...] = (
         "a killed browser does not tell its member of the crash",
         "test_in_mode_browser_a_killed_member_catches_up_with_the_others",
         "web/storage/browser_storage.py",
-        "found.checkpoint, self._unclean,",
-        "found.checkpoint, False,",
+        "unclean_shutdown=self._unclean",
+        "unclean_shutdown=False",
     ),
     # Pages
     Mutant(

@@ -8,7 +8,7 @@ from contextlib import AsyncExitStack
 import pytest
 
 from wraft.core.consensus.effects import Received
-from wraft.core.errors import JournalDamaged, StorageFailed
+from wraft.core.errors import JournalDamaged, OutcomeUnknown
 from wraft.core.interfaces import Journal
 from wraft.core.journal.records import restore
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -155,7 +155,7 @@ async def test_a_refused_write_leaves_a_journal_that_can_be_restored() -> None:
     async with node(storage) as member:
         await member.propose(Put("key", "stored"))
         storage.quota = storage.size + 10
-        with pytest.raises(StorageFailed, match="quota"):
+        with pytest.raises(OutcomeUnknown, match="quota"):
             await member.propose(Put("key", "refused"))
     storage.quota = None
     async with node(storage) as member:

@@ -18,11 +18,10 @@ from wraft.core.clients import NodeThread
 from wraft.core.errors import (
     CommandFailed,
     NoLeader,
+    OutcomeUnknown,
     RaftError,
     Stopped,
-    StoppedMeanwhile,
     TooLarge,
-    WrongThread,
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import BlockingNode, Node
@@ -118,7 +117,7 @@ async def test_a_timeout_ends_the_call(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 async def test_the_thread_of_the_node_cannot_wait_for_itself(node: Node[int, int]) -> None:
-    with pytest.raises(WrongThread, match="await"):
+    with pytest.raises(RuntimeError, match="await"):
         node.blocking().propose(1)
 
 
@@ -148,7 +147,7 @@ def test_the_end_of_the_event_loop_ends_every_call(loop: asyncio.AbstractEventLo
 
     blocking, thread = loop.run_until_complete(main())
     thread.join()
-    assert [type(error) for error in errors] == [StoppedMeanwhile]
+    assert [type(error) for error in errors] == [OutcomeUnknown]
     with pytest.raises(Stopped, match="event loop"):
         blocking.status()
 
@@ -162,7 +161,7 @@ def test_the_end_of_the_event_loop_cancels_a_call() -> None:
         await asyncio.sleep(1000)
 
     def call(blocking: BlockingNode[int, int]) -> None:
-        with pytest.raises(StoppedMeanwhile) as caught:
+        with pytest.raises(OutcomeUnknown) as caught:
             blocking.call(wait)
         errors.append(caught.value)
 

@@ -12,12 +12,12 @@ import pytest
 from tests.unit.core.cluster import A, B, C, Member, items, leader_of, member, three
 from tests.unit.core.storages import LossyStorage, SlowStorage
 from tests.waiting import eventually
+from wraft.core import OutcomeUnknown
 from wraft.core.config import Config
 from wraft.core.errors import (
     InvalidConfig,
     JournalDamaged,
     Stopped,
-    StorageFailed,
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
 from wraft.core.node import Node
@@ -261,7 +261,9 @@ async def test_a_member_whose_storage_is_full_halts_and_the_others_continue() ->
         leader = leader_of(members)
         others = [one for one in members if one is not leader]
         storages[members.index(leader)].quota = 0
-        with pytest.raises(StorageFailed, match="the storage refused a write: the storage is full"):
+        with pytest.raises(
+            OutcomeUnknown, match="the storage refused a write: the storage is full"
+        ):
             await leader.propose(Put("k", "1"))
         assert "refused a write" in str(leader.status().problem)
         await others[0].propose(Put("l", "2"))

@@ -17,8 +17,6 @@ from wraft.core.errors import (
     OutcomeUnknown,
     RaftError,
     Stopped,
-    StoppedMeanwhile,
-    StorageFailed,
 )
 from wraft.core.memory import MemoryStorage
 from wraft.core.state_machine.keyvalue import Put
@@ -27,10 +25,10 @@ from wraft.core.types import Role
 PUT = Put("k", "v")
 
 CALLS: list[tuple[Callable[[Member], Coroutine[Any, Any, Any]], type[RaftError]]] = [
-    (lambda node: node.propose(PUT, timeout=1000), StoppedMeanwhile),
-    (lambda node: run_sync(partial(node.blocking().propose, PUT, timeout=1000)), StoppedMeanwhile),
-    (lambda node: node.admin.change_members(add=[B], timeout=1000), StoppedMeanwhile),
-    (lambda node: node.admin.transfer_leadership(timeout=1000), StoppedMeanwhile),
+    (lambda node: node.propose(PUT, timeout=1000), OutcomeUnknown),
+    (lambda node: run_sync(partial(node.blocking().propose, PUT, timeout=1000)), OutcomeUnknown),
+    (lambda node: node.admin.change_members(add=[B], timeout=1000), OutcomeUnknown),
+    (lambda node: node.admin.transfer_leadership(timeout=1000), OutcomeUnknown),
     (lambda node: node.read(len, timeout=1000), Stopped),
     (lambda node: run_sync(partial(node.blocking().read, len, timeout=1000)), Stopped),
 ]
@@ -59,7 +57,7 @@ async def test_a_node_whose_storage_is_closed_first_halts_at_the_next_write() ->
     async with member(storage=storage, bootstrap=True) as node:
         await node.propose(PUT)
         await storage.close()
-        with pytest.raises(StorageFailed, match="refused a write"):
+        with pytest.raises(OutcomeUnknown, match="refused a write"):
             await node.propose(PUT)
     assert "refused a write" in str(node.status().problem)
 

@@ -86,7 +86,7 @@ async def test_pending_requests_of_a_removed_member_fail() -> None:
         await members[0].admin.change_members(remove=[D])
         network.connect(leader_of(members).node_id, D)
         await eventually(lambda: bool(answers))
-        assert isinstance(answers[0], Removed)
+        assert isinstance(answers[0], OutcomeUnknown)
 
 
 async def test_a_member_removed_in_its_absence_stops_when_it_returns() -> None:

@@ -28,7 +28,6 @@ from wraft.core.errors import (
     OutcomeUnknown,
     RaftError,
     Stopped,
-    StoppedMeanwhile,
     StorageFailed,
 )
 from wraft.core.memory import MemoryNetwork, MemoryStorage
@@ -136,7 +135,7 @@ async def test_submit_calls_back_with_the_result_or_the_error() -> None:
     answers.clear()
     async with member() as waiting:
         waiting.submit(Put("k", "1"), answers.append)
-    assert [type(answer) for answer in answers] == [StoppedMeanwhile]
+    assert [type(answer) for answer in answers] == [OutcomeUnknown]
 
 
 class FirstRequest5(Random):
@@ -251,14 +250,18 @@ async def test_an_answer_may_arrive_during_the_cancellation(
         await task
 
 
-@pytest.mark.parametrize("request_", REQUESTS, ids=["propose", "read"])
+@pytest.mark.parametrize(
+    "request_, error",
+    list(zip(REQUESTS, [OutcomeUnknown, Stopped], strict=True)),
+    ids=["propose", "read"],
+)
 async def test_a_request_ends_when_the_node_stops(
-    request_: Callable[[Member, float | None], Awaitable[object]],
+    request_: Callable[[Member, float | None], Awaitable[object]], error: type[RaftError]
 ) -> None:
     async with member() as node:
         task = asyncio.ensure_future(request_(node, None))
         await anyio.lowlevel.checkpoint()
-    with pytest.raises(Stopped, match="this node was stopped"):
+    with pytest.raises(error, match="this node was stopped"):
         await task
 
 

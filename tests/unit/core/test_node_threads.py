@@ -9,7 +9,7 @@ from anyio.from_thread import start_blocking_portal
 from anyio.to_thread import run_sync
 
 from tests.unit.core.cluster import A, Member
-from wraft.core.errors import Stopped, WrongThread
+from wraft.core.errors import Stopped
 from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.node import Node
 from wraft.core.state_machine.keyvalue import KeyValue, Put
@@ -38,7 +38,7 @@ def alone() -> Member:
 async def test_a_direct_call_from_another_thread_is_refused(call: Callable[[Member], Any]) -> None:
     node = alone()
     async with node:
-        with pytest.raises(WrongThread, match=r"node\.blocking\(\)"):
+        with pytest.raises(RuntimeError, match=r"node\.blocking\(\)"):
             await run_sync(call, node)
 
 

@@ -71,7 +71,7 @@ async def test_a_full_storage_ends_this_run_and_the_next_one() -> None:
         result = await member.run(outstanding=16)
         following = await member.run(outstanding=16)
     assert "the storage is full" in result.ended
-    assert "StorageFailed" in result.errors
+    assert "OutcomeUnknown" in result.errors
     assert result.unknown == 0
     assert result.writes.acknowledged == member.state.writes > 0
     assert result.after.problem is not None

@@ -4,11 +4,11 @@ import pytest
 
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry, lowered
+from wraft.core import OutcomeUnknown
 from wraft.core.errors import (
     Overloaded,
     RaftError,
     Stopped,
-    Superseded,
     TooLarge,
 )
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome, decode_session_commands
@@ -181,7 +181,7 @@ def test_a_superseded_member_records_it_and_halts() -> None:
     assert (record.term, record.voted_for) == (rig.raft.term, rig.raft.voted_for)
     assert record.incarnation == Incarnation(0, False, 1, 4, superseded=True)
     assert rig.sync[-1]
-    assert [type(error) for error in answers] == [Superseded]
+    assert [type(error) for error in answers] == [OutcomeUnknown]
 
 
 def test_a_superseded_member_halts_even_if_it_cannot_record_it() -> None:

@@ -7,11 +7,12 @@ import pytest
 
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, leadership_of
+from wraft.core import OutcomeUnknown
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.effects import PeersChanged
 from wraft.core.driver.driver import NeededPeers
 from wraft.core.driver.proposals import MAX_SMALL_BATCHES
-from wraft.core.errors import InvariantBroken, Removed, Stopped, StorageFailed
+from wraft.core.errors import Stopped, StorageFailed
 from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import Outcome
 from wraft.core.types import Role
@@ -136,7 +137,7 @@ def test_a_refused_write_halts_the_member_and_its_step_has_no_other_effect() -> 
     assert rig.driver.deadline == inf
     assert not [message for _, message in rig.sent if isinstance(message, ForwardReply)]
     assert rig.state.items == {}
-    assert [type(error) for error in mine] == [StorageFailed]
+    assert [type(error) for error in mine] == [OutcomeUnknown]
 
 
 def test_after_a_refused_write_later_ones_do_not_count() -> None:
@@ -214,7 +215,7 @@ def test_a_halted_member_does_nothing() -> None:
     assert (rig.driver.problem, rig.driver.deadline) == ("over", inf)
     assert (rig.raft.term, rig.sent, rig.pumped) == (2, [], pumped)
     (first,), (second,) = answers
-    assert isinstance(first, Stopped)
+    assert isinstance(first, OutcomeUnknown)
     assert first is not second
 
 
@@ -223,7 +224,7 @@ def test_a_removed_member_halts() -> None:
     answers = rig.submit()
     rig.deliver("b", Removal(1))
     assert "was removed from the cluster" in str(rig.driver.problem)
-    assert [type(error) for error in answers] == [Removed]
+    assert [type(error) for error in answers] == [OutcomeUnknown]
 
 
 def test_a_broken_invariant_halts_the_member(caplog: pytest.LogCaptureFixture) -> None:
@@ -233,7 +234,7 @@ def test_a_broken_invariant_halts_the_member(caplog: pytest.LogCaptureFixture) -
     with caplog.at_level(logging.ERROR, "wraft.core"):
         rig.deliver("c", append(2, 1, 1, [2]))
     assert "entry 2 would be truncated" in str(rig.driver.problem)
-    assert [type(error) for error in answers] == [InvariantBroken]
+    assert [type(error) for error in answers] == [OutcomeUnknown]
     assert "member a stops" in caplog.text
 
 

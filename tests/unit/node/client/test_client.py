@@ -29,7 +29,6 @@ from wraft.core import (
     StateFailed,
     Stopped,
     TooLarge,
-    WrongThread,
 )
 from wraft.core.memory import MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue
@@ -294,7 +293,7 @@ async def test_too_many_waiting_queries_are_overload(monkeypatch: pytest.MonkeyP
 
 async def test_a_call_in_another_event_loop_is_refused_and_changes_nothing() -> None:
     async with cluster() as members, members.client() as client:
-        with pytest.raises(WrongThread, match="BlockingCluster"):
+        with pytest.raises(RuntimeError, match="BlockingCluster"):
             await asyncio.to_thread(asyncio.run, Cluster(client).put("colour", "red"))
         assert await Cluster(client).get("colour") is None
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from wraft.core import StorageUnavailable
+from wraft.core import StorageFailed
 from wraft.storage.indexeddb.browser import this_browser
 
 
@@ -42,5 +42,5 @@ class Forbidden:
 )
 def test_a_page_without_a_database_is_refused(page: Page, indexed_db: object, why: str) -> None:
     page.indexedDB = indexed_db
-    with pytest.raises(StorageUnavailable, match=f"{why}.*private browsing"):
+    with pytest.raises(StorageFailed, match=f"{why}.*private browsing"):
         this_browser()

@@ -14,7 +14,7 @@ from tests.unit.storage.indexeddb.support import (
 from wraft.core import (
     JournalDamaged,
     StorageError,
-    StorageUnavailable,
+    StorageFailed,
     UnsupportedVersion,
     WrongJournal,
 )
@@ -85,6 +85,6 @@ async def test_a_database_that_the_browser_does_not_open_is_refused() -> None:
 async def test_a_browser_without_strict_durability_is_refused() -> None:
     page = FakePage(FakeIndexedDb())
     browser = replace(page.browser, strict=None)
-    with pytest.raises(StorageUnavailable, match="no strict durability"):
+    with pytest.raises(StorageFailed, match="no strict durability"):
         await IndexedDbStorage(browser, NAME).load()
     assert page.proxies == set()

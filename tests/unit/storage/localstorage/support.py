@@ -4,7 +4,7 @@ from collections.abc import Coroutine
 from typing import Any, TypeVar
 
 from wraft.storage.indexeddb.fake import FakeJsError
-from wraft.storage.localstorage import Journal, LocalStorage, journal_prefix
+from wraft.storage.localstorage import LocalJournal, LocalStorage, journal_prefix
 from wraft.storage.localstorage.fake import FakeArea
 
 T = TypeVar("T")
@@ -34,7 +34,7 @@ def opened(area: FakeArea, prefix: str = PREFIX) -> LocalStorage:
     return storage
 
 
-def loaded(area: FakeArea, prefix: str = PREFIX) -> Journal:
+def loaded(area: FakeArea, prefix: str = PREFIX) -> LocalJournal:
     """What a new storage loads."""
     return run(LocalStorage(area, prefix).load())
 

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from wraft.core import StorageUnavailable
+from wraft.core import StorageFailed
 from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage.area import local_area
 from wraft.storage.localstorage.fake import Missing
@@ -39,5 +39,5 @@ def test_a_page_without_a_storage_area_is_refused(
     monkeypatch: pytest.MonkeyPatch, window: object, message: str
 ) -> None:
     open_page(monkeypatch, window)
-    with pytest.raises(StorageUnavailable, match=message):
+    with pytest.raises(StorageFailed, match=message):
         local_area()

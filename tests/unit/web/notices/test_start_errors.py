@@ -19,7 +19,6 @@ from wraft.web.storage.cluster_store import StorageMismatch
         (errors.InvalidConfig("odd number"), "wrong setting: odd number.", "site.json"),
         (errors.StorageFull("It."), "is full.", "Delete what you do not need"),
         (errors.UnsupportedVersion("Later."), "newer version", "Reload"),
-        (errors.StorageUnavailable("No database."), "No database.", "Nothing"),
         (errors.StorageError("It says no."), "It says no.", "Solve that problem"),
         (StorageMismatch("No votes."), "list is damaged.", "open the link again"),
         (RuntimeError("boom"), "unexpected error stopped this page: boom.", "console"),

@@ -8,12 +8,12 @@ from functools import partial
 import pytest
 
 from tests.unit.web.storage.browser import NAMES, FakeBrowser
-from wraft.core import StorageError, StorageFull
+from wraft.core import Journal, StorageError, StorageFull
 from wraft.core.interfaces import BoundedStorage
 from wraft.storage.indexeddb import SyncedRecordStore, synced_name
 from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.testing.conformance.waiting import turns
-from wraft.web.storage.browser_storage import BrowserStorage, Loaded
+from wraft.web.storage.browser_storage import BrowserStorage
 
 
 class Member(FakeBrowser):
@@ -26,7 +26,7 @@ class Member(FakeBrowser):
         """The result of each record, in the order of the calls of `done`."""
         self.storage: BrowserStorage
 
-    async def load(self) -> Loaded:
+    async def load(self) -> Journal:
         self.storage = self.open_page(self.losses.append)
         return await self.storage.load()
 
@@ -56,7 +56,7 @@ class Member(FakeBrowser):
 async def member() -> Member:
     """A member that has stored one synced record."""
     member = Member()
-    assert await member.load() == Loaded([], None, unclean_shutdown=False, last_synced=None)
+    assert await member.load() == Journal([], None, unclean_shutdown=False, last_synced=None)
     await member.sync(b"first")
     return member
 
@@ -80,7 +80,7 @@ async def test_a_synced_record_waits_for_the_disk_and_others_wait_for_it(member:
     written = [b"vote", b"behind it", b"checkpoint", b"next vote", b"last"]
     assert list(member.results.items())[2:] == [(record, None) for record in written]
     await member.storage.close()
-    assert await member.load() == Loaded(
+    assert await member.load() == Journal(
         [b"next vote", b"last"], b"checkpoint", unclean_shutdown=False, last_synced=b"next vote"
     )
 
@@ -142,11 +142,11 @@ async def test_a_crash_loses_records_but_no_synced_one(member: Member) -> None:
     member.append(b"lost")
     await member.sync(b"vote")
     member.crash(on_disk)
-    assert await member.load() == Loaded(
+    assert await member.load() == Journal(
         [b"first", b"record"], None, unclean_shutdown=True, last_synced=b"vote"
     )
     member.crash({})
-    assert await member.load() == Loaded([], None, unclean_shutdown=True, last_synced=b"vote")
+    assert await member.load() == Journal([], None, unclean_shutdown=True, last_synced=b"vote")
 
 
 async def test_a_marker_that_a_crash_lost_or_restored_does_not_count(member: Member) -> None:
@@ -166,7 +166,7 @@ async def test_without_an_acknowledged_record_no_shutdown_is_unclean() -> None:
     member.append(b"first", sync=True)
     await turns()
     member.crash({})
-    assert await member.load() == Loaded([], None, unclean_shutdown=False, last_synced=None)
+    assert await member.load() == Journal([], None, unclean_shutdown=False, last_synced=None)
 
 
 async def test_a_shutdown_stays_unclean_until_a_synced_record_is_stored(member: Member) -> None:

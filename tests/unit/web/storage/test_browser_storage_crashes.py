@@ -13,9 +13,10 @@ import pytest
 
 from tests.unit.recorded_writes import RecordedWrites, Write
 from tests.unit.web.storage.browser import FakeBrowser
+from wraft.core import Journal
 from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage import QUOTA
-from wraft.web.storage.browser_storage import BrowserStorage, Loaded
+from wraft.web.storage.browser_storage import BrowserStorage
 
 HISTORIES, PARTS = 200, 4
 
@@ -23,11 +24,11 @@ HISTORIES, PARTS = 200, 4
 class Page(RecordedWrites):
     """A page with a loaded journal, and how it ended."""
 
-    loaded: Loaded
+    loaded: Journal
     crashed = False
     has_marker = False
 
-    def check(self, found: Loaded) -> None:
+    def check(self, found: Journal) -> None:
         """Check the journal that the next page loads."""
         stored = self.stored(found)
         has_lost = stored < self.acknowledged

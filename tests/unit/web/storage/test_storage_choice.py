@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import pytest
 
-from wraft.core import JournalDamaged
+from wraft.core import Journal, JournalDamaged
 from wraft.storage.indexeddb import IndexedDbStorage, journal_name, synced_name
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage
 from wraft.storage.localstorage import journal_prefix
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.testing.conformance.waiting import turns
 from wraft.transport.common.cluster_key import Durability, new_key
-from wraft.web.storage.browser_storage import BrowserStorage, Loaded
+from wraft.web.storage.browser_storage import BrowserStorage
 from wraft.web.storage.cluster_store import ClusterStore, MemberStorage, StorageMismatch
 
 APP = "todo"
@@ -94,7 +94,7 @@ async def test_a_record_written_after_the_storage_was_cleared_is_removed(synced:
         browser.databases.evict(synced_name(*browser.names, MEMBER))
     assert await browser.store().find_member() == (MEMBER if synced else None)
     loaded = await browser.store().open(MEMBER if synced else OTHER).load()
-    assert isinstance(loaded, Loaded)
+    assert isinstance(loaded, Journal)
     assert (loaded.records, loaded.unclean_shutdown) == ([], synced)
     assert not [key for key in browser.area.items if "/r0" in key]
 

@@ -104,8 +104,8 @@ class Admin:
         :param timeout: in seconds; 30 with the default ``Config``
         :raises OperationRefused: not allowed, or a new voter was too slow; no voter was changed
         :raises NoLeader: no leader was found in time; nothing was changed
-        :raises OutcomeUnknown: no answer in time. Look at ``Node.status`` before you try again
-        :raises StoppedMeanwhile: this member stopped before the answer; likewise
+        :raises OutcomeUnknown: no answer in time, or this member stopped first. Look at
+            ``Node.status`` before you try again
         :raises Stopped: this member does not run; nothing was changed
         :raises InvalidConfig: an argument has the wrong type, like a single id in place of a list
         """

@@ -4,7 +4,6 @@ RaftError
 |-- InvalidConfig              an argument or setting has a wrong type or value
 |-- InvalidState               the State cannot be used, for example without annotations
 |-- StateMistake               a test or `wraft web dev` has found that copies would differ
-|-- WrongThread                a node was called from another thread or event loop
 |-- TooLarge                   a command or a message is larger than allowed
 |-- Overloaded                 too much is pending; try again later
 |-- NoLeader                   no leader was found in time; nothing was done
@@ -15,7 +14,6 @@ RaftError
 |   `-- QuotaExceeded          the state is full, and this command would make it larger
 |-- StateFailed                this member cannot apply an entry, so it answers no reads
 |-- OutcomeUnknown             the command may be applied or not
-|   `-- StoppedMeanwhile       as above, because the member stopped. Also a Stopped
 |-- Stopped                    the member does not run
 |   |-- Removed                it was removed from the cluster
 |   |-- Diverged               a keeper was rolled back, and others wrote a second history
@@ -27,9 +25,8 @@ RaftError
 |   |-- JournalDamaged         a record is damaged or missing
 |   |-- WrongJournal           the journal belongs to another member or cluster
 |   |-- StorageInUse           another process or tab has the journal open
-|   |-- StorageUnavailable     the browser has no such storage for this page
 |   |-- StorageFull            the disk or the browser's quota is used up
-|   `-- StorageFailed          the storage refused a write
+|   `-- StorageFailed          the storage refused a write, or the browser provides none
 `-- InvariantBroken            a bug in this package; the member stops
 """
 
@@ -42,13 +39,6 @@ class RaftError(Exception):
 
 class InvalidConfig(RaftError, ValueError):
     """An argument or setting has a wrong type or value. The message says what is allowed."""
-
-
-class WrongThread(RaftError, RuntimeError):
-    """A node was called from another thread or event loop. Nothing was done.
-
-    Other threads can use ``Node.blocking``.
-    """
 
 
 class InvalidState(RaftError, TypeError):
@@ -180,18 +170,14 @@ class NoLeader(RaftError):
 class OutcomeUnknown(RaftError):
     """The command may be applied already, later or never.
 
-    There was no answer in time, or the client's session has expired. Also raised if the command
-    was applied, but its result is lost: too large, or not of the type that ``apply`` says. The
-    message begins with "applied, but" then.
+    There was no answer in time, the member stopped first, or the client's session has expired. Also
+    raised if the command was applied, but its result is lost: too large, or not of the type that
+    ``apply`` says. The message begins with "applied, but" then.
     """
 
 
 class Stopped(RaftError):
     """The member does not run: it was not started yet, or it has stopped."""
-
-
-class StoppedMeanwhile(OutcomeUnknown, Stopped):
-    """The member stopped before the answer. The command may be applied already, later or never."""
 
 
 class Removed(Stopped):
@@ -260,16 +246,12 @@ class StorageInUse(StorageError):
     """Another process, tab or storage object has the journal open."""
 
 
-class StorageUnavailable(StorageError):
-    """The browser has no such storage for this page, or none that is durable."""
-
-
 class StorageFull(StorageError):
     """The disk is full, or the browser's quota for this site is used up."""
 
 
 class StorageFailed(StorageError):
-    """The storage refused a write: it is full, for example."""
+    """The storage refused a write, or the browser provides no durable storage for this page."""
 
 
 class InvariantBroken(RaftError):

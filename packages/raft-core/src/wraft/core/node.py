@@ -34,7 +34,6 @@ from wraft.core.errors import (
     RaftError,
     Stopped,
     TooLarge,
-    WrongThread,
 )
 from wraft.core.interfaces import (
     Command,
@@ -224,8 +223,8 @@ class Node(Generic[Command, Result]):
     def halt(self, error: RaftError) -> None:
         """Stop this member at once, for example because its storage is gone. It stays readable.
 
-        Pending requests fail with ``error``, and its text becomes ``Status.problem``. A member that
-        has stopped already keeps its first problem.
+        Pending commands fail with ``OutcomeUnknown``, pending reads with ``error``, and its text
+        becomes ``Status.problem``. A member that has stopped already keeps its first problem.
 
         :raises Stopped: this node was never started
         :raises InvalidConfig: ``error`` is not a ``RaftError``
@@ -252,7 +251,8 @@ class Node(Generic[Command, Result]):
 
         :param timeout: in seconds; the default is ``Config.propose_timeout``
         :raises NoLeader: no leader was found in time; the command is not applied
-        :raises OutcomeUnknown: no answer in time; it may be applied already, later or never
+        :raises OutcomeUnknown: no answer in time, or this member stopped first; the command may be
+            applied already, later or never
         :raises Refused: the State has refused the command, and is as before
         :raises CommandFailed: ``apply`` raised an exception, on every member
         :raises ClusterVersionTooLow: a member cannot apply the command until it is updated
@@ -261,8 +261,6 @@ class Node(Generic[Command, Result]):
         :raises Overloaded: too much is pending; nothing was proposed
         :raises TooLarge: the encoded command exceeds 256 KiB; nothing was proposed
         :raises TypeError: ``apply`` does not take this command; nothing was proposed
-        :raises StorageFailed: this member stopped meanwhile; the outcome is unknown
-        :raises StoppedMeanwhile: likewise, because the program stopped it
         :raises Stopped: this member does not run; nothing was proposed
         """
         # A future costs a third of an anyio.Event.
@@ -736,23 +734,26 @@ class Node(Generic[Command, Result]):
         """Return the driver.
 
         :raises Stopped: this node was never started
-        :raises WrongThread: this is not the thread of the node
+        :raises RuntimeError: this is not the thread of the node
         """
         driver = self._driver
         if driver is None:
             raise Stopped("this node is not started: use it in an async with block")
         if get_ident() != self._thread_ident and self._is_loop_running():
-            raise WrongThread("another thread runs this node: call `node.blocking()` instead")
+            raise RuntimeError("another thread runs this node: call `node.blocking()` instead")
         return driver
 
     def _is_loop_running(self) -> bool:
         return self._thread is not None and self._thread.loop.is_running()
 
     def _running_loop(self) -> asyncio.AbstractEventLoop:
-        """Return the node's event loop. :raises WrongThread: this coroutine runs on another one."""
+        """Return the node's event loop.
+
+        :raises RuntimeError: this coroutine runs on another one
+        """
         loop, thread = asyncio.get_running_loop(), self._thread
         if thread is not None and loop is not thread.loop:
-            raise WrongThread("another event loop runs this node: call `node.blocking()` instead")
+            raise RuntimeError("another event loop runs this node: call `node.blocking()` instead")
         return loop
 
 
@@ -800,7 +801,7 @@ class BlockingNode(Generic[Command, Result]):
         """
         return self._thread.run(lambda: self._node.read(query, timeout=timeout))
 
-    def state(self) -> State[Command, Result]:
+    def state(self) -> Any:
         """Return a copy of this member's replica, which may be behind. The copy is the caller's.
 
         It needs no leader. The node waits while its state is copied, which takes about a

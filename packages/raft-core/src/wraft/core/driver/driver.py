@@ -62,12 +62,13 @@ from wraft.core.errors import (
     MalformedMessage,
     NoLeader,
     OperationRefused,
+    OutcomeUnknown,
     Overloaded,
     RaftError,
     Removed,
     StateFailed,
+    StateMistake,
     Stopped,
-    StoppedMeanwhile,
     StorageFailed,
     Superseded,
     UnsupportedVersion,
@@ -533,7 +534,8 @@ class Driver:
     def halt(self, error: RaftError) -> None:
         """Stop this member. It remains readable, and ``error`` becomes its ``problem``.
 
-        All pending requests fail with this error; ``StoppedMeanwhile`` in place of ``Stopped``.
+        Pending reads fail with this error. Pending commands and operations may still take effect,
+        so they fail with ``OutcomeUnknown``.
         """
         if self.problem is not None:
             return
@@ -542,7 +544,8 @@ class Driver:
         self.deadline = inf
         self._inbox.clear()
         self._outbox.waiting_for_disk.clear()
-        pending = StoppedMeanwhile if type(error) is Stopped else type(error)
+        # Another app's cluster has ignored them, and a test must see the mistake in its State.
+        pending = type(error) if isinstance(error, WrongApp | StateMistake) else OutcomeUnknown
         self._proposals.fail_all(lambda: pending(*error.args))
         self.operations.fail_all(lambda: pending(*error.args))
         self._reads.fail_all(lambda: type(error)(*error.args))

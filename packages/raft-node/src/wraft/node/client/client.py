@@ -26,7 +26,6 @@ from wraft.core import (
     NoLeader,
     OutcomeUnknown,
     Stopped,
-    StoppedMeanwhile,
     errors,
 )
 from wraft.core.clients import FAILED, NodeThread, Outcome
@@ -198,7 +197,7 @@ class Client:
 
     def _halt(self, reason: str) -> None:
         self._is_stopped, self._why_stopped = True, reason
-        self._batches.fail_all(lambda: StoppedMeanwhile(reason))
+        self._batches.fail_all(lambda: OutcomeUnknown(reason))
         self._queries.fail_all(lambda: Stopped(reason))
         self._stay()
         if self._running is not None:
@@ -315,7 +314,7 @@ class Client:
         if self._is_stopped or self._process != os.getpid():
             raise Stopped(self._why_stopped)
         if asyncio.get_running_loop() is not self._thread.loop:
-            raise errors.WrongThread(
+            raise RuntimeError(
                 "this client runs in another event loop: use `async with` here, or BlockingCluster"
             )
 

@@ -12,7 +12,7 @@ from typing import Any, Final
 
 import msgspec
 
-from wraft.core import OperationRefused, OutcomeUnknown, RaftError, Removed, Stopped
+from wraft.core import OperationRefused, OutcomeUnknown, RaftError, Stopped
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.data_directory import JOURNAL
 from wraft.node.errors import NodeError
@@ -116,17 +116,7 @@ class RequestHandler:
 
     async def _propose(self, command: Any, seconds: float, client: str | None) -> Any:
         node = self._member.node
-        was_running = node.status().problem is None
-        try:
-            (result,) = await node.propose_many([command], timeout=seconds, client=client)
-        except Removed:
-            raise
-        except Stopped as error:
-            if was_running:
-                raise OutcomeUnknown(
-                    f"{error}: the command may have been applied, or not"
-                ) from error
-            raise
+        (result,) = await node.propose_many([command], timeout=seconds, client=client)
         if isinstance(result, RaftError):
             raise result
         try:

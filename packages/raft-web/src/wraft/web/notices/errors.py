@@ -38,11 +38,6 @@ _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
             "private window or in another browser."
         ),
     ),
-    (
-        errors.StorageUnavailable,
-        "{error}.",
-        "Nothing was stored. Allow site data for this page, or leave private browsing.",
-    ),
     (errors.StorageFull, _FULL, _FREE),
     (StorageMismatch, _DAMAGED, _CLEAR),
     (errors.JournalDamaged, _DAMAGED, _CLEAR),
@@ -58,8 +53,8 @@ _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
         errors.StorageFailed,
         "This browser does not let the page store anything: {error}.",
         (
-            "Free some space, or allow site data for this page, then try again. What was saved "
-            "before is still there."
+            "Free some space, allow site data for this page or leave private browsing, then try "
+            "again. What was saved before is still there."
         ),
     ),
     (errors.StorageError, "{error}.", _RETRY),

@@ -110,7 +110,12 @@ class BrowserStorage:
         if self._journal.problem is not None and self._journal.problem is not problem:
             raise self._journal.problem  # stopped or lost meanwhile
         self._incarnations = (incarnation,)
-        return Journal(found.records, found.checkpoint, self._unclean, stored.record)
+        return Journal(
+            found.records,
+            found.checkpoint,
+            unclean_shutdown=self._unclean,
+            last_synced=stored.record,
+        )
 
     def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:
         """Store a record after all others.

@@ -8,8 +8,8 @@ from msgspec import Struct
 from wraft.core import (
     JournalDamaged,
     StorageError,
+    StorageFailed,
     StorageFull,
-    StorageUnavailable,
     UnsupportedVersion,
 )
 
@@ -34,7 +34,7 @@ class Browser(Struct, frozen=True):
 def this_browser() -> Browser:
     """Return the browser that this page runs in.
 
-    :raises StorageUnavailable: it has no IndexedDB for this page
+    :raises StorageFailed: it has no IndexedDB for this page
     """
     import js  # noqa: PLC0415  exists only inside Pyodide
     from pyodide.ffi import create_proxy, to_js  # noqa: PLC0415  likewise
@@ -56,8 +56,8 @@ def this_browser() -> Browser:
     )
 
 
-def _unavailable(why: str) -> StorageUnavailable:
-    return StorageUnavailable(
+def _unavailable(why: str) -> StorageFailed:
+    return StorageFailed(
         f"This browser has no database for this page ({why}), but a member needs one. Allow this "
         "site to store data (cookies and site data), leave private browsing, or use another "
         "browser."

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from contextlib import suppress
 from typing import Any
 
-from wraft.core import StorageError, StorageUnavailable, UnsupportedVersion, WrongJournal
+from wraft.core import StorageError, StorageFailed, UnsupportedVersion, WrongJournal
 from wraft.storage.indexeddb.browser import NEW_MEMBER, Browser, damaged, storage_error
 from wraft.storage.indexeddb.journal import FORMAT, HEAD, STORE
 
@@ -90,7 +90,7 @@ class DatabaseConnection:
         """Return all values in the order of their keys, without the head.
 
         :param name: the expected name of the database, which the head must have
-        :raises StorageUnavailable: the browser does not support strict durability
+        :raises StorageFailed: the browser does not support strict durability
         :raises StorageError: the database is another one, or cannot be read
         """
         try:
@@ -99,7 +99,7 @@ class DatabaseConnection:
         except Exception as error:  # JsException exists only inside Pyodide; so below
             raise storage_error(error) from error
         if getattr(transaction, "durability", None) != "strict":
-            raise StorageUnavailable(
+            raise StorageFailed(
                 "This browser cannot say when data is on the disk (its IndexedDB has no strict "
                 "durability), but a member must know. Update the browser, or use another one."
             )

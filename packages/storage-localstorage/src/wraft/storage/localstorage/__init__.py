@@ -6,7 +6,7 @@
 
 from wraft.storage.indexeddb import cluster_prefix, journal_prefix
 from wraft.storage.localstorage.area import QUOTA, Area, keys_under, local_area
-from wraft.storage.localstorage.journal import Journal
+from wraft.storage.localstorage.journal import LocalJournal
 from wraft.storage.localstorage.member_lock import MemberLock, lock_member
 from wraft.storage.localstorage.storage import LocalStorage
 from wraft.storage.localstorage.stored_clusters import (
@@ -21,7 +21,7 @@ from wraft.storage.localstorage.stored_clusters import (
 __all__ = [
     "QUOTA",
     "Area",
-    "Journal",
+    "LocalJournal",
     "LocalStorage",
     "MemberLock",
     "clear",

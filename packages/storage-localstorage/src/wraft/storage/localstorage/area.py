@@ -4,7 +4,7 @@
 
 from typing import Any, Protocol
 
-from wraft.core import StorageUnavailable
+from wraft.core import StorageFailed
 
 QUOTA = 5_242_880
 """The UTF-16 code units, keys included, that Chromium and Firefox allow an origin."""
@@ -28,7 +28,7 @@ class Area(Protocol):
 def local_area() -> Area:
     """Return this page's `localStorage`.
 
-    :raises StorageUnavailable: the browser has none for this page
+    :raises StorageFailed: the browser has none for this page
     """
     import js  # noqa: PLC0415  exists only inside Pyodide
 
@@ -36,11 +36,11 @@ def local_area() -> Area:
         area: Area = js.localStorage
         area.length  # noqa: B018  fails if the area is null
     except AttributeError:
-        raise StorageUnavailable(
+        raise StorageFailed(
             "This browser has no local storage, but a member needs one. Use another browser."
         ) from None
     except Exception as error:
-        raise StorageUnavailable(
+        raise StorageFailed(
             f"The browser refuses this page its local storage ({error}). Allow this site to store "
             "data (cookies and site data), then reload."
         ) from error

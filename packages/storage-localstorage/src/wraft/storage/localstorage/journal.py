@@ -7,12 +7,11 @@ checkpoint      the checkpoint, if there is one
 r000000000001   one record; the numbers have no gaps
 """
 
-from collections.abc import Sequence
 from typing import Any
 
 from msgspec import Struct
 
-from wraft.core import InvalidConfig, JournalDamaged
+from wraft.core import InvalidConfig, Journal, JournalDamaged
 from wraft.storage.indexeddb import journal_prefix
 from wraft.storage.localstorage.area import Area, code_units, keys_under
 
@@ -22,13 +21,9 @@ STOPPED = "stopped"
 """The second word there after a clean shutdown, in place of a token."""
 
 
-class Journal(Struct):
-    """What a member has stored: the newest checkpoint and all records after it, oldest first."""
+class LocalJournal(Journal):
+    """What `LocalStorage.load` returns. It never tears: each value is stored atomically."""
 
-    records: Sequence[bytes]
-    checkpoint: bytes | None = None
-    may_tear: bool = False
-    """Always false: the browser stores a value as a whole or not at all."""
     shutdown_marker: str | None = None
     """The marker of `LocalStorage.shut_down`, if the journal still ends with the same record."""
 
@@ -36,7 +31,7 @@ class Journal(Struct):
 class StoredJournal(Struct):
     """A journal, and what a storage must know to continue it."""
 
-    journal: Journal
+    journal: LocalJournal
     first: int
     """The number of the oldest record. `last + 1` if there is none."""
     last: int
@@ -83,7 +78,7 @@ def read_journal(area: Area, prefix: str) -> StoredJournal:
         in_packed += size if is_packed(value) else 0
     last = covers + len(sequences)
     return StoredJournal(
-        journal=Journal(records, checkpoint, shutdown_marker=_shutdown_marker(owner, last)),
+        journal=LocalJournal(records, checkpoint, shutdown_marker=_shutdown_marker(owner, last)),
         first=covers + 1,
         last=last,
         superseded=sorted(prefix + name for name in names if 0 < sequence_of(name) <= covers),

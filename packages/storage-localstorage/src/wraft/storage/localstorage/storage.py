@@ -24,7 +24,7 @@ from wraft.storage.localstorage.journal import (
     DIGITS,
     FORMAT,
     OWNER,
-    Journal,
+    LocalJournal,
     check_journal_prefix,
     decode_record,
     encode_checkpoint,
@@ -97,7 +97,7 @@ class LocalStorage:
         self._fresh = True
         self._problem: Exception | None = StorageError("The journal is not loaded yet.")
 
-    async def load(self) -> Journal:
+    async def load(self) -> LocalJournal:
         """Read and check the whole journal. Another window that has loaded it can write no more.
 
         If the storage is too full even for the owner key, the journal is returned all the same, and
@@ -205,9 +205,9 @@ class LocalStorage:
     def shut_down(self, marker: str | None, problem: Exception | None = None) -> None:
         """Store a marker that nothing was lost, and make every later write fail.
 
-        The next `load` returns it as `Journal.shutdown_marker`, if the journal still ends with the
-        same record. The marker is stored after all records, so a browser that has lost records has
-        lost the marker too. If writes fail already, this does nothing.
+        The next `load` returns it as `LocalJournal.shutdown_marker`, if the journal still ends with
+        the same record. The marker is stored after all records, so a browser that has lost records
+        has lost the marker too. If writes fail already, this does nothing.
 
         :param marker: None stores no marker
         :param problem: the error of later writes, `StorageError` by default
