@@ -93,7 +93,7 @@ def test_processes_that_never_run_together_share_their_data(processes: Processes
     wait_until(lambda: ann.call("status").code == ExitCode.NO_LEADER)
     advice = ann.call("doctor").out
     assert "Start the missing keepers" in advice
-    assert "wraft key adopt" in advice  # A rotation that it has missed looks the same.
+    assert "both keys" in advice  # A rotation that it has missed looks the same.
     wait_until(lambda: "no keeper was reached" in ann.log)
     stored = b"".join(file.read_bytes() for file in keeper.folder.iterdir())
     assert ann.status["cluster"].encode() in stored  # So a search can find something.

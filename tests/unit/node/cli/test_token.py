@@ -1,6 +1,5 @@
 """Which secret a command uses, and what it says if it gets the wrong one."""
 
-import os
 from pathlib import Path
 
 import pytest
@@ -67,9 +66,3 @@ def test_no_file_stays_if_no_token_was_made() -> None:
     result = wraft("token", "create", "--admin", "--out", "new", "--data", "missing")
     assert result.code == ExitCode.NOT_RUNNING
     assert not Path("new").exists()
-
-
-def test_a_new_cluster_key_goes_only_to_a_regular_file() -> None:
-    result = wraft("key", "rotate", "--out", os.devnull, "--data", "missing")
-    assert result.code == ExitCode.USAGE
-    assert "must be a regular file" in result.error

@@ -15,7 +15,7 @@ import pytest
 from wraft.node.data_directory import DataDirectory, Identity, read_identity
 from wraft.node.errors import DataDirectoryInUse, DataDirectoryRefused
 
-MEMBER = Identity(node_id="a" * 16, cluster_name="1" * 16, state="m:S")
+MEMBER = Identity(node_id="a" * 16, cluster_name="1" * 16, key_names=("1" * 16,), state="m:S")
 NEW = msgspec.structs.replace(MEMBER, node_id="b" * 16)
 
 
@@ -69,7 +69,21 @@ def test_another_cluster_is_refused(tmp_path: Path) -> None:
     directory = DataDirectory.open(tmp_path, create=True)
     directory.save_identity(MEMBER)
     with pytest.raises(DataDirectoryRefused, match="another cluster: use its cluster key"):
-        directory.match_identity(msgspec.structs.replace(MEMBER, cluster_name="2" * 16))
+        directory.match_identity(msgspec.structs.replace(MEMBER, key_names=("2" * 16,)))
+
+
+def test_a_directory_follows_a_change_of_the_key_and_then_refuses_the_old_one(
+    tmp_path: Path,
+) -> None:
+    directory = DataDirectory.open(tmp_path, create=True)
+    directory.save_identity(MEMBER)
+    directory.journal.touch()
+    for names in ("1" * 16, "2" * 16), ("2" * 16,):
+        given = msgspec.structs.replace(NEW, cluster_name="2" * 16, key_names=names)
+        directory.save_identity(directory.match_identity(given))
+    assert directory.identity == msgspec.structs.replace(MEMBER, key_names=("2" * 16,))
+    with pytest.raises(DataDirectoryRefused):
+        directory.match_identity(MEMBER)
 
 
 def filled(path: Path) -> DataDirectory:

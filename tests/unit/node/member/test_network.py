@@ -46,6 +46,11 @@ def test_incomplete_options_are_refused(options: dict[str, Any], message: str) -
         Network(**options).make_transport(KEY)
 
 
+def test_two_keys_exclude_a_keeper() -> None:
+    with pytest.raises(InvalidConfig, match="wraft members keep --off"):
+        Network(listen=":0", keeper="ws://127.0.0.1/keeper/v1").make_transport(KEY, "1" * 32)
+
+
 def test_addresses_are_kept_in_a_file(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     file = AddressFile(tmp_path / "addresses.json")
     assert file.load() is None

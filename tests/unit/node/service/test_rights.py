@@ -164,7 +164,7 @@ def test_each_kind_of_command_query_and_request_has_a_rule_and_is_tried() -> Non
     assert tried | of_leases == set(get_args(c.Command))
     assert set(get_args(c.Operation)) == {c.Put, c.Delete, c.Check, c.Holds}
     assert {*map(type, reads("")), q.GetRevision} == set(get_args(q.AnyQuery))
-    ruled = [*r.FOR_ADMINS, *r.FOR_KEY_HOLDERS, r.Propose, r.GetState]
+    ruled = [*r.FOR_ADMINS, r.Init, r.Propose, r.GetState]
     assert sorted(ruled, key=repr) == sorted(get_args(r.Request), key=repr)
 
 
@@ -322,8 +322,7 @@ async def test_only_an_admin_administers_and_no_token_gets_at_the_cluster_key() 
     for kind in r.FOR_ADMINS:
         assert is_admitted(kind, Rights(admin=True))
         assert not is_admitted(kind, msgspec.structs.replace(ALL_RIGHTS, admin=False))
-    for kind in (r.RotateKey, *r.FOR_KEY_HOLDERS):
-        assert not is_admitted(kind, ALL_RIGHTS)
+    assert not is_admitted(r.Init, ALL_RIGHTS)
     async with member() as node:  # Commands of a token with all rights skip the other checks.
         assert not await Attacker(node, ALL_RIGHTS).may_call(r.Init(1.0))
 

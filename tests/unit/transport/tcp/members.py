@@ -24,7 +24,9 @@ PATIENT = TcpSettings(link=LinkSettings(dead_after=3600))
 class Member:
     """A member. Options are those of `TcpTransport`."""
 
-    def __init__(self, number: int | str, *, key: str = KEY, **options: Any) -> None:
+    def __init__(
+        self, number: int | str, *, key: str | tuple[str, ...] = KEY, **options: Any
+    ) -> None:
         self.node_id = str(number) * 16 if len(str(number)) == 1 else str(number)
         self.events: list[TcpEvent] = []
         self.changes: list[frozenset[str]] = []

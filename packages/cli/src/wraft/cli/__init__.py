@@ -36,7 +36,6 @@ GROUPS: Final = {
         "wait": Command("node.cli.status:wait", "wait until the cluster is complete"),
         "members": Command("node.cli.members:members", "list or change the members"),
         "token": Command("node.cli.token:run", "create, list or revoke the tokens of clients"),
-        "key": Command("node.cli.key:run", "replace the cluster key"),
         "transfer": Command("node.cli.members:transfer", "make another voter the leader"),
         "snapshot": Command("node.cli.members:snapshot", "compact the journal now"),
     },

@@ -3,7 +3,7 @@
 It contains `member.json` (the identity), the journal, the control socket, `applying` (see
 `stuck_entry`), `lock` and, with TCP, `addresses.json`. The process that runs the member has an
 exclusive lock on `lock`. The system releases it when the process ends, also after SIGKILL, and
-although processes that it has forked go on. After a rotation of the key there is `keys.json`.
+although processes that it has forked go on.
 
 If the member's state differed from the cluster's, what it had is in `corrupt-first.json`, and from
 the second time on in `corrupt-latest.json`.
@@ -37,7 +37,6 @@ FORMAT: Final = 1
 JOURNAL: Final = "journal.sqlite"
 SOCKET: Final = "control.sock"
 ADDRESSES: Final = "addresses.json"
-KEYS: Final = "keys.json"
 APPLYING: Final = "applying"
 FIRST_CORRUPT: Final = "corrupt-first.json"
 LATEST_CORRUPT: Final = "corrupt-latest.json"
@@ -51,7 +50,9 @@ class Identity(msgspec.Struct, frozen=True, kw_only=True):
     format: int = FORMAT
     node_id: NodeId
     cluster_name: str = msgspec.field(name="session")
-    """That of the member's first cluster key. The journal keeps it after a rotation."""
+    """That of the member's first cluster key. The journal keeps it when the key changes."""
+    key_names: tuple[str, ...] = ()
+    """The names of the cluster keys that it last ran with. Empty: it takes any key."""
     state: str
     """The class of the state, "module:Class"."""
     replaced: bool = False
@@ -106,21 +107,26 @@ class DataDirectory:
         """The path of the journal. The file may not exist yet."""
         return self.path / JOURNAL
 
-    def match_identity(self, new: Identity, *, is_rotated: bool = False) -> Identity:
-        """Return the stored identity, or `new` if the directory is empty.
+    def match_identity(self, new: Identity) -> Identity:
+        """Return the stored identity with the keys of `new`, or `new` if the directory is empty.
 
         Without a journal the member is new, too: it must not vote again under an id whose votes and
         entries are lost.
 
-        :param is_rotated: the key is known to be right, although it may have another name
-        :raises DataDirectoryRefused: the member has another cluster name than `new`
+        :raises DataDirectoryRefused: the member last ran with none of the keys of `new`
         """
         stored = self.identity
         if stored is None:
             return new
-        if stored.cluster_name != new.cluster_name and not is_rotated:
-            raise DataDirectoryRefused.of_another_key(self.path)
-        return stored if self.journal.exists() else new
+        if stored.key_names and set(stored.key_names).isdisjoint(new.key_names):
+            raise DataDirectoryRefused(
+                f"{self.path} belongs to a member of another cluster: use its cluster key, or "
+                "another directory. If the key was changed since this member last ran, start it "
+                "once with both keys in its key file"
+            )
+        if not self.journal.exists():
+            return new
+        return msgspec.structs.replace(stored, key_names=new.key_names)
 
     def save_identity(self, identity: Identity) -> None:
         """Store the identity, if it changed. Call this before you create the journal.

@@ -34,15 +34,6 @@ class DataDirectoryInUse(NodeError):
 class DataDirectoryRefused(NodeError):
     """The data directory is another cluster's or another state's, or cannot be used."""
 
-    @classmethod
-    def of_another_key(cls, path: object) -> DataDirectoryRefused:
-        """Return the error for a directory whose member does not have the given key."""
-        return cls(
-            f"{path} belongs to a member of another cluster: use its cluster key, or another "
-            "directory. Or it has missed a rotation of the key: then run `wraft key adopt --data "
-            f"{path}` with the new key first"
-        )
-
 
 class NotConnected(NodeError):
     """A client has found no member in time."""

@@ -59,6 +59,8 @@ class Survivor(Struct, frozen=True):
     """It may have lost entries that it had acknowledged. Better choose another one."""
     skipped: dict[Index, tuple[bytes, ...]] = {}
     """The encoded commands of each entry that would be skipped."""
+    cluster: str = ""
+    """The id of its cluster."""
 
 
 async def survey(storage: Storage, node_id: NodeId, *, skip: Collection[Index] = ()) -> Survivor:
@@ -80,6 +82,7 @@ async def survey(storage: Storage, node_id: NodeId, *, skip: Collection[Index] =
         restored.commit_index,
         restored.incarnation.recovering,
         {index: _commands(_entry_to_skip(restored, index)) for index in sorted(skip)},
+        configuration.cluster,
     )
 
 

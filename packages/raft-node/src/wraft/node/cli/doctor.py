@@ -11,7 +11,7 @@ from wraft.node.cli import run as run_command
 from wraft.node.cli.options import (
     DATA_VARIABLE,
     InvalidArgument,
-    cluster_key,
+    cluster_keys,
     write_json,
     write_line,
 )
@@ -52,22 +52,24 @@ def doctor(options: argparse.Namespace) -> ExitCode:
 
 def _examine(options: argparse.Namespace) -> Iterator[Finding]:
     data = options.data or os.environ.get(DATA_VARIABLE)
-    if data is None and options.introducer is not None and _given_key(options) is None:
+    if data is None and options.introducer is not None and not _given_keys(options):
         return examine_introducers(read_network(options))
     directory = Path(data or ".")
     if index := unfinished_entry(directory):
         return iter([Finding("entry", describe_unfinished(index), skip_advice(index, directory))])
     if is_running(directory):
         return examine_running(directory)
-    return examine_stopped(directory, _given_key(options), read_network(options, may_be_empty=True))
+    return examine_stopped(
+        directory, _given_keys(options), read_network(options, may_be_empty=True)
+    )
 
 
-def _given_key(options: argparse.Namespace) -> str | None:
+def _given_keys(options: argparse.Namespace) -> tuple[str, ...]:
     try:
-        return cluster_key(options.key, options.key_file)
+        return cluster_keys(options.key, options.key_file)
     except InvalidArgument:
         if options.key is None and options.key_file is None:
-            return None
+            return ()
         raise
 
 

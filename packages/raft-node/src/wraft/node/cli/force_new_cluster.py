@@ -95,9 +95,11 @@ def run(options: argparse.Namespace) -> ExitCode:
                 by=f"{describe_user(os.getuid())} with {command}",
             )
         )
+        # A backup must be usable after its key was replaced and destroyed.
+        member.directory.save_identity(msgspec.structs.replace(member.identity, key_names=()))
         if options.skip:
             (member.directory.path / APPLYING).unlink(missing_ok=True)
-            token = _survivor_token(member, options.skip, node_id, end)
+            token = _survivor_token(survivor.cluster, options.skip, node_id, end)
             (tell if options.json else write_line)(
                 f"SKIPPED: entry {numbers}. Run this on each other member. It checks that no write "
                 f"is lost.\n  wraft {command} --survivor {token} --data DIRECTORY"
@@ -210,13 +212,13 @@ def _describe_command(command: bytes) -> str:
 
 
 def _survivor_token(
-    member: StoppedMember, skipped: Iterable[int], survivor: str, end: tuple[int, int]
+    cluster: str, skipped: Iterable[int], survivor: str, end: tuple[int, int]
 ) -> str:
     """Name the survivor and the term and index at which its log ended.
 
     The checksum finds typing errors, which could make the log seem longer than it was.
     """
-    covered = (member.identity.cluster_name, sorted(set(skipped)), survivor, end)
+    covered = (cluster, sorted(set(skipped)), survivor, end)
     return f"{survivor}:{end[0]}:{end[1]}:{zlib.crc32(repr(covered).encode(errors='replace')):08x}"
 
 
@@ -228,7 +230,8 @@ def _yield_to(token: str, member: StoppedMember, skipped: Sequence[int]) -> None
     node_id = member.identity.node_id
     parts = re.fullmatch(r"(.+):(\d{1,20}):(\d{1,20}):\w+", token)
     survivor, end = (parts[1], (int(parts[2]), int(parts[3]))) if parts else ("", (0, 0))
-    if token != _survivor_token(member, skipped, survivor, end):
+    cluster = asyncio.run(survey(member.storage(), node_id)).cluster
+    if token != _survivor_token(cluster, skipped, survivor, end):
         raise OperationRefused(
             "nothing was changed: no member of this cluster has printed this --survivor for these "
             "entries. Copy the whole command from the survivor's output"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import argparse
 import os
 import sys
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, Final, TextIO
@@ -17,7 +17,7 @@ from wraft.node.client.reconnection import Connector
 from wraft.node.errors import NodeError
 from wraft.node.service.control_socket import LocalConnector
 from wraft.transport.common.client_token import ClientToken
-from wraft.transport.common.cluster_key import InvalidInvitationError, parse_invitation
+from wraft.transport.common.cluster_key import InvalidInvitationError, parse_keys
 
 KEY_VARIABLE: Final = "WRAFT_KEY"
 TOKEN_VARIABLE: Final = "WRAFT_TOKEN"  # noqa: S105 - a name
@@ -29,14 +29,14 @@ class InvalidArgument(NodeError):
     """An argument is missing or invalid."""
 
 
-def cluster_key(
+def cluster_keys(
     text: str | None,
     file: Path | None,
     *,
     environment: Mapping[str, str] = os.environ,
     stdin: TextIO | None = None,
-) -> str:
-    """Return the cluster key from an argument, a file, or the environment.
+) -> tuple[str, ...]:
+    """Return the cluster key from an argument, a file, or the environment; two while it changes.
 
     :param text: the value of `--key`: a link, a key, or "-" for a line of standard input
     :param file: the value of `--key-file`
@@ -56,7 +56,7 @@ def cluster_key(
                 "new --out FILE` creates a key for a new cluster"
             )
     try:
-        return parse_invitation(text)
+        return parse_keys(text)
     except InvalidInvitationError as error:
         raise InvalidArgument(f"the cluster key is invalid: {error}") from error
 
@@ -252,7 +252,7 @@ def find_member(options: argparse.Namespace, *, takes_token: bool = True) -> Con
         return connector(server, credential, options.certificates)
 
 
-def _credential(options: argparse.Namespace, *, takes_token: bool) -> ClientToken | str:
+def _credential(options: argparse.Namespace, *, takes_token: bool) -> ClientToken | Sequence[str]:
     """Return a token or the cluster key. An option comes before a variable, and a token first."""
     if options.token_file and not takes_token:
         raise InvalidArgument("no token allows this command: give --key-file FILE, or --data DIR")
@@ -264,7 +264,7 @@ def _credential(options: argparse.Namespace, *, takes_token: bool) -> ClientToke
                 f"--server needs --token-file FILE or {TOKEN_VARIABLE}; or the cluster key, in "
                 f"--key-file FILE or {KEY_VARIABLE}"
             )
-    return cluster_key(None, options.key_file)
+    return cluster_keys(None, options.key_file)
 
 
 def make_client(options: argparse.Namespace) -> Client:

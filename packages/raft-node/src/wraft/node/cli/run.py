@@ -16,7 +16,7 @@ from wraft.node.cli.options import (
     InvalidArgument,
     add_certificates_option,
     add_data_option,
-    cluster_key,
+    cluster_keys,
     data_directory,
 )
 from wraft.node.cli.subcommand import subcommand
@@ -40,7 +40,12 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
         help="any member's link, or the cluster key; - reads it from standard input. Other users "
         f"of this machine can see arguments: prefer --key-file or {KEY_VARIABLE}",
     )
-    parser.add_argument("--key-file", type=Path, metavar="FILE", help="a file with the link or key")
+    parser.add_argument(
+        "--key-file",
+        type=Path,
+        metavar="FILE",
+        help="a file with the link or key; two while the key is rotated",
+    )
     parser.add_argument(
         "--state",
         metavar="NAME",
@@ -165,7 +170,7 @@ def run(options: argparse.Namespace) -> ExitCode:
     settings = Settings(
         state=load_state(state_name),
         state_name=state_name,
-        cluster_key=cluster_key(options.key, options.key_file),
+        cluster_key="\n".join(cluster_keys(options.key, options.key_file)),
         network=read_network(options),
         data_directory=directory,
         name=options.name,

@@ -57,8 +57,6 @@ def _advice(report: Report) -> Iterator[Text]:
     yield from (Text(one.problem, style="bold red") for one in report.keepers if one.problem)
     if status.problem is None and (advice := advice_for_missing(status, report.keepers)):
         yield Text(advice)
-    if report.key_notice is not None:
-        yield Text(f"{report.key_notice.text} {report.key_notice.advice}", style="bold red")
     if status.other_clusters:
         yield Text("Another cluster has this cluster key as well: see below.", style="bold red")
     if status.stuck_entry:

@@ -420,14 +420,14 @@ def _why_refused(welcome: Welcome, cluster: str, forced_at: int) -> str | None:
 
 def connector(
     server: str | Sequence[str],
-    credential: ClientToken | str,
+    credential: ClientToken | Sequence[str],
     certificates: Sequence[str | os.PathLike[str]] | None,
     *,
     is_patient: bool = True,
 ) -> Connector:
     """Return what connects to members over TCP.
 
-    :param credential: a token, or the cluster key
+    :param credential: a token, or the cluster keys
     :param is_patient: bear a silent member for longer, as a command does that cannot be repeated
     :raises ValueError: an address is malformed
     :raises OSError: a certificate cannot be used

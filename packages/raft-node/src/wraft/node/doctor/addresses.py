@@ -24,10 +24,6 @@ _ADVICE: Final = (
     ("refused", "No program listens there. Start the member, or correct the address."),
     ("no answer", "Start the machine, or let this TCP port through its firewall."),
     ("expired", "Replace the certificate, or set the clock."),
-    (
-        "rotated",
-        "Stop this member, and run `wraft key adopt` with the new key. Start it with that.",
-    ),
     ("cluster key", "Give both members the same --key-file, and the same authority in ca.pem."),
     ("TLS failed", "Another program seems to listen there. Correct the address."),
     ("version", "Update the older of the two programs."),

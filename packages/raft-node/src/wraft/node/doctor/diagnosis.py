@@ -23,7 +23,6 @@ from wraft.node.doctor.keepers import advice_for_missing, check_keepers, examine
 from wraft.node.doctor.machine import check_disk_speed, check_free_space, check_open_files
 from wraft.node.errors import RequestFailed
 from wraft.node.member.network import DEFAULT_LISTEN, Network, probe_addresses
-from wraft.node.member.stored_keys import load_keys
 from wraft.node.service.control_socket import LocalConnector, socket_address
 from wraft.node.service.requests import WAITS_FOR_DISK, GetStatus, ProbeAddresses, Report
 from wraft.node.stuck_entry import skip_advice
@@ -51,28 +50,24 @@ def examine_running(directory: Path) -> Iterator[Finding]:
     yield from _examine_addresses(reports, own=report.status.node_id)
 
 
-def examine_stopped(
-    directory: Path, cluster_key: str | None, network: Network
-) -> Iterator[Finding]:
+def examine_stopped(directory: Path, keys: Sequence[str], network: Network) -> Iterator[Finding]:
     """Check what a member would find if it was started now.
 
-    :param cluster_key: None: the addresses cannot be checked
+    :param keys: its cluster keys. Without any, the addresses cannot be checked
     """
     identity = read_identity(directory)
     own = "" if identity is None else identity.node_id
     if identity is not None:
         yield Finding("member", f"{own} is not running.", "Start it with `wraft run`.")
     yield from examine_machine(directory, None)
-    if cluster_key is not None and (stored := load_keys(directory, cluster_key)) is not None:
-        cluster_key = stored.used[-1]
-    if cluster_key is not None and (network.introducers or network.keeper):
+    if keys and (network.introducers or network.keeper):
         if network.keeper:
-            yield from examine_keepers(network, cluster_key)
+            yield from examine_keepers(network, keys[0])
         if network.introducers:
             yield from examine_introducers(network)
         if not network.uses_tcp:
             return
-    if cluster_key is None or not (network.uses_tcp or (directory / ADDRESSES).exists()):
+    if not keys or not (network.uses_tcp or (directory / ADDRESSES).exists()):
         yield Finding(
             "address",
             "The addresses of the others were not checked.",
@@ -82,7 +77,7 @@ def examine_stopped(
     listen = network.listen or DEFAULT_LISTEN
     yield asyncio.run(check_listening(listen))
     tcp = Network(listen, network.join, certificates=network.certificates)
-    transport = tcp.make_transport(cluster_key, addresses=directory / ADDRESSES)
+    transport = tcp.make_transport(*keys, addresses=directory / ADDRESSES)
     reports = asyncio.run(probe_addresses(transport))
     yield from _examine_addresses(reports, own=own, own_port=int(listen.rpartition(":")[2]))
 
@@ -105,8 +100,6 @@ def is_running(directory: Path) -> bool:
 
 
 def _examine_cluster(report: Report) -> Iterator[Finding]:
-    if report.key_notice is not None:
-        yield Finding("key", report.key_notice.text, report.key_notice.advice)
     yield check_cluster(report)
     yield check_versions(report)
     yield check_states(report.status)
@@ -135,8 +128,8 @@ def advice_without_majority(status: Status) -> str:
         return ""
     return (
         f"Start {', '.join(lost)} again. Only if their disks are lost for ever: stop this member "
-        "and run `wraft force-new-cluster`. If they run, and have rotated the cluster key without "
-        "this member: stop it and run `wraft key adopt`."
+        "and run `wraft force-new-cluster`. If they run with a new cluster key, add it to this "
+        "member's key file."
     )
 
 

@@ -43,7 +43,7 @@ def advice_for_missing(status: Status, keepers: Sequence[KeeperInfo]) -> str:
         return "Start the missing keeper. If it has lost its copy, run `wraft members keep`."
     return (
         "Start the missing keepers. If another member has ended the keeping, run both together. "
-        "If it has rotated the cluster key: stop this member, and run `wraft key adopt`. "
+        "If it has changed the cluster key, give this member both keys, without --keeper. "
         "Only if the copies are lost for ever, and no other member has gone on: stop this member, "
         "and run `wraft force-new-cluster`. Then start it, and run `wraft members keep`."
     )

@@ -7,6 +7,7 @@ node, and closes everything at the end.
 from __future__ import annotations
 
 import asyncio
+import logging
 import os
 import time
 from collections.abc import Callable, Sequence
@@ -35,7 +36,6 @@ from wraft.core.memory import MemoryStorage
 from wraft.core.state_machine.introspection import types_of_apply
 from wraft.node.data_directory import ADDRESSES, DataDirectory, Identity, default_name
 from wraft.node.member.founding import found_cluster
-from wraft.node.member.key_rotation import Keyholder
 from wraft.node.member.network import (
     IntroducerTransport,
     Network,
@@ -50,7 +50,7 @@ from wraft.node.service.tokens import Tokens
 from wraft.node.stuck_entry import watch_applying
 from wraft.storage.sqlite import SqliteStorage
 from wraft.transport.common import NAME_DESCRIPTION, is_member_name, new_member_id
-from wraft.transport.common.cluster_key import cluster_name, parse_invitation
+from wraft.transport.common.cluster_key import cluster_name, parse_keys
 
 if TYPE_CHECKING:
     from wraft.core.mistakes import StateChecks
@@ -65,6 +65,8 @@ _CLOSED: Final = (
     "new link, and start a member with it and an empty data directory"
 )
 
+_log = logging.getLogger("wraft.node")
+
 
 class Member(Generic[Command, Result]):
     """A member of a cluster. While the block runs, `member.node` is its `Node`.
@@ -76,8 +78,8 @@ class Member(Generic[Command, Result]):
     with its address, or call `init`.
 
     :param state: a new, empty state. The member replicates it
-    :param cluster_key: the cluster key, or any member's link. After `wraft key rotate` the member
-        has the new key in its `data_directory`; without one, give it at the next start
+    :param cluster_key: the cluster key, or any member's link. While the key is changed, the old one
+        and the new one, each on its own line as in a key file
     :param listen: where to accept TCP connections, "0.0.0.0:7400"; with `join` alone, port 7400 of
         all interfaces
     :param join: the TCP addresses of members, "db1.example:7400". One that can be reached is enough
@@ -143,20 +145,18 @@ class Member(Generic[Command, Result]):
         if metrics is not None:
             check_methods("metrics", metrics, ("measure", "observe"))
         _check_storage(data_directory, storage, node_id)
-        key = parse_invitation(cluster_key)
+        self._keys = parse_keys(cluster_key)
         webrtc = (introducer, ice_servers, introducer_token_file)
         network = Network(listen, join, advertise, certificates, *webrtc, keeper)
         self.command_type: Any = types_of_apply(state)[0]
         """The type of the commands that the state's `apply` takes."""
         self.state_reference = reference_of(state)
         """The class of the state, "module:Class"."""
-        self.transport = _transport(network, transport, key, data_directory, on_event)
+        self.transport = _transport(network, transport, self._keys, data_directory, on_event)
         self.client_server = ClientServer(self._handle)
         """Serves programs that are not members."""
         self._state, self._storage = state, storage
         self._data_directory = None if data_directory is None else Path(data_directory)
-        self.keyholder = Keyholder(key, self.transport, self._data_directory)
-        """Takes the new key when `wraft key rotate` replaces it."""
         self._new_id = _new_id(node_id, name, self._data_directory)
         if data_directory is None and storage is None:
             # As a process it would become the only voter among windows, and never come back.
@@ -177,14 +177,13 @@ class Member(Generic[Command, Result]):
             identity = Identity(
                 node_id=self._new_id,
                 cluster_name=self.cluster_name,
+                key_names=tuple(map(cluster_name, self._keys)),
                 state=self.state_reference,
             )
             if self._data_directory is not None:
                 directory = DataDirectory.open(self._data_directory, create=True)
                 stack.callback(directory.close)
-                identity = directory.match_identity(
-                    identity, is_rotated=await self.keyholder.load()
-                )
+                identity = directory.match_identity(identity)
                 directory.save_identity(identity)
                 storage = SqliteStorage(
                     directory.journal, cluster_name=identity.cluster_name, node_id=identity.node_id
@@ -219,8 +218,11 @@ class Member(Generic[Command, Result]):
             if directory is not None:  # The class may have a new name, or module.
                 directory.save_identity(replace(identity, state=self.state_reference))
             self.client_server.start(self.node, parts_of(self.transport))
-            await stack.enter_async_context(self.keyholder.follow(self.node))
             self._exit = stack.pop_all()
+        if len(self._keys) > 1:
+            _log.warning(
+                "this member accepts two cluster keys: drop the old one when all have both"
+            )
         return self
 
     async def __aexit__(
@@ -269,8 +271,8 @@ class Member(Generic[Command, Result]):
 
     @property
     def cluster_name(self) -> str:
-        """Derived from the cluster key in use, for logs. It does not let anyone join."""
-        return cluster_name(self.keyholder.keys.used[0])
+        """Derived from the newest cluster key, for logs. It does not let anyone join."""
+        return cluster_name(self._keys[-1])
 
     @property
     def introducer_transport(self) -> IntroducerTransport | None:
@@ -308,14 +310,14 @@ def _stop_when_closed(node: Node[Any, Any], stack: AsyncExitStack) -> None:
 def _transport(
     network: Network,
     given: Transport | None,
-    key: str,
+    keys: Sequence[str],
     data_directory: str | os.PathLike[str] | None,
     on_event: Callable[[Event], None] | None,
 ) -> Transport:
     """Return the given transport, or make one."""
     if given is None:
         addresses = None if data_directory is None else Path(data_directory) / ADDRESSES
-        return network.make_transport(key, addresses=addresses, on_event=on_event)
+        return network.make_transport(*keys, addresses=addresses, on_event=on_event)
     if not network.is_empty or on_event is not None:
         raise InvalidConfig("transport excludes all other options of the network, and on_event")
     check_methods("transport", given, ("start", "send", "stop"))

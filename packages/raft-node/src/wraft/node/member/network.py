@@ -6,7 +6,6 @@ import asyncio
 import logging
 import os
 from collections.abc import Callable, Collection, Sequence
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Protocol, runtime_checkable
 
@@ -90,14 +89,13 @@ class Network(msgspec.Struct, frozen=True):
 
     def make_transport(
         self,
-        key: str,
-        *,
+        *keys: str,
         addresses: Path | None = None,
         on_event: Callable[[Event], None] | None = None,
     ) -> Transport:
         """Make the transport, which prefers TCP, and then WebRTC.
 
-        :param key: the cluster key
+        :param keys: the cluster key, or the old one and the new one
         :param addresses: the file that keeps the members' addresses
         :raises InvalidConfig: options are missing, malformed, or exclude each other
         :raises ValueError: the address of an introducer or a keeper is malformed
@@ -107,21 +105,28 @@ class Network(msgspec.Struct, frozen=True):
         has_needless_token = self.introducer_token_file and not self.keeper
         if (self.ice_servers or has_needless_token) and not self.introducers:
             raise InvalidConfig("ice_servers and introducer_token_file are for an introducer")
-        tcp = self._tcp(key, addresses, on_event) if self.uses_tcp else None
-        makers: list[Callable[[str], PartTransport]] = []
-        if self.introducers:
-            makers.append(partial(self._webrtc, on_event=on_event))
+        if self.keeper and len(keys) > 1:
+            raise InvalidConfig(
+                "a keeper's copy is encrypted with one cluster key, so two keys exclude a keeper. "
+                "Start with the old key alone, and run `wraft members keep --off`. Then change the "
+                "key without --keeper, and run `wraft members keep` afterwards"
+            )
+        # Each key has its own room at an introducer.
+        others: list[PartTransport] = [
+            self._webrtc(key, on_event) for key in reversed(keys) if self.introducers
+        ]
         if self.keeper:
-            makers.append(partial(self.make_keeper_transport, on_event=on_event))
-        if makers:
-            return RoomsTransport(key, tcp, makers)
-        if tcp is None:
+            others.append(self.make_keeper_transport(keys[0], on_event))
+        if self.uses_tcp:
+            tcp = self._tcp(keys, addresses, on_event)
+            return CombinedTransport(tcp, *others) if others else tcp
+        if not others:
             raise InvalidConfig("give listen and join, or introducer, or keeper, or transport")
-        return tcp
+        return CombinedTransport(*others)
 
     def _tcp(
         self,
-        key: str,
+        keys: Sequence[str],
         addresses: Path | None,
         on_event: Callable[[Event], None] | None,
     ) -> TcpTransport:
@@ -139,7 +144,7 @@ class Network(msgspec.Struct, frozen=True):
                     "have both serverAuth and clientAuth"
                 )
             return TcpTransport(
-                key,
+                keys,
                 listen=self.listen or DEFAULT_LISTEN,
                 advertise=self.advertise,
                 join=self.join,
@@ -193,48 +198,6 @@ class Network(msgspec.Struct, frozen=True):
             # Without the name of the file: it may be the token itself, given by mistake.
             _log.warning("The file with the introducer's token cannot be read: %s", error.strerror)
             return ""
-
-
-class RoomsTransport(CombinedTransport):
-    """TCP, if any, and transports that meet in a room of the cluster key. A `RotatingTransport`.
-
-    With two keys it is in the rooms of both. It prefers the new ones, so each connection with the
-    old key ends only when there is one with the new key.
-
-    :param makers: each makes a transport for a key, the preferred one first
-    """
-
-    def __init__(
-        self, key: str, tcp: TcpTransport | None, makers: Sequence[Callable[[str], PartTransport]]
-    ) -> None:
-        self._tcp, self._makers = tcp, makers
-        self._rooms = {key: [make(key) for make in makers]}
-        """The transports of each key, the newest key first."""
-        super().__init__(*self._in_order())
-
-    def _in_order(self) -> list[PartTransport]:
-        rooms = [part for kind in zip(*self._rooms.values(), strict=True) for part in kind]
-        return rooms if self._tcp is None else [self._tcp, *rooms]
-
-    async def use_keys(self, keys: Sequence[str], retired: Collection[str] = ()) -> None:
-        """See `RotatingTransport`."""
-        if self._tcp is not None:
-            await self._tcp.use_keys(keys, retired)
-        self._rooms = {
-            key: self._rooms.get(key) or [make(key) for make in self._makers]
-            for key in reversed(keys)
-        }
-        await self.set_parts(*self._in_order())
-
-    def peers_with_newest_key(self) -> frozenset[str]:
-        """See `RotatingTransport`."""
-        direct = frozenset[str]() if self._tcp is None else self._tcp.peers_with_newest_key()
-        return direct.union(*map(self.peers_of, next(iter(self._rooms.values()))))
-
-    @property
-    def is_key_retired(self) -> bool:
-        """See `RotatingTransport`. Nobody stays in an old room to tell that."""
-        return self._tcp is not None and self._tcp.is_key_retired
 
 
 def parts_of(transport: object) -> tuple[object, ...]:
@@ -298,27 +261,6 @@ class AddressTransport(Protocol):
 
     async def probe(self, members: Collection[str] = ()) -> list[AddressReport]:
         """Say who answers at each known address of these members, or of all."""
-        ...
-
-
-@runtime_checkable
-class RotatingTransport(Protocol):
-    """A transport that can change its cluster key while it runs."""
-
-    async def use_keys(self, keys: Sequence[str], retired: Collection[str] = ()) -> None:
-        """Accept these keys, the newest last, and end all that was proved with others only.
-
-        :param retired: the names of keys that a rotation has replaced
-        """
-        ...
-
-    def peers_with_newest_key(self) -> frozenset[str]:
-        """Return the peers that stay connected without the older key."""
-        ...
-
-    @property
-    def is_key_retired(self) -> bool:
-        """Whether somebody has said that a rotation has replaced the newest key."""
         ...
 
 

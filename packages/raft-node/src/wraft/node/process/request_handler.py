@@ -17,7 +17,6 @@ from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.data_directory import JOURNAL
 from wraft.node.errors import NodeError
 from wraft.node.member.introducer_problems import for_operator
-from wraft.node.member.key_rotation import rotate_key
 from wraft.node.member.member import Member
 from wraft.node.member.network import probe_addresses
 from wraft.node.service.requests import (
@@ -33,7 +32,6 @@ from wraft.node.service.requests import (
     Report,
     Request,
     RevokeToken,
-    RotateKey,
     TakeSnapshot,
     Transfer,
 )
@@ -57,7 +55,7 @@ class RequestHandler:
         self._directory = directory
         self._started = time.monotonic()
 
-    async def handle(self, request: Request, by: str) -> Any:  # noqa: C901, PLR0911  one case each
+    async def handle(self, request: Request, by: str) -> Any:  # noqa: PLR0911  one case each
         """Carry out a request. Returns its result, or raises why it failed."""
         name = type(request).__name__
         fields = {"event": "RequestReceived", "request": name, "by": by}
@@ -87,8 +85,6 @@ class RequestHandler:
                 return await self._take_snapshot(timeout)
             case CreateToken() | ListTokens() | RevokeToken():
                 return await self._member.tokens.handle(request, by)
-            case RotateKey():
-                return await rotate_key(self._member.node, self._member.keyholder, request, by)
 
     def _report(self) -> Report:
         member = self._member
@@ -109,7 +105,6 @@ class RequestHandler:
             introducer_problem=problem,
             introducers=introducers,
             keepers=member.keeper_transport.keepers if member.keeper_transport else (),
-            key_notice=member.keyholder.notice(member.node),
             links=member.peer_stats(),
             storage_bytes=sum(file.stat().st_size for file in journal_files if file.is_file()),
         )

@@ -16,9 +16,9 @@ from wraft.core.clients import ClientPort, RequestId, SessionCommands
 from wraft.core.state_machine.introspection import types_of_apply
 from wraft.node.service.requests import (
     FOR_ADMINS,
-    FOR_KEY_HOLDERS,
     CreateToken,
     GetState,
+    Init,
     Propose,
     Request,
 )
@@ -70,7 +70,7 @@ class Guard:
                 self._access.check_read("")
             else:
                 self._require_propose()
-        elif isinstance(request, FOR_KEY_HOLDERS):
+        elif isinstance(request, Init):
             raise PermissionDenied(f"no token allows {name}: give --key-file or --data")
         else:
             raise PermissionDenied(f"{name} has no rule, so no token allows it")

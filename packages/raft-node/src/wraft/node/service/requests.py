@@ -126,33 +126,6 @@ class TokenInfo(msgspec.Struct, frozen=True, kw_only=True):
     """One of "valid", "expired" and "revoked"."""
 
 
-class RotateKey(msgspec.Struct, frozen=True, tag="rotate-key"):
-    """Replaces the cluster key by this one, or finishes that. Returns a `RotatedKey`."""
-
-    key: str
-    timeout: Seconds
-    wait: Seconds
-    """How long to wait for members that are away."""
-
-    def __repr__(self) -> str:
-        return "RotateKey(...)"
-
-
-class RotatedKey(msgspec.Struct, frozen=True, kw_only=True):
-    """Who has the new cluster key."""
-
-    members: list[NodeId]
-    """They have it, and refuse the old one."""
-    late: list[NodeId]
-    """They have both, and drop the old one when they return."""
-    unconfirmed: list[NodeId]
-    """It was sent to them, but they have not confirmed it, or are no members any more."""
-    left_out: list[NodeId]
-    """They took no part."""
-    was_done: bool
-    """The rotation was finished before this request."""
-
-
 Request = (
     Init
     | GetStatus
@@ -166,7 +139,6 @@ Request = (
     | CreateToken
     | ListTokens
     | RevokeToken
-    | RotateKey
 )
 
 # Who may send which request. `Propose` and `GetState` need rights to the data: see `Guard`.
@@ -183,18 +155,9 @@ FOR_ADMINS: Final[tuple[type, ...]] = (
     RevokeToken,
 )
 """These need `Rights.admin`."""
-FOR_KEY_HOLDERS: Final[tuple[type, ...]] = (Init, RotateKey)
-"""No token allows these. A rotation sets the cluster key."""
 
 WAITS_FOR_DISK: Final = "WaitsForDisk"
 """The `Refused.error` of a process whose member stopped because the disk refused a write."""
-
-
-class KeyNotice(msgspec.Struct, frozen=True):
-    """What an operator has to do about the cluster key of a member, in sentences."""
-
-    text: str
-    advice: str
 
 
 class Report(msgspec.Struct, frozen=True, kw_only=True):
@@ -218,4 +181,3 @@ class Report(msgspec.Struct, frozen=True, kw_only=True):
     introducers: tuple[IntroducerStatus, ...] = ()
     """The state of each introducer."""
     keepers: tuple[KeeperInfo, ...] = ()
-    key_notice: KeyNotice | None = None

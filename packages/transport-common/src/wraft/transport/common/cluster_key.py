@@ -131,3 +131,19 @@ def parse_invitation(text: str) -> str:
             f" {KEY_DIGITS} characters, 0 to 9 and a to f: check that you copied all of them."
         )
     return found.pop()
+
+
+def parse_keys(text: str) -> tuple[str, ...]:
+    """Return the keys of a key file, which has one key or link per line.
+
+    It has two while the key is changed: the old one, and then the new one.
+
+    :raises InvalidInvitationError: a line has no key, or there are more than two keys.
+    """
+    lines = [line for line in text.splitlines() if line.strip()] or [""]
+    keys = tuple(dict.fromkeys(map(parse_invitation, lines)))
+    if len(keys) > 2:
+        raise InvalidInvitationError(
+            f"This has {len(keys)} cluster keys: give one, or the old one and the new one."
+        )
+    return keys

@@ -4,8 +4,7 @@ A peer is connected if one of the transports has connected it. Messages take the
 The others give up their connection to it, if they can, and make it again when it is needed.
 """
 
-import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Callable, Sequence
 from functools import partial
 from typing import Protocol, runtime_checkable
 
@@ -66,15 +65,12 @@ class CombinedTransport:
         """The transports, the preferred one first."""
         self.max_payload = min(part.max_payload for part in parts)
         """Bytes of the largest message that `send` takes."""
-        self._connected: dict[PartTransport, frozenset[str]] = {}
+        self._connected: dict[PartTransport, frozenset[str]] = dict.fromkeys(parts, frozenset())
         """The connected peers of each transport."""
         self._senders: dict[str, Callable[[str, bytes], bool]] = {}
         """The `send` of the first transport that has connected each peer."""
         self._peers_changed: Callable[[frozenset[str]], None]
         self._is_superseded = False
-        self._calls: dict[str, Callable[[PartTransport], None]] = {}
-        """What each part was told, for one that comes later."""
-        self._start: Callable[[PartTransport], Awaitable[None]] | None = None
 
     def set_incarnation(
         self,
@@ -90,18 +86,13 @@ class CombinedTransport:
                 self._is_superseded = True
                 superseded()
 
-        self._tell(
-            "start", lambda part: part.set_incarnation(number, nonces, superseded_once, cloned)
-        )
+        for part in self.parts:
+            part.set_incarnation(number, nonces, superseded_once, cloned)
 
     def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
         """Connect to some peers only. See wraft.core's `SelectiveTransport`."""
-        self._tell("peers", lambda part: part.choose_peers(needed, accept_others=accept_others))
-
-    def _tell(self, what: str, call: Callable[[PartTransport], None]) -> None:
-        self._calls[what] = call
         for part in self.parts:
-            call(part)
+            part.choose_peers(needed, accept_others=accept_others)
 
     async def start(
         self,
@@ -111,33 +102,12 @@ class CombinedTransport:
     ) -> None:
         """Start all transports. If one cannot start, stop the others and raise its error."""
         self._peers_changed = peers_changed
-        self._start = lambda part: part.start(node_id, deliver, partial(self._on_peers, part))
         try:
             for part in self.parts:
-                await self._start(part)
+                await part.start(node_id, deliver, partial(self._on_peers, part))
         except BaseException:
             await self.stop()
             raise
-
-    async def set_parts(self, *parts: PartTransport) -> None:
-        """Go on with these transports: start the new ones, and stop all others."""
-        before, self.parts = self.parts, parts
-        for part in parts:
-            if part not in before:
-                for call in self._calls.values():
-                    call(part)
-                if self._start is not None:
-                    await self._start(part)
-        if self._start is not None:
-            gone = [part for part in before if part not in parts]
-            for part in gone:
-                self._connected.pop(part, None)
-            self._update(parts)
-            await asyncio.gather(*(part.stop() for part in gone))
-
-    def peers_of(self, part: PartTransport) -> frozenset[str]:
-        """Return the peers that one of the transports has connected."""
-        return self._connected.get(part, frozenset())
 
     def send(self, peer: str, payload: bytes) -> bool:
         """Send a message. False: the peer is not connected, or too much waits already.
@@ -165,21 +135,18 @@ class CombinedTransport:
         for part in self.parts:
             await part.stop()
 
-    def _on_peers(self, part: PartTransport, peers: frozenset[str]) -> None:
-        if part in self.parts:
-            self._connected[part] = peers
-            self._update(self.parts[self.parts.index(part) + 1 :])
-
-    def _update(self, affected: Sequence[PartTransport]) -> None:
-        """Report the peers, and tell these transports which peers they need not connect to."""
+    def _on_peers(self, changed: PartTransport, peers: frozenset[str]) -> None:
+        """Report the peers, and tell the later transports which ones they need not connect to."""
+        self._connected[changed] = peers
         before = self._senders.keys()
         self._senders = {
-            peer: part.send for part in reversed(self.parts) for peer in self.peers_of(part)
+            peer: part.send for part in reversed(self.parts) for peer in self._connected[part]
         }
         if before != self._senders.keys():
             self._peers_changed(frozenset(self._senders))
+        later = self.parts[self.parts.index(changed) + 1 :]
         elsewhere = frozenset[str]()
         for part in self.parts:
-            if part in affected and isinstance(part, ExcludingTransport):
+            if part in later and isinstance(part, ExcludingTransport):
                 part.exclude_peers(elsewhere)
-            elsewhere |= self.peers_of(part)
+            elsewhere |= self._connected[part]

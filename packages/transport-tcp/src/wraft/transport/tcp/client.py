@@ -23,7 +23,6 @@ from wraft.transport.tcp.control_frames import (
     Addresses,
     Identity,
     NotAccepted,
-    Prover,
     decode_info,
 )
 from wraft.transport.tcp.keyring import Keyring
@@ -55,14 +54,14 @@ class TcpClient:
 
     Use it in one event loop. Parameters that are not described here are those of `TcpTransport`.
 
-    :param credential: a token, or the cluster key of an operator
+    :param credential: a token, or the cluster keys of an operator
     :param addresses: of members. They are tried in this order, the next one after each failure
     :raises ValueError: an address or the key is malformed
     """
 
     def __init__(
         self,
-        credential: ClientToken | str,
+        credential: ClientToken | str | Sequence[str],
         addresses: str | Sequence[str],
         *,
         certificates: Certificates | None = None,
@@ -71,13 +70,12 @@ class TcpClient:
         self._given = parse_addresses(addresses)
         if not self._given:
             raise ValueError("no address: give that of a member, like db1.example:7400")
-        self._prover: ClientToken | Prover
+        self._prover: ClientToken | Keyring
         if isinstance(credential, ClientToken):
             self._prover = credential
             self._certificates = certificates or NoCertificate()
         else:
-            self._prover = Prover(credential)
-            self._certificates = Keyring((credential,), certificates)
+            self._prover = self._certificates = Keyring(credential, certificates)
         self._settings = settings or TcpSettings()
         self._id = secrets.token_hex(8)
         self._book = AddressBook(self._id, None, _ignore)
@@ -158,7 +156,7 @@ class _Attempt:
         self,
         address: Address,
         own: str,
-        prover: ClientToken | Prover,
+        prover: ClientToken | Keyring,
         settings: TcpSettings,
         *,
         learn: Callable[[Mapping[str, Addresses]], None],
@@ -222,7 +220,9 @@ class _Attempt:
         identity = Identity(
             role=CLIENT, member=self._own, process=self._own, connection=secrets.token_hex(8)
         )
-        connection.send_control(self._prover.encode(identity, *connection.ends))
+        connection.send_control(
+            self._prover.prover_of(connection.protocol).encode(identity, *connection.ends)
+        )
 
     def on_control(self, connection: TlsConnection, frame: bytes) -> None:
         """See `ConnectionOwner`."""
@@ -250,7 +250,8 @@ class _Attempt:
         """
         if not isinstance(self._prover, ClientToken):
             try:
-                return self._prover.decode(frame, *connection.ends).member
+                prover = self._prover.prover_of(connection.protocol)
+                return prover.decode(frame, *connection.ends).member
             except NotAccepted as error:
                 self.is_refused = True
                 raise FrameError(str(error)) from error

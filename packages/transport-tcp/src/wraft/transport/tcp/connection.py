@@ -15,7 +15,6 @@ from wraft.transport.common.framing import MAX_FRAME, FrameError
 from wraft.transport.common.link import LOW_THRESHOLD
 from wraft.transport.tcp.certificates import Chain, Tls, chain_of_peer, fingerprint_of_peer
 from wraft.transport.tcp.control_frames import CONTROL, LENGTH, MAX_CONTROL
-from wraft.transport.tcp.keyring import KEY_IS_RETIRED, RETIRED
 
 _TLS_RECORD: Final = 16_384
 _PREFIX: Final = LENGTH.size
@@ -214,8 +213,7 @@ class TlsConnection(asyncio.Protocol):
             return False
         except ssl.SSLError as error:
             self._flush()  # The alert tells the other end why.
-            if not self._end_if_retired(self._tls):
-                self._lose(self._explain(error))
+            self._lose(self._explain(error))
             return False
         self._flush()
         try:
@@ -223,26 +221,16 @@ class TlsConnection(asyncio.Protocol):
         except ValueError as error:
             self._lose(f"its certificate cannot be read ({error})")
             return False
-        if self._end_if_retired(self._tls):
-            return False
         # TLS 1.3 does not define this binding (RFC 9266), so a later Python might give none.
         if not (handshake := self._tls.get_channel_binding("tls-unique")):
             self._lose("this Python cannot bind a proof to a connection: use another version")
             return False
         self._is_encrypted = True
+        self.protocol = self._tls.selected_alpn_protocol() or ""
         self.ends = self._name_ends(self._tls, handshake)
         self._read, self._encrypt = self._tls.read, self._tls.write
         self._owner.on_encrypted(self)
         return not self._is_closed
-
-    def _end_if_retired(self, tls: ssl.SSLObject) -> bool:
-        """Note the chosen protocol. End the connection if that says that the key is an old one."""
-        self.protocol = tls.selected_alpn_protocol() or ""
-        is_retired = self.protocol.startswith(RETIRED)
-        if is_retired:
-            self.is_refused = True
-            self._lose(KEY_IS_RETIRED)
-        return is_retired
 
     def _name_ends(self, tls: ssl.SSLObject, handshake: bytes) -> tuple[bytes, bytes]:
         """Return the role, the certificate and the handshake of both ends.

@@ -76,8 +76,6 @@ class PeerInfo(msgspec.Struct, frozen=True, kw_only=True):
     lost: str = ""
     """The latest connection between the two that the sender has lost."""
     book: dict[MemberId, Addresses] = {}
-    proof: bytes = b""
-    """`Prover.prove` with the sender's newest key. So a connection outlasts a rotation."""
 
 
 _decode_identity = JsonDecoder(Identity).decode
@@ -92,10 +90,6 @@ class Prover:
 
     def __init__(self, cluster_key: str) -> None:
         self._key = hmac.digest(key_bytes(cluster_key), _PURPOSE, "sha256")
-
-    def prove(self, sender: bytes, receiver: bytes) -> bytes:
-        """Return what proves the key on an open connection, whose ends have these names."""
-        return hmac.digest(self._key, sender + receiver, "sha256")
 
     def encode(self, identity: Identity, own: bytes, peer: bytes) -> bytes:
         """Return the first frame.

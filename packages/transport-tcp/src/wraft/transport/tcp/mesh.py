@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import hmac
 import secrets
 import time
 from collections.abc import Collection, Iterable
@@ -32,7 +31,7 @@ from wraft.transport.tcp.control_frames import (
 )
 from wraft.transport.tcp.dialer import Dialer
 from wraft.transport.tcp.events import TcpEvent
-from wraft.transport.tcp.keyring import KEY_IS_RETIRED, Keyring
+from wraft.transport.tcp.keyring import Keyring
 from wraft.transport.tcp.listener import PendingConnections
 from wraft.transport.tcp.peer_links import Peering, PeerLinks
 from wraft.transport.tcp.settings import TcpSettings
@@ -66,8 +65,6 @@ class Mesh:
         self._callbacks = callbacks
         self._join = tuple(join)
         self._keyring = keyring
-        self.is_key_retired = False
-        """Somebody at an address has said that a rotation has replaced the newest key."""
         self._interest = interest
         self._settings = settings
         self._loop = asyncio.get_running_loop()
@@ -92,8 +89,6 @@ class Mesh:
         """All connections, and until when each must have a link."""
         self._peerings: dict[TlsConnection, Peering] = {}
         """Those whose peer has proved who it is."""
-        self._keys: dict[TlsConnection, set[str]] = {}
-        """The cluster keys that the other end has proved, whether a member or a client."""
         self._released = asyncio.Event()
         self._next_round = 0.0
         self._timer: asyncio.TimerHandle | None = None
@@ -102,15 +97,11 @@ class Mesh:
         return Dialer(
             connect=lambda: self.make_connection(server=False),
             is_reached=lambda peer: peer == self._member or peer in self._connected,
-            on_failed=self._on_failed,
+            on_failed=lambda address, why: self._callbacks.emit(AddressFailed(str(address), why)),
             on_finished=self._wake,
             rng=SystemRandom(),
             settings=self._settings.connect,
         )
-
-    def _on_failed(self, address: Address, reason: str) -> None:
-        self.is_key_retired |= reason == KEY_IS_RETIRED
-        self._callbacks.emit(AddressFailed(str(address), reason))
 
     def make_connection(self, *, server: bool) -> TlsConnection:
         """Make the protocol of a new connection."""
@@ -142,24 +133,6 @@ class Mesh:
         for peering in self._peerings.values():
             self._inform(peering, {})
         self._wake()
-
-    def use_keys(self, keyring: Keyring) -> None:
-        """Prove the newest key to all peers, and end each connection that has proved none left."""
-        self._keyring = keyring
-        for peering in self._peerings.values():
-            self._check_proof(peering)
-            self._inform(peering, {})
-        for connection, proved in list(self._keys.items()):
-            if proved.isdisjoint(keyring.provers):
-                self.on_lost(connection, "the cluster key was rotated")
-                connection.close()
-
-    def peers_with_newest_key(self) -> frozenset[str]:
-        """Return the connected peers that have proved the newest key."""
-        current, newest = self.links.current, self._keyring.newest
-        return frozenset(
-            peer for peer in self._connected if newest in self._keys[current[peer].connection]
-        )
 
     def stop(self) -> None:
         """Close everything. No callback is called afterwards."""
@@ -267,7 +240,6 @@ class Mesh:
         if is_first:
             self.links.choose(peering, info)
         peering.info = info
-        self._check_proof(peering)
 
     def on_lost(self, connection: TlsConnection, detail: str) -> None:
         """See `ConnectionOwner`."""
@@ -282,7 +254,6 @@ class Mesh:
         self._pending.remove(connection)
         self.clients.on_released(connection)
         self._peerings.pop(connection, None)
-        self._keys.pop(connection, None)
         self._open.pop(connection, None)
         if not self._open:
             self._released.set()
@@ -300,24 +271,15 @@ class Mesh:
         prover = self._keyring.prover_of(connection.protocol)
         connection.send_control(prover.encode(identity, *connection.ends))
 
-    def _check_proof(self, peering: Peering) -> None:
-        own, peer = peering.connection.ends
-        newest = self._keyring.newest
-        expected = self._keyring.provers[newest].prove(peer, own)
-        if peering.info is not None and hmac.compare_digest(peering.info.proof, expected):
-            self._keys[peering.connection].add(newest)
-
     def _on_identity(self, connection: TlsConnection, frame: bytes) -> None:
-        key = self._keyring.key_of(connection.protocol)
         try:
-            identity = self._keyring.provers[key].decode(frame, *connection.ends)
+            identity = self._keyring.prover_of(connection.protocol).decode(frame, *connection.ends)
         except NotAccepted as error:
             raise FrameError(str(error)) from error
         # TLS has checked the usage for one direction only.
         if identity.role != CLIENT and not connection.chain.is_for_members:
             raise FrameError("its certificate is not for both serverAuth and clientAuth")
         connection.is_proved = True
-        self._keys[connection] = {key}
         connection.member = identity.member
         self._pending.remove(connection)
         name = identity.connection
@@ -368,7 +330,6 @@ class Mesh:
             needed=self._interest.needs(peering.peer, self._loop.time(), self._connected),
             lost=self.links.last_lost(peering.peer),
             book=book,
-            proof=self._keyring.provers[self._keyring.newest].prove(*peering.connection.ends),
         )
         peering.connection.send_control(msgspec.json.encode(info))
 

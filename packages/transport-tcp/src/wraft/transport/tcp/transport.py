@@ -31,7 +31,8 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
     is there; give several, because it may be down.
 
     :param cluster_key: 32 lower-case hexadecimal digits, the same for all members. It encrypts the
-        connections and proves who is a member. It is never sent
+        connections and proves who is a member. It is never sent. While the key is changed, give
+        the old one and the new one: a peer needs either
     :param listen: where to accept connections: "0.0.0.0:7400", "[::1]:7400", or ":7400" for all
         interfaces. Port 0 is any free one. None: only connect to others
     :param advertise: the addresses at which others reach this member, if they cannot use those of
@@ -48,7 +49,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
 
     def __init__(
         self,
-        cluster_key: str,
+        cluster_key: str | Sequence[str],
         *,
         listen: str | None = ":7400",
         advertise: str | Sequence[str] = (),
@@ -61,13 +62,12 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         if settings is not None and not isinstance(settings, TcpSettings):
             raise TypeError(f"settings is {settings!r}, but must be a TcpSettings")
         self._settings = settings or TcpSettings()
-        super().__init__(cluster_key, on_event, self._settings.link.max_payload)
+        self._keyring = Keyring(cluster_key, certificates)
+        super().__init__(self._keyring.newest, on_event, self._settings.link.max_payload)
         self._listen = None if listen is None else parse_address(listen, listen=True)
         self._advertise = parse_addresses(advertise)
         self._join = parse_addresses(join)
         self._addresses = addresses
-        self._certificates = certificates
-        self._keyring = Keyring((cluster_key,), certificates)
         self._interest = Interest(self._settings.connect.patience)
         self._listener: Listener | None = None
         self.port = 0 if self._listen is None else self._listen.port
@@ -105,28 +105,6 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
             self._listener, self.port = listener, listener.port
         self._mesh = mesh
         mesh.start(self._own_addresses())
-
-    async def use_keys(self, keys: Sequence[str], retired: Collection[str] = ()) -> None:
-        """Accept these cluster keys from now on, before or after `start`.
-
-        Connections stay open if the other end has proved one of them, or a token. All others end.
-
-        :param keys: one, or two while the key is rotated: the new one last
-        :param retired: the `cluster_name` of old keys. Who connects with one is told that
-        :raises ValueError: a key is malformed
-        """
-        self._keyring = Keyring(keys, self._certificates, retired)
-        if self._mesh is not None:
-            self._mesh.use_keys(self._keyring)
-
-    def peers_with_newest_key(self) -> frozenset[str]:
-        """Return the connected peers that have proved the last key of `use_keys`."""
-        return frozenset() if self._mesh is None else self._mesh.peers_with_newest_key()
-
-    @property
-    def is_key_retired(self) -> bool:
-        """Somebody has said, without a proof, that a rotation has replaced the newest key."""
-        return self._mesh is not None and self._mesh.is_key_retired
 
     def _own_addresses(self) -> OwnAddresses:
         given = self._advertise
