@@ -143,14 +143,14 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a member ignores the nonces in a keeper's log",
         "test_a_member_takes_nothing_of_a_second_history_from_a_keeper",
-        "core/consensus/extensions/keepers.py",
-        "follower.compare_nonce(raft, keeper, entry)",
+        "core/consensus/extensions/fetching.py",
+        "keepers.compare_nonce(raft, keeper, entry)",
         "pass",
     ),
     Mutant(
         "a member installs a snapshot of another history",
         "test_a_member_takes_nothing_of_a_second_history_from_a_keeper",
-        "core/consensus/snapshots.py",
+        "core/consensus/extensions/keepers.py",
         "if reaches_back and theirs[-1:] !=",
         "if not reaches_back and theirs[-1:] !=",
     ),

@@ -32,8 +32,8 @@ AMNESIA_BUGS = (
     Bug(
         "a recovering member campaigns",
         "campaigns",
-        "raft.removed or raft.recovering",
-        "raft.removed",
+        "raft.recovering or ",
+        "",
         FORGOTTEN,
         "amnesia",
     ),

@@ -131,8 +131,8 @@ ELECTION_BUGS = (
     ),
     Bug(
         "followers of an idle leader do not wait longer",
-        "idle_extension",
-        "self.config.election_timeout if",
+        "extra_timeout",
+        "raft.config.election_timeout if",
         "0.0 if",
         (),
         shown_by="test_followers_of_an_idle_leader_wait_for_two_more_election_timeouts",
@@ -140,7 +140,7 @@ ELECTION_BUGS = (
     Bug(
         "a leader stays idle although its log grows",
         "check_activity",
-        "raft.log.last_index != leadership.last_active_index",
+        "raft.log.last_index != raft.idleness.last_active_index",
         "False",
         (),
         shown_by="test_a_new_entry_ends_it_in_the_same_step",
@@ -156,8 +156,8 @@ ELECTION_BUGS = (
     Bug(
         "a leader that was idle gives its peers no time to reply",
         "_hears_quorum",
-        "max(quorum_reached(raft, leadership, raft.now, _LAST_HEARD), leadership.busy_since)",
-        "quorum_reached(raft, leadership, raft.now, _LAST_HEARD)",
+        " or idle_heartbeats.was_idle_within(raft, timeout)",
+        "",
         (),
         shown_by="test_after_an_idle_time_peers_have_a_whole_timeout_to_reply",
     ),

@@ -135,8 +135,8 @@ KEEPER_BUGS = (
     Bug(
         "a member that was away when keeping began does not poll",
         "poll",
-        "if raft.connected_keepers and",
-        "if raft.configuration.keepers and raft.connected_keepers and",
+        "if raft.keepers.connected and",
+        "if raft.configuration.keepers and raft.keepers.connected and",
         (),
         PROFILE,
         shown_by="test_a_member_that_knows_of_no_keeper_fetches_the_configuration_and_leads",

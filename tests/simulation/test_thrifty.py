@@ -62,7 +62,7 @@ def latencies(seed: int, fault: Fault, *, thrifty: bool) -> Iterator[float]:
     for _ in range(WRITES):
         write(world, leader)
     raft = raft_of(cluster, leader)
-    fast = leadership_of(raft).fast_quorum
+    fast = leadership_of(raft).thrifty
     assert (fast is not None) is thrifty
     selected = raft.configuration.all_voters if fast is None else fast.members
     assert selected is not None

@@ -43,7 +43,7 @@ THRIFTY_BUGS = (
     Bug(
         "the other members wait for the next heartbeat",
         "finish_sending",
-        "leadership.rest_deadline = raft.now + raft.config.thrifty_delay",
+        "fast.rest_deadline = raft.now + raft.config.thrifty_delay",
         "pass",
         PROMPT,
         "thrifty",
@@ -51,7 +51,7 @@ THRIFTY_BUGS = (
     Bug(
         "every new entry restarts the delay of the other members",
         "finish_sending",
-        "if leadership.rest_deadline == inf:",
+        "if fast.rest_deadline == inf:",
         "if True:",
         PROMPT,
         "thrifty",
@@ -96,7 +96,7 @@ THRIFTY_BUGS = (
     Bug(
         "a follower that reads waits for delayed entries",
         "on_read",
-        "leadership.rest_deadline = raft.now",
+        "self.rest_deadline = now",
         "pass",
         (),
         shown_by="test_a_follower_that_reads_gets_the_entries_that_it_needs",
@@ -104,15 +104,15 @@ THRIFTY_BUGS = (
     Bug(
         "a follower that reads waits for a single delayed entry",
         "on_read",
-        "leadership.progress[origin].next_index <= index",
-        "leadership.progress[origin].next_index < index",
+        "reader.next_index <= index",
+        "reader.next_index < index",
         (),
         shown_by="test_a_follower_that_reads_gets_the_entries_that_it_needs",
     ),
     Bug(
         "every read of a follower sends all delayed entries",
         "on_read",
-        " and leadership.progress[origin].next_index <= index",
+        " and reader.next_index <= index",
         "",
         (),
         shown_by="test_a_follower_that_needs_no_more_entries_gets_none",
@@ -120,16 +120,18 @@ THRIFTY_BUGS = (
     Bug(
         "the leader's own reads send delayed entries",
         "on_read",
-        "origin and leadership.progress[origin].next_index <= index",
-        "min((each.next_index for each in leadership.progress.values()), default=inf) <= index",
+        "origin and leadership.thrifty is not None:\n"
+        "        leadership.thrifty.on_read(leadership.progress[origin],",
+        "leadership.thrifty is not None:\n"
+        "        for peer in leadership.progress.values(): leadership.thrifty.on_read(peer,",
         (),
         shown_by="test_a_read_of_the_leader_sends_no_entries",
     ),
     Bug(
         "a snapshot compacts delayed entries",
-        "on_snapshot_taken",
-        "base = min(base, leadership.fast_quorum.sent_to_all)",
-        "pass",
+        "limit_compaction",
+        "min(index, fast.sent_to_all)",
+        "index",
         (),
     ),
 )

@@ -58,7 +58,7 @@ VERSION_BUGS = (
     Bug(
         "a member skips an entry that it cannot apply",
         "_take_applicable",
-        "or not raft.can_apply",
+        "or not raft.versions.can_apply",
         "",
         _SAFETY,
         _UPDATES,
@@ -74,15 +74,15 @@ VERSION_BUGS = (
     Bug(
         "a leader that cannot apply the log stays leader",
         "should_hand_over",
-        "voters or not raft.can_apply",
+        "voters or not raft.versions.can_apply",
         "voters",
         (),
         shown_by="test_a_blocked_leader_hands_over_to_a_member_that_can_apply_the_log",
     ),
     Bug(
         "a member that cannot apply the log never campaigns",
-        "campaigns",
-        " and not state_versions.sees_able_voter(raft)",
+        "may_campaign",
+        " or sees_able_voter(raft)",
         "",
         (),
         shown_by="test_a_blocked_member_campaigns_for_another_one_that_does_not_win",
@@ -114,7 +114,7 @@ VERSION_BUGS = (
     Bug(
         "a leader that cannot apply the log steps down before another one is up to date",
         "hand_over",
-        "elif raft.can_apply or not state_versions.sees_able_voter(raft):",
+        "elif raft.versions.can_apply or not state_versions.sees_able_voter(raft):",
         "else:",
         (),
         shown_by="test_a_leader_that_cannot_apply_the_log_first_brings_its_successor_up_to_date",

@@ -209,7 +209,7 @@ def test_a_member_without_a_configuration_votes() -> None:
 
 def test_a_member_that_cannot_apply_the_log_first_lets_others_win() -> None:
     member = Member()
-    member.raft.can_apply = False
+    member.raft.versions.can_apply = False
     member.raft.connected = frozenset("b")
     assert sent(member.wait(), RequestVote) == []
     assert sent(member.wait(), RequestVote)

@@ -101,7 +101,7 @@ def test_a_committed_entry_cannot_be_truncated() -> None:
 
 def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() -> None:
     raft = Member().raft
-    raft.can_apply = False
+    raft.versions.can_apply = False
     raft.connected = frozenset("bx")
     raft.headers = {"b": Header(can_apply=False), "x": Header()}
     assert not campaigns(raft)
@@ -112,6 +112,6 @@ def test_a_member_that_cannot_apply_the_log_campaigns_only_for_one_that_can() ->
 
 def test_a_leaders_snapshot_can_replace_what_a_member_cannot_apply() -> None:
     raft = Member().raft
-    raft.can_apply = False
+    raft.versions.can_apply = False
     raft.install(SNAPSHOT)
-    assert raft.can_apply
+    assert raft.versions.can_apply

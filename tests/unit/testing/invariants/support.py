@@ -45,7 +45,6 @@ class FakeMember(Struct):
         return Leadership(
             term_start=1,
             progress=self.progress,
-            fast_quorum=None,
             uncommitted_bytes=0,
             heartbeat_deadline=0.0,
         )

@@ -1,6 +1,6 @@
 """How long members take to reply."""
 
-from wraft.core.consensus.state import ResponseTime
+from wraft.core.consensus.extensions.thrifty import ResponseTime
 
 
 def test_a_reply_to_several_messages_counts_for_the_last_one() -> None:

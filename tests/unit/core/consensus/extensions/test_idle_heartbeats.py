@@ -31,7 +31,7 @@ def idle_leader() -> Member:
     member = settled()
     connect(member, "bcd")
     rest(member)
-    assert member.raft.idle
+    assert member.raft.idleness.is_idle
     return member
 
 
@@ -44,9 +44,9 @@ def next_heartbeat(member: Member) -> float:
 
 def test_a_leader_is_idle_when_nothing_has_happened_for_a_while() -> None:
     member = rest(settled(), IDLE_AFTER - HEARTBEAT)
-    assert (member.raft.idle, next_heartbeat(member)) == (False, HEARTBEAT)
+    assert (member.raft.idleness.is_idle, next_heartbeat(member)) == (False, HEARTBEAT)
     rest(member, 2 * HEARTBEAT)
-    assert (member.raft.idle, next_heartbeat(member)) == (True, IDLE)
+    assert (member.raft.idleness.is_idle, next_heartbeat(member)) == (True, IDLE)
 
 
 def test_all_members_are_told_at_once() -> None:
@@ -54,7 +54,7 @@ def test_all_members_are_told_at_once() -> None:
     for heartbeats in range(10, 14):
         member = settled(config=Config(idle_after=heartbeats * HEARTBEAT))
         out = member.out
-        while not member.raft.idle:
+        while not member.raft.idleness.is_idle:
             out = member.step(after=HEARTBEAT)
             member.accept("b")
         assert {peer for send in out.sends for peer in send.to} == {*"bcd"}
@@ -71,7 +71,7 @@ def test_a_new_entry_ends_it_in_the_same_step() -> None:
 def test_a_new_connection_ends_it() -> None:
     member = idle_leader()
     connect(member, "bc")
-    assert (member.raft.idle, next_heartbeat(member)) == (False, HEARTBEAT)
+    assert (member.raft.idleness.is_idle, next_heartbeat(member)) == (False, HEARTBEAT)
 
 
 def test_the_end_does_not_delay_a_heartbeat_that_is_due_earlier() -> None:
@@ -86,20 +86,20 @@ def test_a_leader_is_not_idle_while_a_connected_peer_lacks_entries() -> None:
     connect(member, "bcd")
     member.step(Proposed(7, b"x"))
     member.accept("b")
-    assert not rest(member).raft.idle
+    assert not rest(member).raft.idleness.is_idle
     connect(member, "bd")
     member.accept("d")
-    assert rest(member).raft.idle
+    assert rest(member).raft.idleness.is_idle
 
 
 def test_a_leader_is_not_idle_while_an_entry_is_not_committed() -> None:
     member = settled()
     member.step(Proposed(7, b"x"))
-    assert not rest(member).raft.idle
+    assert not rest(member).raft.idleness.is_idle
 
 
 def test_no_leader_is_idle_if_it_never_should_be() -> None:
-    assert not rest(settled(config=Config(idle_after=inf))).raft.idle
+    assert not rest(settled(config=Config(idle_after=inf))).raft.idleness.is_idle
 
 
 def test_an_idle_leader_waits_longer_for_a_quorum() -> None:
@@ -147,4 +147,4 @@ def test_a_new_leader_is_not_idle() -> None:
     member.receive("b", TimeoutNow(3))
     member.receive("c", VoteReply(4, granted=True, pre=False))
     assert member.raft.role is Role.LEADER
-    assert (member.raft.idle, next_heartbeat(member)) == (False, HEARTBEAT)
+    assert (member.raft.idleness.is_idle, next_heartbeat(member)) == (False, HEARTBEAT)

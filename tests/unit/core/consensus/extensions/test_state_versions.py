@@ -40,7 +40,7 @@ def leader(version: int = 2, config: Config | None = None, peers: str = "bc") ->
     """Return the leader of "b" and "c", which can apply this version. The cluster uses 1."""
     configuration = replace(ABC, state_version=1)
     member = Member([1], configuration=configuration, config=config)
-    member.raft.state_version = version
+    member.raft.versions.own = version
     member.lead().settle()
     connect(member, peers)
     return member
@@ -104,7 +104,7 @@ def test_a_blocked_member_campaigns_for_another_one_that_does_not_win() -> None:
     assert sent(member.wait(), RequestVote) == [], "the other one can win now"
     assert sent(member.wait(), RequestVote)
     member.follow()
-    assert not member.raft.has_waited
+    assert not member.raft.versions.has_waited
 
 
 def test_a_blocked_leader_hands_over_to_a_member_that_can_apply_the_log() -> None:

@@ -53,7 +53,9 @@ def test_the_only_voter_sends_to_its_learners_in_batches() -> None:
 def test_a_cluster_of_two_has_nobody_to_delay() -> None:
     member = leader("ab")
     assert propose(member) == {"b": [[5]]}
-    assert leadership_of(member.raft).rest_deadline == inf
+    fast = leadership_of(member.raft).thrifty
+    assert fast is not None
+    assert fast.rest_deadline == inf
 
 
 # --- the choice of the fast quorum --------------------------------------------------------------

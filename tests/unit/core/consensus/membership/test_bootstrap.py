@@ -23,7 +23,7 @@ def test_the_member_is_the_only_voter_and_leads_when_that_is_durable() -> None:
 
 def test_the_cluster_begins_with_a_version_that_all_can_apply() -> None:
     member = Member(configuration=None)
-    member.raft.state_version = 3
+    member.raft.versions.own = 3
     member.step(PeersChanged(frozenset("b")), HeaderReceived("b", Header(state_version=2)))
     member.slow = True
     member.step(Bootstrap("c1"))

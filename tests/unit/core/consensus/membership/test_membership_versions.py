@@ -15,7 +15,7 @@ def leader(version: int = 2, config: Config | None = None, peers: str = "bc") ->
     """Return the leader of "b" and "c", which can apply this version. The cluster uses 1."""
     configuration = replace(ABC, state_version=1)
     member = Member([1], configuration=configuration, config=config)
-    member.raft.state_version = version
+    member.raft.versions.own = version
     member.lead().settle()
     connect(member, peers)
     return member
@@ -52,7 +52,7 @@ def test_the_leader_raises_the_version_once_every_member_can_apply_it() -> None:
 
 def test_learners_count_as_well() -> None:
     member = Member(configuration=Configuration.of("a", "b"))
-    member.raft.state_version = 2
+    member.raft.versions.own = 2
     connect(member, "b")
     assert raised(member.step(after=HEARTBEAT)) == []
     assert raised(hear(member, b=1)) == [1]
@@ -61,7 +61,7 @@ def test_learners_count_as_well() -> None:
 def test_a_learner_that_could_not_lead_does_not_become_a_voter() -> None:
     configuration = replace(Configuration.of("ab", "c"), state_version=1)
     member = Member(configuration=configuration, config=Config(target_size=3))
-    member.raft.state_version = 1
+    member.raft.versions.own = 1
     member.lead()
     connect(member, "bc")
     member.step(HeaderReceived("c", Header(state_version=0)))

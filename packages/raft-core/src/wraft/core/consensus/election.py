@@ -8,7 +8,7 @@ it, and a candidate that has timed out still counts late votes.
 from math import inf
 
 from wraft.core.consensus import leader
-from wraft.core.consensus.extensions import amnesia, state_versions
+from wraft.core.consensus.extensions import amnesia, keepers, state_versions
 from wraft.core.consensus.quorum import Vote, vote_result
 from wraft.core.consensus.state import Candidacy, RaftState
 from wraft.core.types import NodeId, Role
@@ -27,11 +27,11 @@ def campaigns(raft: RaftState) -> bool:
     Where keepers vote, a member without a vote may as well, even while it recovers.
     """
     configuration = raft.configuration
-    if configuration.keepers and raft.node_id not in configuration.all_voters:
-        return raft.can_apply and not raft.removed and raft.node_id not in configuration.tombstones
-    if raft.removed or raft.recovering:
+    if raft.removed:
         return False
-    if not raft.can_apply and not state_versions.sees_able_voter(raft):
+    if configuration.keepers and raft.node_id not in configuration.all_voters:
+        return keepers.may_lead(raft)
+    if raft.recovering or not state_versions.may_campaign(raft):
         return False
     if raft.node_id in configuration.all_voters:
         return True
@@ -61,11 +61,11 @@ def on_disconnected(raft: RaftState, lost: frozenset[NodeId]) -> None:
     if raft.leader not in lost:
         return
     raft.leader_heard = -inf
-    voters = sorted(raft.configuration.all_voters - lost)
-    if raft.configuration.keepers:
-        voters = sorted(raft.configuration.replicas & (raft.connected - lost) | {raft.node_id})
-    if raft.node_id in voters:
-        wait = raft.config.heartbeat_interval * (voters.index(raft.node_id) + 1)
+    configuration = raft.configuration
+    able = keepers.candidates(raft) if configuration.keepers else configuration.all_voters
+    order = sorted(able - lost)
+    if raft.node_id in order:
+        wait = raft.config.heartbeat_interval * (order.index(raft.node_id) + 1)
         raft.election_deadline = min(raft.election_deadline, raft.now + wait)
 
 
@@ -77,8 +77,7 @@ def campaign(raft: RaftState) -> None:
     """
     if raft.pending_writes.writes_hard_state:
         raft.reset_election_timer()
-        if raft.configuration.keepers:  # It has just taken their term, and a person may wait.
-            raft.election_deadline = raft.now + raft.config.heartbeat_interval
+        keepers.retry_campaign_soon(raft)
         return
     candidacy = raft.become_pre_candidate()
     if not _finish_election(raft, candidacy):
@@ -87,7 +86,9 @@ def campaign(raft: RaftState) -> None:
 
 def on_timeout_now(raft: RaftState, sender: NodeId, _message: TimeoutNow) -> None:
     """Start an election without pre-votes, because the leader of this term wants it."""
-    if sender == raft.leader and raft.role is Role.FOLLOWER and raft.can_apply and campaigns(raft):
+    if sender != raft.leader or raft.role is not Role.FOLLOWER:
+        return
+    if campaigns(raft) and state_versions.may_lead(raft, raft.node_id):
         raft.become_candidate()
         _request_votes(raft, pre=False, transfer=True)
 

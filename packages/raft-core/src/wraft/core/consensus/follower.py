@@ -6,12 +6,11 @@ from typing import Final
 
 from wraft.core.consensus.configuration import is_configuration
 from wraft.core.consensus.effects import Proposed
-from wraft.core.consensus.extensions import amnesia
+from wraft.core.consensus.extensions import amnesia, idle_heartbeats, keepers, lagging
 from wraft.core.consensus.log import follow
 from wraft.core.consensus.state import RaftState
-from wraft.core.errors import Diverged
-from wraft.core.types import FOLLOWER, Index, NodeId, Term
-from wraft.core.wire.entries import CONFIGURATION, NOOP, Entry
+from wraft.core.types import FOLLOWER, NodeId
+from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import (
     APPLIED,
     FAILED,
@@ -32,44 +31,54 @@ _FINAL: Final = (APPLIED, FAILED, TOO_NEW)
 def on_append_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -> None:
     """Append what the leader sends, or refuse it (paper, figure 2).
 
-    The end of the step sends one reply for all accepted messages.
+    The term rule has already refused a message of an older term (rule 1). The end of the step sends
+    one reply for all accepted messages.
     """
-    entries = message.entries
-    prev = message.prev_log_index
-    if (raft.leader != sender and raft.has_other_leader(sender)) or not _is_valid(message):
-        return  # A term has one leader, and it sends valid entries: the sender is faulty.
-    if message.prev_nonce:
-        compare_nonce(raft, sender, Entry(prev, message.prev_log_term, NOOP, message.prev_nonce))
-    raft.idle = message.idle
-    raft.lagging = message.lagging
-    follow_leader(raft, sender)
-    log = raft.log
+    if not _recognize_leader(raft, sender, message):
+        return
+    log, prev, entries = raft.log, message.prev_log_index, message.entries
     last = prev + len(entries)
-    if prev < log.last_index and raft.configuration.keepers:
-        _compare_history(raft, sender, entries)
+
+    # Rule 2: the log must contain the previous entry.
     if prev < log.base_index:
         # Compacted entries are committed, so the leader has the same (paper, section 5.4.3).
         entries = entries[log.base_index - prev :]
     elif log.term_at(prev) != message.prev_log_term:
         refuse(raft, sender, message, read_round=message.read_round)
         return
+
+    # Rules 3 and 4: remove conflicting entries, and append the new ones.
     if entries:
         if entries[0].index == log.last_index + 1:
             raft.append(entries)
         else:
             merge(raft, entries)
+
+    # Rule 5: commit what the leader has committed, up to the last entry of this message.
     raft.commit_index = max(raft.commit_index, min(message.commit_index, last))
+
     raft.accepted_upto = max(raft.accepted_upto or 0, last)
     raft.accepted_round = max(raft.accepted_round, message.read_round)
 
 
-def _is_valid(message: AppendEntries) -> bool:
+def _recognize_leader(raft: RaftState, sender: NodeId, message: AppendEntries) -> bool:
+    """Follow the sender, unless it is faulty: a term has one leader, and it sends valid entries."""
     entries = message.entries
-    return not entries or (
+    is_valid = not entries or (
         follow(entries, message.prev_log_index, message.prev_log_term)
         and are_readable(entries)
         and entries[-1].term <= message.term
     )
+    if not is_valid or raft.leader not in (sender, None):
+        return False
+    if message.prev_nonce or raft.configuration.keepers:
+        keepers.check_entries(raft, sender, message)
+    if message.idle != raft.idleness.is_idle:
+        idle_heartbeats.on_append_entries(raft, message)
+    if message.lagging != raft.lagging.voters:
+        lagging.on_append_entries(raft, message)
+    follow_leader(raft, sender)
+    return True
 
 
 def are_readable(entries: Sequence[Entry]) -> bool:
@@ -78,37 +87,6 @@ def are_readable(entries: Sequence[Entry]) -> bool:
         if entry.kind == CONFIGURATION and not is_configuration(entry.data):
             return False
     return True
-
-
-def _compare_history(raft: RaftState, sender: NodeId, entries: Sequence[Entry]) -> None:
-    for entry in entries:
-        compare_nonce(raft, sender, entry)
-        if replaces_committed(raft, entry.index, entry.term):
-            raise diverged(sender, entry.index)
-
-
-def replaces_committed(raft: RaftState, index: Index, term: Term) -> bool:
-    """Whether this member has committed an entry of another term there."""
-    return index <= raft.commit_index and raft.log.term_at(index) not in (None, term)
-
-
-def compare_nonce(raft: RaftState, sender: NodeId, entry: Entry) -> None:
-    """Stop if this no-op is of another leader than this member has for that term.
-
-    :raises Diverged: it is, so a keeper was rolled back (``extensions.keepers``)
-    """
-    is_nonce = entry.kind == NOOP and entry.data
-    if is_nonce and raft.nonce_of(entry.term) not in (b"", entry.data):
-        raise diverged(sender, entry.index)
-
-
-def diverged(peer: NodeId, index: Index) -> Diverged:
-    """Return the error for a peer that has another history at this entry."""
-    return Diverged(
-        f"{peer} has another history than this member, at or before entry {index}: a keeper was "
-        "rolled back. This member keeps its data. Save what the others lack, and join them again "
-        "with an empty storage"
-    )
 
 
 def follow_leader(raft: RaftState, sender: NodeId) -> None:
@@ -172,13 +150,11 @@ def forward_proposals(raft: RaftState, proposals: Sequence[Proposed]) -> None:
 def on_forward_reply(raft: RaftState, sender: NodeId, message: ForwardReply) -> None:
     """Take the leader's answers, and its commit index.
 
-    That index relies on what this member acknowledged. A recovering member may have lost it. So may
-    a clone, which nothing need detect where keepers vote: only an entry of this term proves that it
-    has the leader's log.
+    That index relies on what this member acknowledged. A recovering member may have lost it.
     """
     if sender == raft.leader and raft.role is FOLLOWER and not raft.recovering:
         index = min(message.commit_index, raft.log.last_index)
-        if not raft.configuration.keepers or raft.log.term_at(index) == raft.term:
+        if not raft.configuration.keepers or keepers.has_leaders_entry(raft, index):
             raft.commit_index = max(raft.commit_index, index)
     take_answers(raft, message.answers)
 

@@ -7,11 +7,17 @@ from typing import Final
 from wraft.core.config import MAX_PROPOSAL_BYTES, MAX_UNCOMMITTED_BYTES
 from wraft.core.consensus import reads, replication, snapshots, transfer
 from wraft.core.consensus.effects import Applied, Proposed
-from wraft.core.consensus.extensions import amnesia, idle_heartbeats, lagging
-from wraft.core.consensus.extensions.state_versions import refuse_too_new
+from wraft.core.consensus.extensions import (
+    amnesia,
+    idle_heartbeats,
+    keepers,
+    lagging,
+    state_versions,
+    thrifty,
+)
 from wraft.core.consensus.membership import bootstrap, changes, removal
 from wraft.core.consensus.progress import REPLICATE
-from wraft.core.consensus.quorum import is_quorum, quorum_reached
+from wraft.core.consensus.quorum import quorum_reached
 from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.types import LEADER, NodeId
 from wraft.core.wire.entries import COMMAND, NOOP, Entry
@@ -30,16 +36,17 @@ _LAST_HEARD: Final = attrgetter("last_heard")
 
 def start_term(raft: RaftState, leadership: Leadership) -> None:
     """Append a no-op. Once it is committed, so are all entries before it (paper, 5.4.2 and 8)."""
-    nonce = raft.rng.randbytes(8) if raft.configuration.keepers else b""  # ``extensions.keepers``
-    raft.append((Entry(leadership.term_start, raft.term, NOOP, nonce),))
+    raft.append((Entry(leadership.term_start, raft.term, NOOP, keepers.new_nonce(raft)),))
     changes.update_progress(raft, leadership)
     idle_heartbeats.on_activity(raft, leadership)
+    lagging.on_term_start(raft)
+    thrifty.on_term_start(raft, leadership)
 
 
 def on_step_end(raft: RaftState, leadership: Leadership) -> None:
     """Do what is due at the end of a leader's step, and then send all messages."""
     heartbeat = raft.now >= leadership.heartbeat_deadline
-    if heartbeat or raft.idle or leadership.reconsider:
+    if heartbeat or raft.idleness.is_idle or leadership.reconsider:
         idle_heartbeats.check_activity(raft, leadership)
     if heartbeat:
         if not _hears_quorum(raft, leadership):
@@ -62,8 +69,9 @@ def on_step_end(raft: RaftState, leadership: Leadership) -> None:
     if heartbeat:
         removal.notify_removed(raft, raft.tombstones & raft.connected)
     replication.replicate(raft, leadership, heartbeat=heartbeat)
-    if raft.connected_keepers:
-        snapshots.compact_keepers(raft, leadership, heartbeat=heartbeat)
+    if raft.keepers.connected:
+        for keeper, upload in keepers.uploads(raft, leadership):
+            snapshots.send_chunks(raft, leadership, keeper, upload, heartbeat=heartbeat)
     reads.confirm(raft, leadership)
 
 
@@ -77,17 +85,10 @@ def _on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
 
 
 def _hears_quorum(raft: RaftState, leadership: Leadership) -> bool:
-    """Check-quorum: a leader that no quorum hears steps down (thesis, section 6.2).
-
-    Unlike a member, a keeper sends no reply while it writes. So it gets the time of a storage.
-    """
-    timeout = raft.config.election_timeout + raft.idle_extension()
-    configuration = raft.configuration
-    if configuration.keepers and is_quorum(configuration, raft.connected | {raft.node_id}):
-        timeout += raft.config.storage_timeout
-    # An idle leader expected no replies earlier.
-    heard_at = max(quorum_reached(raft, leadership, raft.now, _LAST_HEARD), leadership.busy_since)
-    return raft.now - heard_at < timeout
+    """Check-quorum: a leader that no quorum hears steps down (thesis, section 6.2)."""
+    timeout = raft.leader_timeout() + keepers.extra_timeout(raft)
+    heard_at = quorum_reached(raft, leadership, raft.now, _LAST_HEARD)
+    return raft.now - heard_at < timeout or idle_heartbeats.was_idle_within(raft, timeout)
 
 
 def _is_blocked(raft: RaftState) -> bool:
@@ -100,7 +101,7 @@ def _is_blocked(raft: RaftState) -> bool:
 
 def _resign(raft: RaftState, leadership: Leadership) -> None:
     """Tell all in a last heartbeat that this member lags, and ask another one to campaign."""
-    raft.lagging = tuple(sorted({*raft.lagging, raft.node_id}))
+    lagging.on_resigning(raft)
     replication.replicate(raft, leadership, heartbeat=True)
     transfer.step_down(raft, leadership)
     raft.become_follower(raft.term, None)
@@ -142,7 +143,7 @@ def on_proposals(
         if proposer in leadership.proposed:
             continue
         if proposal.state_version > raft.configuration.state_version:
-            refused.append(refuse_too_new(raft, proposal.request))
+            refused.append(state_versions.refuse_too_new(raft, proposal.request))
             continue
         length = len(proposal.data)
         if size + length > limit or length > largest:

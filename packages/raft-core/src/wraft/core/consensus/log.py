@@ -3,7 +3,6 @@
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from hashlib import sha256
-from typing import Final
 
 import msgspec
 from msgspec import Struct
@@ -13,7 +12,7 @@ from wraft.core.consensus.configuration import Configuration
 from wraft.core.errors import InvariantBroken, UnsupportedVersion
 from wraft.core.types import Index, NodeId, Term
 from wraft.core.wire.decoding import MsgpackDecoder
-from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import InstallSnapshot
 from wraft.core.wire.records import Incarnation
 
@@ -30,15 +29,6 @@ def follow(entries: Sequence[Entry], index: Index, term: Term) -> bool:
 
 def _term(entry: Entry) -> Term:
     return entry.term
-
-
-def nonce_in(entries: Sequence[Entry], term: Term) -> bytes:
-    """Return the nonce of the leader of a term (``extensions.keepers``), or b"" if unknown."""
-    position = bisect_left(entries, term, key=_term)
-    for entry in entries[position : position + 1]:
-        if entry.term == term and entry.kind == NOOP:
-            return entry.data
-    return b""
 
 
 class Log:
@@ -87,9 +77,15 @@ class Log:
             position = bisect_right(entries, term, lo=position, key=_term)
         return found
 
-    def nonce_of(self, term: Term) -> bytes:
-        """Return the nonce of the leader of a term, or b"" if it is not in the log."""
-        return nonce_in(self._entries, term)
+    def first_of_term(self, term: Term) -> Entry | None:
+        """Return the first entry of a term that is not compacted, or None."""
+        entries = self._entries
+        position = bisect_left(entries, term, key=_term)
+        return (
+            entries[position]
+            if position < len(entries) and entries[position].term == term
+            else None
+        )
 
     def entry(self, index: Index) -> Entry:
         """Return an entry.
@@ -159,10 +155,6 @@ class Log:
 
 
 # --- snapshots (paper, section 7) -----------------------------------------------------------------
-
-
-MAX_TERM_STARTS: Final = 256
-"""A snapshot has the nonces of this many leaders, the newest. They take about 4 KiB."""
 
 
 class Snapshot(Struct, frozen=True, array_like=True):

@@ -44,7 +44,15 @@ from wraft.core.consensus.effects import (
     Unreachable,
     Write,
 )
-from wraft.core.consensus.extensions import amnesia, clones, keepers, state_versions
+from wraft.core.consensus.extensions import (
+    amnesia,
+    clones,
+    fetching,
+    idle_heartbeats,
+    keepers,
+    lagging,
+    state_versions,
+)
 from wraft.core.consensus.log import Restored
 from wraft.core.consensus.membership import bootstrap, changes, removal
 from wraft.core.consensus.state import RaftState
@@ -57,7 +65,6 @@ from wraft.core.types import (
     Time,
     generation_of,
     is_credible,
-    is_keeper,
 )
 from wraft.core.wire.messages import (
     NO_LEADER,
@@ -113,7 +120,11 @@ class Raft(RaftState):
         state_version: int = 0,
         app: str = "",
     ) -> None:
-        super().__init__(config, restored, rng=rng, now=now, state_version=state_version, app=app)
+        self.idleness = idle_heartbeats.Idleness()
+        self.keepers = keepers.Keepers()
+        self.lagging = lagging.Lagging()
+        self.versions = state_versions.Versions(state_version)
+        super().__init__(config, restored, rng=rng, now=now, app=app)
         amnesia.on_start(self, restored.incarnation)
 
     def step(self, now: float, inputs: Sequence[Input], time: Time = 0) -> Output:
@@ -145,7 +156,7 @@ class Raft(RaftState):
             if proposals:
                 follower.forward_proposals(self, proposals)
             if now >= self.election_deadline:
-                keepers.on_election_timeout(self)
+                _on_election_timeout(self)
         return take_output(self)
 
     def awaits_write(self) -> bool:
@@ -256,7 +267,7 @@ HANDLERS: Final[dict[type, Callable[[RaftState, NodeId, Any], None]]] = {
     LogSummary: bootstrap.on_log_summary,
     Recovered: amnesia.on_recovered,
     Acknowledged: clones.on_acknowledged,
-    FetchReply: keepers.on_fetch_reply,
+    FetchReply: fetching.on_fetch_reply,
     FetchLog: lambda *_: None,  # Only a keeper answers it.
     Greeting: lambda *_: None,  # Its header has said all.
 }
@@ -265,6 +276,13 @@ HANDLERS: Final[dict[type, Callable[[RaftState, NodeId, Any], None]]] = {
 _WITHOUT_TERM: Final = frozenset(get_args(WithoutTerm))
 
 # --- other inputs ---------------------------------------------------------------------------------
+
+
+def _on_election_timeout(raft: RaftState) -> None:
+    if raft.configuration.keepers or raft.keepers.connected:
+        fetching.on_election_timeout(raft)
+    else:
+        election.on_election_timeout(raft)
 
 
 def _on_persisted(raft: Raft, item: Persisted) -> None:
@@ -298,11 +316,8 @@ def _on_peers_changed(raft: RaftState, item: PeersChanged) -> None:
     if raft.leadership is not None:
         replication.on_connected(raft, raft.leadership, item.connected - raft.connected)
     election.on_disconnected(raft, raft.connected - item.connected)
-    has_new_keeper = any(map(is_keeper, item.connected - raft.connected))
     raft.connected = item.connected
-    raft.connected_keepers = tuple(sorted(filter(is_keeper, item.connected)))
-    if has_new_keeper:
-        keepers.poll(raft)
+    fetching.on_peers_changed(raft)
     since = raft.connected_since
     raft.connected_since = {peer: since.get(peer, raft.now) for peer in item.connected}
     known = item.connected | raft.configuration.members
@@ -376,13 +391,11 @@ def take_output(raft: RaftState) -> Output:
     deadline = raft.pending_writes.save_deadline
     leadership = raft.leadership
     if leadership is not None:
+        rest = inf if leadership.thrifty is None else leadership.thrifty.rest_deadline
         out.deadline = min(
-            leadership.heartbeat_deadline,
-            leadership.notice_deadline,
-            leadership.rest_deadline,
-            deadline,
+            leadership.heartbeat_deadline, leadership.notice_deadline, rest, deadline
         )
-    elif raft.leader is not None or raft.connected_keepers or election.campaigns(raft):
+    elif raft.leader is not None or raft.keepers.connected or election.campaigns(raft):
         out.deadline = min(raft.election_deadline, deadline)
     else:
         out.deadline = deadline
@@ -466,7 +479,7 @@ def _take_applicable(raft: RaftState, out: Output) -> None:
     if raft.incoming is not None and raft.incoming.index <= raft.commit_index:
         raft.incoming = None  # The entries themselves arrived before the snapshot.
     limit = min(raft.commit_index, raft.pending_writes.durable_index)
-    if limit <= raft.applied_index or not raft.can_apply:
+    if limit <= raft.applied_index or not raft.versions.can_apply:
         return
     if raft.snapshot is not None and raft.applied_index < raft.snapshot.index:
         out.install = raft.snapshot

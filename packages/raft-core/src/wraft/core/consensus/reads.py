@@ -15,7 +15,6 @@ Requests and replies may get lost. The client repeats the read.
 There are no read leases (thesis, 6.4.1), so a read is correct whatever the clocks do.
 """
 
-from math import inf
 from operator import attrgetter
 from typing import Final
 
@@ -46,9 +45,8 @@ def on_read(raft: RaftState, origin: NodeId, request: RequestId) -> None:
         leadership.read_round += 1
     index = max(raft.commit_index, leadership.term_start)
     leadership.waiting_reads.append((leadership.read_round, index, origin, request))
-    holds_back = leadership.rest_deadline < inf
-    if holds_back and origin and leadership.progress[origin].next_index <= index:
-        leadership.rest_deadline = raft.now  # The reader needs entries that were held back from it.
+    if origin and leadership.thrifty is not None:
+        leadership.thrifty.on_read(leadership.progress[origin], index, raft.now)
 
 
 def confirm(raft: RaftState, leadership: Leadership) -> None:

@@ -7,12 +7,12 @@ from typing import Final
 
 from wraft.core.consensus import reads, snapshots
 from wraft.core.consensus.effects import Unreachable
-from wraft.core.consensus.extensions import amnesia, clones, thrifty
+from wraft.core.consensus.extensions import amnesia, clones, keepers, thrifty
 from wraft.core.consensus.progress import PROBE, REPLICATE, SNAPSHOT, PeerProgress
 from wraft.core.consensus.quorum import quorum_reached
 from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.errors import InvariantBroken
-from wraft.core.types import Index, NodeId, is_keeper
+from wraft.core.types import Index, NodeId
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import AppendEntries, AppendReply, fitting
 
@@ -46,15 +46,12 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
         reads.on_acknowledged(leadership, progress, message.read_round)
     if not message.accepted:
         clones.check_refusal(raft, sender, progress, message)
-        if progress.state is REPLICATE and is_keeper(sender):
-            snapshots.on_keeper_full(raft, leadership)
+        keepers.on_refusal(raft, sender, progress)
         agreement = raft.log.agreement_hint(message.hint_index, message.hint_term)
         progress.on_refused(message.match_index, agreement)
     elif message.match_index <= raft.log.last_index and progress.on_accepted(message.match_index):
-        if leadership.fast_quorum is not None:
-            leadership.fast_quorum.response_times[sender].on_acknowledged(
-                message.match_index, raft.now
-            )
+        if leadership.thrifty is not None:
+            leadership.thrifty.response_times[sender].on_acknowledged(message.match_index, raft.now)
         if progress.state is SNAPSHOT and progress.match_index >= raft.log.base_index:
             progress.replicate()
         if progress.match_index > raft.commit_index:
@@ -119,18 +116,18 @@ def on_connected(raft: RaftState, leadership: Leadership, peers: frozenset[NodeI
 def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> None:
     """Send to each peer what it lacks, if its window is open, and a heartbeat if one is due.
 
-    Peers with the same ``next_index`` share a message.
+    Peers with the same ``next_index`` share a message. A thrifty leader holds some of them back.
     """
     config = raft.config
     last = raft.log.last_index
     window = config.max_inflight_messages
     behind: dict[Index, list[NodeId]] = {}
-    idle: dict[Index, list[NodeId]] = {}
-    held_back: list[NodeId] = []
+    empty: dict[Index, list[NodeId]] = {}
+    held_back: dict[Index, list[NodeId]] = {}
     notice = raft.now >= leadership.notice_deadline
     if notice:
         leadership.notice_deadline = inf
-    fast = leadership.fast_quorum
+    fast = leadership.thrifty
     # Peers that must get a message because a read round starts.
     asked: Collection[NodeId] = raft.configuration.all_voters if leadership.round_starts else ()
     if fast is not None:
@@ -142,18 +139,18 @@ def replicate(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> No
         if progress.next_index <= base or progress.state is SNAPSHOT:
             snapshots.send_snapshot(raft, leadership, peer, heartbeat=heartbeat)
         elif progress.next_index <= last and progress.may_send(window):
-            if fast is not None and fast.holds_back_from(peer, progress):
-                held_back.append(peer)
-            else:
-                behind.setdefault(progress.next_index, []).append(peer)
+            waits = fast is not None and fast.holds_back_from(peer, progress)
+            (held_back if waits else behind).setdefault(progress.next_index, []).append(peer)
         elif peer in asked or (notice and _needs_notice(raft, progress)):
-            idle.setdefault(progress.next_index, []).append(peer)
+            empty.setdefault(progress.next_index, []).append(peer)
     if behind:
         _send_missing(raft, leadership, behind)
         _cancel_needless_notice(raft, leadership)
-    if fast is not None and not thrifty.finish_sending(raft, leadership, fast, held_back):
-        _send_missing(raft, leadership, _by_next_index(leadership, held_back))
-    for next_index, peers in idle.items():
+    if fast is not None and not thrifty.finish_sending(
+        raft, leadership, fast, held_back=bool(held_back)
+    ):
+        _send_missing(raft, leadership, held_back)
+    for next_index, peers in empty.items():
         _send_empty(raft, leadership, peers, next_index)
 
 
@@ -185,13 +182,6 @@ def _cancel_needless_notice(raft: RaftState, leadership: Leadership) -> None:
         leadership.notice_deadline = inf
 
 
-def _by_next_index(leadership: Leadership, peers: Sequence[NodeId]) -> dict[Index, list[NodeId]]:
-    groups: dict[Index, list[NodeId]] = {}
-    for peer in peers:
-        groups.setdefault(leadership.progress[peer].next_index, []).append(peer)
-    return groups
-
-
 def _send_missing(
     raft: RaftState, leadership: Leadership, behind: dict[Index, list[NodeId]]
 ) -> None:
@@ -206,8 +196,8 @@ def _send_missing(
         for peer in peers:
             progress = leadership.progress[peer]
             progress.on_sent(upto)
-            if leadership.fast_quorum is not None:
-                leadership.fast_quorum.response_times[peer].on_sent(upto, raft.now)
+            if leadership.thrifty is not None:
+                leadership.thrifty.response_times[peer].on_sent(upto, raft.now)
             if progress.next_index <= last and progress.may_send(config.max_inflight_messages):
                 behind.setdefault(progress.next_index, []).append(peer)
 
@@ -249,9 +239,9 @@ def _send_entries(
         commit,
         tuple(entries),
         leadership.read_round,
-        raft.idle,
-        raft.lagging,
-        raft.nonce_of(prev_term) if raft.configuration.keepers else b"",
+        raft.idleness.is_idle,
+        raft.lagging.voters,
+        keepers.nonce_of(raft, prev_term) if raft.configuration.keepers else b"",
     )
     raft.send(tuple(peers), message, durable=waits)
     known = min(commit, prev + len(entries))

@@ -3,21 +3,13 @@
 See section 7 of the paper and chapter 5 of the thesis.
 """
 
-from msgspec.structs import replace
-
 from wraft.core.config import SNAPSHOT_BYTES, TRAILING_BYTES
 from wraft.core.consensus import reads
 from wraft.core.consensus.effects import SnapshotTaken
-from wraft.core.consensus.extensions import amnesia
-from wraft.core.consensus.follower import diverged, follow_leader
-from wraft.core.consensus.log import (
-    MAX_TERM_STARTS,
-    EncodedSnapshot,
-    IncomingSnapshot,
-    Snapshot,
-    prepare_snapshot,
-)
-from wraft.core.consensus.progress import REPLICATE, SNAPSHOT, OutgoingSnapshot
+from wraft.core.consensus.extensions import amnesia, keepers, thrifty
+from wraft.core.consensus.follower import follow_leader
+from wraft.core.consensus.log import IncomingSnapshot, Snapshot
+from wraft.core.consensus.progress import SNAPSHOT, OutgoingSnapshot
 from wraft.core.consensus.state import Leadership, RaftState
 from wraft.core.errors import InvariantBroken, UnsupportedVersion
 from wraft.core.types import Index, NodeId, is_keeper
@@ -42,13 +34,10 @@ def on_snapshot_taken(raft: RaftState, item: SnapshotTaken) -> None:
     position, configuration = next(
         place for place in reversed(raft.configurations) if place[0] <= item.index
     )
-    starts = raft.term_starts(item.index)[-MAX_TERM_STARTS:]
+    starts = keepers.term_starts(raft, item.index)
     raft.snapshot = Snapshot(item.index, term, position, configuration, item.data, starts)
     raft.encoded_snapshot = None
-    base = _last_to_compact(raft, item.index)
-    leadership = raft.leadership
-    if leadership is not None and leadership.fast_quorum is not None:
-        base = min(base, leadership.fast_quorum.sent_to_all)
+    base = thrifty.limit_compaction(raft, _last_to_compact(raft, item.index))
     if base > raft.log.base_index:
         raft.log.compact(base)
     raft.configurations = [place for place in raft.configurations if place[0] >= position]
@@ -87,41 +76,16 @@ def _last_to_compact(raft: RaftState, index: Index) -> Index:
 def send_snapshot(
     raft: RaftState, leadership: Leadership, peer: NodeId, *, heartbeat: bool
 ) -> None:
-    """Send as many chunks as the window allows, and with each heartbeat a probe."""
+    """Start or continue to send a snapshot to a peer that needs compacted entries."""
     progress = leadership.progress[peer]
     outgoing = progress.snapshot
     if outgoing is None or _is_outdated(raft, outgoing):
-        outgoing = progress.send_snapshot(_newest_snapshot(raft, peer))
-    _send_chunks(raft, leadership, peer, outgoing, heartbeat=heartbeat)
+        encoded = keepers.hide_digest(raft, peer, raft.snapshot_for_peers())
+        outgoing = progress.send_snapshot(encoded)
+    send_chunks(raft, leadership, peer, outgoing, heartbeat=heartbeat)
 
 
-def compact_keepers(raft: RaftState, leadership: Leadership, *, heartbeat: bool) -> None:
-    """Send each new snapshot to the keepers, which cannot take one. Entries go on meanwhile."""
-    if raft.snapshot is None:
-        return
-    for keeper in raft.connected_keepers:
-        progress = leadership.progress.get(keeper)
-        if progress is None or progress.state is not REPLICATE:
-            continue
-        upload = progress.upload
-        if upload is None or (upload.is_complete and upload.encoded.index < raft.snapshot.index):
-            upload = progress.upload = OutgoingSnapshot(_newest_snapshot(raft, keeper))
-        if not upload.is_complete:
-            _send_chunks(raft, leadership, keeper, upload, heartbeat=heartbeat)
-
-
-def on_keeper_full(raft: RaftState, leadership: Leadership) -> None:
-    """Ask for a snapshot, so that a keeper can compact its log.
-
-    A keeper without space drops entries, and so rejects the next heartbeat. The log no longer grows
-    then, and no snapshot would ever be due.
-    """
-    if raft.commit_index > leadership.refused_at:
-        leadership.refused_at = raft.commit_index
-        raft.wants_snapshot = True
-
-
-def _send_chunks(
+def send_chunks(
     raft: RaftState,
     leadership: Leadership,
     peer: NodeId,
@@ -129,6 +93,7 @@ def _send_chunks(
     *,
     heartbeat: bool,
 ) -> None:
+    """Send as many chunks as the window allows, and with each heartbeat a probe."""
     config = raft.config
     encoded = outgoing.encoded
 
@@ -165,16 +130,6 @@ def _is_outdated(raft: RaftState, outgoing: OutgoingSnapshot) -> bool:
     )
 
 
-def _newest_snapshot(raft: RaftState, peer: NodeId) -> EncodedSnapshot:
-    if raft.snapshot is None:
-        raise InvariantBroken("entries are compacted, but there is no snapshot")
-    if raft.encoded_snapshot is None:
-        raft.encoded_snapshot = prepare_snapshot(raft.snapshot)
-    if is_keeper(peer):  # With a digest it could test a guess of the contents.
-        return replace(raft.encoded_snapshot, digest=raft.rng.randbytes(16))
-    return raft.encoded_snapshot
-
-
 def on_snapshot_reply(raft: RaftState, sender: NodeId, message: SnapshotReply) -> None:
     """Note how much of its snapshot a peer has."""
     leadership = raft.leadership
@@ -188,8 +143,8 @@ def on_snapshot_reply(raft: RaftState, sender: NodeId, message: SnapshotReply) -
     outgoing = progress.snapshot or progress.upload
     if outgoing is not None and outgoing.encoded.digest == message.digest:
         outgoing.on_reply(message.offset, message.probe)
-        if outgoing.is_complete and is_keeper(sender):  # A member sends AppendReply then.
-            progress.on_accepted(outgoing.encoded.index)
+        if outgoing.is_complete:
+            keepers.on_snapshot_sent(sender, progress, outgoing.encoded.index)
 
 
 # --- installed here -----------------------------------------------------------------------------
@@ -242,19 +197,10 @@ def collect(raft: RaftState, sender: NodeId, chunk: InstallSnapshot) -> Snapshot
             raft.unreadable_digest = chunk.digest
         else:
             if snapshot is not None:
-                _compare_history(raft, sender, snapshot)
+                keepers.check_snapshot(raft, sender, snapshot)
             return snapshot
     raft.incompatible.append((sender, "its snapshot has a newer format: update this member"))
     return None
-
-
-def _compare_history(raft: RaftState, sender: NodeId, snapshot: Snapshot) -> None:
-    """The same leader must have written the last entry that this member knows to be committed."""
-    commit_index = raft.commit_index
-    theirs = tuple(entry for entry in snapshot.term_starts if entry.index <= commit_index)
-    reaches_back = theirs or len(snapshot.term_starts) < MAX_TERM_STARTS
-    if reaches_back and theirs[-1:] != raft.term_starts(commit_index)[-1:]:
-        raise diverged(sender, commit_index)
 
 
 def _reply(raft: RaftState, sender: NodeId, message: InstallSnapshot, offset: int) -> None:

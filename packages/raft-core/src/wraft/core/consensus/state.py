@@ -4,11 +4,11 @@ That is: change the role, vote, append and truncate, and send. Each change that 
 noted in ``PendingWrites``. What only a leader has is in ``Leadership``.
 """
 
-from collections import defaultdict, deque
+from collections import deque
 from collections.abc import Sequence
 from math import inf
 from random import Random
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from msgspec import Struct, field
 
@@ -20,16 +20,15 @@ from wraft.core.consensus.log import (
     Log,
     Restored,
     Snapshot,
-    nonce_in,
+    prepare_snapshot,
 )
-from wraft.core.consensus.progress import REPLICATE, PeerProgress
+from wraft.core.consensus.progress import PeerProgress
 from wraft.core.errors import InvariantBroken
 from wraft.core.types import FOLLOWER, LEADER, Index, NodeId, RequestId, Role, Term, WriteId
-from wraft.core.wire.entries import CONFIGURATION, NOOP, Entry
+from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import (
     UNKNOWN,
     Answer,
-    FetchLog,
     ForwardedChange,
     ForwardReply,
     Header,
@@ -38,6 +37,13 @@ from wraft.core.wire.messages import (
     OperationReply,
     TransferRequest,
 )
+
+if TYPE_CHECKING:
+    from wraft.core.consensus.extensions.idle_heartbeats import Idleness
+    from wraft.core.consensus.extensions.keepers import Keepers
+    from wraft.core.consensus.extensions.lagging import Lagging
+    from wraft.core.consensus.extensions.state_versions import Versions
+    from wraft.core.consensus.extensions.thrifty import FastQuorum
 
 
 class RaftState:
@@ -49,26 +55,23 @@ class RaftState:
     # Python has a fast path for the attributes of an object, but only for slots or fewer than 30.
     __slots__ = (
         "accepted_round", "accepted_upto", "amnesia", "answers", "app", "applied_index",
-        "can_apply", "candidacy", "commit_index", "committed_configuration", "config",
-        "configuration", "configuration_index", "configurations", "confirmed_reads", "connected",
-        "connected_keepers", "connected_since", "election_deadline", "encoded_snapshot",
-        "has_waited", "headers", "idle", "incoming", "incompatible", "lagging", "leader",
-        "leader_heard", "leadership", "log", "log_summaries", "node_id", "now", "pending_writes",
-        "poll", "recovering", "removal_notice_since", "removed", "replies",
-        "reported", "rng", "role", "sends", "snapshot", "state_version", "term", "time",
-        "tombstones", "uncommitted_configuration", "unreadable_digest", "voted_for",
-        "wants_snapshot",
+        "candidacy", "commit_index", "committed_configuration", "config", "configuration",
+        "configuration_index", "configurations", "confirmed_reads", "connected", "connected_since",
+        "election_deadline", "encoded_snapshot", "headers", "idleness", "incoming", "incompatible",
+        "keepers", "lagging", "leader", "leader_heard", "leadership", "log", "log_summaries",
+        "node_id", "now", "pending_writes", "recovering", "removal_notice_since", "removed",
+        "replies", "reported", "rng", "role", "sends", "snapshot", "term", "time", "tombstones",
+        "uncommitted_configuration", "unreadable_digest", "versions", "voted_for", "wants_snapshot",
     )  # fmt: skip
 
+    # The state of each extension. ``Raft`` creates it, because the extensions import this module.
+    idleness: "Idleness"
+    keepers: "Keepers"
+    lagging: "Lagging"
+    versions: "Versions"
+
     def __init__(  # noqa: PLR0915 - all of the state, in one place
-        self,
-        config: Config,
-        restored: Restored,
-        *,
-        rng: Random,
-        now: float,
-        state_version: int,
-        app: str,
+        self, config: Config, restored: Restored, *, rng: Random, now: float, app: str
     ) -> None:
         self.config = config
         self.rng = rng
@@ -76,6 +79,8 @@ class RaftState:
         self.time = 0
         """The ``Entry.time`` of commands that this step appends."""
         self.node_id: NodeId = restored.node_id
+        self.app = app
+        """Names this member's State (``membership.other_clusters``); "" fits any app."""
 
         # Persistent state (paper, figure 2).
         self.term: Term = restored.term
@@ -97,9 +102,6 @@ class RaftState:
         self.leadership: Leadership | None = None
         """None unless this member is the leader."""
 
-        self.poll: Poll | None = None
-        """None unless this member has asked the keepers, because it hears no leader."""
-
         # Snapshots on their way.
         self.encoded_snapshot: EncodedSnapshot | None = None
         """``snapshot`` for peers, encoded when the first peer needs it."""
@@ -107,31 +109,21 @@ class RaftState:
         """The part of a leader's snapshot that has arrived."""
         self.unreadable_digest: bytes | None = None
         """The digest of a leader's snapshot that only a later version can read."""
+        self.wants_snapshot = False
+        """Asks the driver for a snapshot of the state, even if none is due."""
 
         # Peers.
         self.connected: frozenset[NodeId] = frozenset()
-        self.wants_snapshot = False
-        """Asks the driver for a snapshot of the state, even if none is due."""
-        self.connected_keepers: tuple[NodeId, ...] = ()
         self.connected_since: dict[NodeId, float] = {}
         """Since when each connected peer is connected to this member without a break."""
         self.headers: dict[NodeId, Header] = {}
         """What peers say about themselves (``membership.other_clusters``). Each change makes a new
         dict, so that ``observability`` sees it at once."""
-        self.lagging: tuple[NodeId, ...] = ()
-        """The voters that do not keep up, as the latest leader has said (``lagging``)."""
 
         # Rare faults (``extensions``).
         self.recovering = False
         """This member may lack entries that it acknowledged. It does not vote until it has them."""
         self.amnesia = Amnesia()
-        self.app = app
-        """Names this member's State (``membership.other_clusters``); "" fits any app."""
-        self.state_version = state_version
-        self.can_apply = True
-        """Whether the state can apply the next entry (``extensions.state_versions``)."""
-        self.has_waited = False
-        """This member cannot apply the log, and no other one was elected in a whole timeout."""
 
         # Members (``membership``).
         self.configurations: list[tuple[Index, Configuration]]
@@ -154,8 +146,6 @@ class RaftState:
         """The replies to a log survey (``membership.bootstrap``). A new leader clears them."""
 
         # The election timer.
-        self.idle = False
-        """The leader is idle, as far as this member knows (``idle_heartbeats``)."""
         self.leader_heard = -inf
         """When this member last heard a leader."""
         self.election_deadline = now
@@ -191,9 +181,7 @@ class RaftState:
         self.leader = leader
         if leader is not None:
             self.amnesia.forget_peers()
-            self.log_summaries.clear()
-            self.has_waited = False
-            self.poll = None
+            self._on_leader_known()
         # What matched an earlier leader's log need not match this one's.
         self.accepted_upto = None
         self.accepted_round = 0
@@ -244,19 +232,21 @@ class RaftState:
             raise InvariantBroken(f"a {self.role} cannot become leader")
         self.role = LEADER
         self.leader = self.node_id
-        self.has_waited = False
+        self._on_leader_known()
         self.removal_notice_since = inf
-        self.log_summaries.clear()
-        self.candidacy = self.poll = None
+        self.candidacy = None
         self.leadership = Leadership(
             term_start=self.log.last_index + 1,
             uncommitted_bytes=self.unapplied_bytes(),
             heartbeat_deadline=self.now + self.config.heartbeat_interval,
-            fast_quorum=FastQuorum(self.config.heartbeat_interval)
-            if self.config.thrifty_delay
-            else None,
         )
         return self.leadership
+
+    def _on_leader_known(self) -> None:
+        """Drop what only a member without a leader needs."""
+        self.log_summaries.clear()
+        self.keepers.poll = None
+        self.versions.has_waited = False
 
     def vote_for(self, candidate: NodeId) -> None:
         """Vote in the current term, and give the candidate the time of an election timeout."""
@@ -275,11 +265,11 @@ class RaftState:
         """Wait for a new random election timeout."""
         config = self.config
         drawn = self.rng.uniform(config.election_timeout, 2 * config.election_timeout)
-        self.election_deadline = self.now + drawn + self.idle_extension()
+        self.election_deadline = self.now + drawn + self.idleness.extra_timeout(self)
 
-    def idle_extension(self) -> float:
-        """Return how much longer an idle leader and its followers wait for each other."""
-        return 2 * self.config.election_timeout if self.idle and self.leader is not None else 0.0
+    def leader_timeout(self) -> float:
+        """Return how long a leader and its followers wait to hear from each other."""
+        return self.config.election_timeout + self.idleness.extra_timeout(self)
 
     def has_other_leader(self, sender: NodeId) -> bool:
         """Whether the sender cannot be the leader of this term, because another member is."""
@@ -292,8 +282,7 @@ class RaftState:
         """
         if self.role is LEADER:
             return True
-        timeout = self.config.election_timeout + self.idle_extension()
-        return self.leader is not None and self.now - self.leader_heard < timeout
+        return self.leader is not None and self.now - self.leader_heard < self.leader_timeout()
 
     # --- log -----------------------------------------------------------------------------------
 
@@ -307,17 +296,13 @@ class RaftState:
         """How many bytes of a snapshot have arrived."""
         return 0 if self.incoming is None else self.incoming.offset
 
-    def nonce_of(self, term: Term) -> bytes:
-        """Return the nonce of the leader of a term (``extensions.keepers``), or b"" if unknown."""
-        compacted = () if self.snapshot is None else self.snapshot.term_starts
-        return self.log.nonce_of(term) or nonce_in(compacted, term)
-
-    def term_starts(self, last: Index) -> tuple[Entry, ...]:
-        """Return the known no-ops with nonces up to ``last``, which is not before the snapshot."""
-        snapshot = self.snapshot
-        compacted, after = ((), 0) if snapshot is None else (snapshot.term_starts, snapshot.index)
-        firsts = (self.log.entry(index) for index, _ in self.log.terms() if after < index <= last)
-        return (*compacted, *(entry for entry in firsts if entry.kind == NOOP and entry.data))
+    def snapshot_for_peers(self) -> EncodedSnapshot:
+        """Return the newest snapshot, which is encoded once for all peers."""
+        if self.snapshot is None:
+            raise InvariantBroken("entries are compacted, but there is no snapshot")
+        if self.encoded_snapshot is None:
+            self.encoded_snapshot = prepare_snapshot(self.snapshot)
+        return self.encoded_snapshot
 
     def storage_hangs(self) -> bool:
         """Whether the storage has completed no write for ``Config.storage_timeout``."""
@@ -358,7 +343,7 @@ class RaftState:
         self._start_configurations(snapshot, ())
         self.commit_index = snapshot.index
         # It may be the way past an entry that the state could not apply.
-        self.can_apply = True
+        self.versions.can_apply = True
         self.accepted_upto = max(self.accepted_upto or 0, snapshot.index)
         self.pending_writes.install()
 
@@ -451,21 +436,6 @@ class Candidacy(Struct):
     """A pre-candidate's election in the current term, for which votes may still arrive."""
 
 
-class Poll(Struct):
-    """What the keepers have replied to a member without a leader (``extensions.keepers``)."""
-
-    source: NodeId | None = None
-    """The keeper whose log this member fetches."""
-    request: FetchLog | None = None
-    """The request to it that waits for a reply."""
-    advanced_at: float = -inf
-    """When the fetch began, or got its last part."""
-    free: set[NodeId] = set()
-    """Those that hear no leader, and whose logs are not ahead."""
-    lacking: set[NodeId] = set()
-    """Those that lack a committed entry."""
-
-
 class Amnesia(Struct):
     """What a member knows about lost records: its own, and those of its peers.
 
@@ -507,12 +477,8 @@ class Leadership(Struct, kw_only=True):
     """The first entry of this leader's term."""
     progress: dict[NodeId, PeerProgress] = {}
     """How much of the log each other member has."""
-    fast_quorum: "FastQuorum | None"
-    """None unless the leader is thrifty."""
-    commits: deque[tuple[float, Index]] = field(default_factory=deque)
-    """The time and the commit index of the latest heartbeats (``lagging``)."""
-    refused_at: Index = 0
-    """The commit index when a keeper has last refused entries (``snapshots.on_keeper_full``)."""
+    thrifty: "FastQuorum | None" = None
+    """None unless new entries go to a fast quorum first (``extensions.thrifty``)."""
 
     # Proposals.
     pending: dict[Index, tuple[NodeId, RequestId]] = {}
@@ -527,13 +493,6 @@ class Leadership(Struct, kw_only=True):
     """The next heartbeat after this time also goes to the learners."""
     notice_deadline: float = inf
     """When followers must be notified of a new commit index."""
-    rest_deadline: float = inf
-    """When a thrifty leader must send what it held back."""
-    last_active: float = -inf
-    """When the log grew last, or other peers were connected (``idle_heartbeats``)."""
-    last_active_index: Index = 0
-    busy_since: float = -inf
-    """When this leader was idle last."""
 
     # Reads (``reads``).
     read_round: int = 0
@@ -586,102 +545,6 @@ class LeadershipTransfer(Struct):
     """None if the leader started the transfer by itself."""
     sent: bool = False
     """The target was told to start an election."""
-
-
-SMOOTHING: Final = 1 / 8
-"""The weight of the newest response time in the average (RFC 6298, section 2.3)."""
-
-
-class ResponseTime:
-    """The time from a message with entries to the reply, smoothed as TCP does it."""
-
-    __slots__ = ("_average", "_unacknowledged")
-
-    def __init__(self) -> None:
-        self._unacknowledged: deque[tuple[Index, float]] = deque()
-        """The last index of each message without a reply, and when it was sent."""
-        self._average = inf
-
-    def on_sent(self, last_index: Index, now: float) -> None:
-        """A message with entries up to ``last_index`` leaves. A repetition does not count."""
-        unacknowledged = self._unacknowledged
-        if not unacknowledged or unacknowledged[-1][0] < last_index:
-            unacknowledged.append((last_index, now))
-
-    def on_acknowledged(self, match_index: Index, now: float) -> None:
-        """The member has all entries up to ``match_index``."""
-        unacknowledged = self._unacknowledged
-        taken = None
-        while unacknowledged and unacknowledged[0][0] <= match_index:
-            taken = now - unacknowledged.popleft()[1]
-        if taken is not None:
-            average = self._average
-            self._average = taken if average == inf else average + SMOOTHING * (taken - average)
-
-    def expected(self, now: float) -> float:
-        """Seconds that a reply takes; ``inf`` before the first reply.
-
-        A reply that is overdue counts with the time it has taken so far: the member may be down.
-        """
-        if not self._unacknowledged:
-            return self._average
-        return max(self._average, now - self._unacknowledged[0][1])
-
-
-class FastQuorum:
-    """What a thrifty leader knows in one term. ``extensions.thrifty`` chooses the quorum.
-
-    :param timeout: seconds that the first commit of the term may take
-    """
-
-    __slots__ = (
-        "configuration",
-        "deadline",
-        "goal",
-        "last_index",
-        "members",
-        "own_time",
-        "response_times",
-        "round",
-        "round_is_partial",
-        "sent_to_all",
-        "timeout",
-    )
-
-    def __init__(self, timeout: float) -> None:
-        self.members: frozenset[NodeId] | None = None
-        """The quorum, which may include this leader. None: everything goes to all at once."""
-        self.configuration: Configuration | None = None
-        """The configuration that the quorum was chosen from."""
-        self.sent_to_all: Index = 0
-        """No peer waits for entries up to here. Later ones must not be compacted."""
-        self.round_is_partial = False
-        """Only the quorum has been sent the latest round of ``consensus.reads``."""
-        self.response_times: defaultdict[NodeId, ResponseTime] = defaultdict(ResponseTime)
-        self.own_time = ResponseTime()
-        """How long this leader takes from an append until the entry is durable."""
-        self.last_index: Index = 0
-        """The end of the log in the last step."""
-        # What the quorum must achieve in time, or everything goes to all again.
-        self.timeout = timeout
-        self.deadline = inf
-        """``inf`` if nothing is to be achieved."""
-        self.goal: Index = 0
-        """The entry that must be committed by then."""
-        self.round = 0
-        """The round that a quorum must have acknowledged by then; 0: none."""
-
-    def holds_back_from(self, peer: NodeId, progress: PeerProgress) -> bool:
-        """Whether a peer gets its missing entries later: they are new, and it is not in the quorum.
-
-        The peer must lack entries, and its window must be open.
-        """
-        return (
-            progress.next_index > self.sent_to_all
-            and progress.state is REPLICATE
-            and self.members is not None
-            and peer not in self.members
-        )
 
 
 # --- what is not durable yet ----------------------------------------------------------------------

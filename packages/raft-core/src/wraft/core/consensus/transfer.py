@@ -6,7 +6,7 @@ not won after an election timeout and the time for its writes, the leader contin
 get lost or arrive late without harm, because the successor needs votes like any other candidate.
 """
 
-from wraft.core.consensus.extensions import state_versions
+from wraft.core.consensus.extensions import keepers, state_versions
 from wraft.core.consensus.state import Leadership, LeadershipTransfer, RaftState
 from wraft.core.types import NodeId
 from wraft.core.wire.messages import (
@@ -55,9 +55,9 @@ def _reply(
 def should_hand_over(raft: RaftState) -> bool:
     """Whether this leader is no longer a voter, or cannot apply the log."""
     configuration = raft.configuration
-    if configuration.is_kept:  # A newcomer leads before it is a member.
-        return raft.node_id in configuration.tombstones or not raft.can_apply
-    return raft.node_id not in configuration.voters or not raft.can_apply
+    if configuration.is_kept:
+        return not keepers.may_lead(raft)
+    return raft.node_id not in configuration.voters or not raft.versions.can_apply
 
 
 def hand_over(raft: RaftState, leadership: Leadership) -> None:
@@ -70,7 +70,7 @@ def hand_over(raft: RaftState, leadership: Leadership) -> None:
     target = best_successor(raft, leadership)
     if target is not None:
         _start(raft, leadership, target, "", None)
-    elif raft.can_apply or not state_versions.sees_able_voter(raft):
+    elif raft.versions.can_apply or not state_versions.sees_able_voter(raft):
         raft.become_follower(raft.term, None)
 
 

@@ -438,7 +438,7 @@ class SimulatedCluster:
     def _count(self, raft: Raft, inputs: Sequence[Input], output: Output) -> None:
         if self.profile.update_every:
             self.counts["outdated member"] += any(isinstance(item, ApplyFailed) for item in inputs)
-            if raft.role is Role.LEADER and not raft.can_apply:
+            if raft.role is Role.LEADER and not raft.versions.can_apply:
                 self.counts["steps of outdated leaders"] += 1
         if output.role is Role.LEADER:
             self.counts["leaders"] += 1
@@ -448,7 +448,7 @@ class SimulatedCluster:
                 self.counts["non-members that lead"] += not is_member
                 self.counts["recovering leaders"] += raft.recovering
                 self.counts["clones that lead"] += self.members[raft.node_id].undetected_clone
-        self.counts["steps of idle leaders"] += raft.idle and raft.role is Role.LEADER
+        self.counts["steps of idle leaders"] += raft.idleness.is_idle and raft.role is Role.LEADER
         if output.configuration is not None and raft.role is Role.LEADER:
             # Clients remove members, or choose their roles.
             exchanged = set(output.configuration.demoted) - {*output.configuration.chosen}

@@ -19,28 +19,58 @@ It is safe, because members only wait longer:
   majority hears the leader.
 """
 
+from math import inf
 from typing import Final
+
+from msgspec import Struct
 
 from wraft.core.consensus.progress import REPLICATE
 from wraft.core.consensus.state import Leadership, RaftState
+from wraft.core.types import Index
+from wraft.core.wire.messages import AppendEntries
 
 INTERVAL: Final = 1.0
 """The time between two heartbeats of an idle leader, as a part of ``election_timeout``."""
 
 
+class Idleness(Struct):
+    """Whether the leader is idle, as far as this member knows. Only a leader uses the rest."""
+
+    is_idle: bool = False
+    last_active: float = -inf
+    """When the log grew last, or other peers were connected."""
+    last_active_index: Index = 0
+    busy_since: float = -inf
+    """When this leader was idle last."""
+
+    def extra_timeout(self, raft: RaftState) -> float:
+        """Return how much longer an idle leader and its followers wait for each other."""
+        return 2 * raft.config.election_timeout if self.is_idle and raft.leader is not None else 0.0
+
+
+def on_append_entries(raft: RaftState, message: AppendEntries) -> None:
+    """The leader says whether it is idle."""
+    raft.idleness.is_idle = message.idle
+
+
+def was_idle_within(raft: RaftState, seconds: float) -> bool:
+    """Whether this leader stopped being idle so recently. It expected no replies before."""
+    return raft.now - raft.idleness.busy_since < seconds
+
+
 def check_activity(raft: RaftState, leadership: Leadership) -> None:
     """Notice what has happened. An idle leader does this in each step, others with a heartbeat."""
-    if leadership.reconsider or raft.log.last_index != leadership.last_active_index:
+    if leadership.reconsider or raft.log.last_index != raft.idleness.last_active_index:
         on_activity(raft, leadership)
 
 
 def on_activity(raft: RaftState, leadership: Leadership) -> None:
-    """The log has grown, or other peers are connected: send heartbeats as usual."""
-    leadership.last_active = raft.now
-    leadership.last_active_index = raft.log.last_index
-    if raft.idle:
-        raft.idle = False
-        leadership.busy_since = raft.now
+    """The term has started, the log has grown, or peers have changed: send heartbeats as usual."""
+    raft.idleness.last_active = raft.now
+    raft.idleness.last_active_index = raft.log.last_index
+    if raft.idleness.is_idle:
+        raft.idleness.is_idle = False
+        raft.idleness.busy_since = raft.now
         usual = raft.now + raft.config.heartbeat_interval
         leadership.heartbeat_deadline = min(leadership.heartbeat_deadline, usual)
 
@@ -48,15 +78,17 @@ def on_activity(raft: RaftState, leadership: Leadership) -> None:
 def schedule_heartbeat(raft: RaftState, leadership: Leadership) -> None:
     """With each heartbeat: decide whether this leader is idle, and when the next one is due."""
     config = raft.config
-    if not raft.idle and _nothing_happens(raft, leadership):
-        raft.idle = True
+    if not raft.idleness.is_idle and _nothing_happens(raft, leadership):
+        raft.idleness.is_idle = True
         leadership.learner_deadline = raft.now  # The learners must know it, too.
-    interval = INTERVAL * config.election_timeout if raft.idle else config.heartbeat_interval
+    interval = (
+        INTERVAL * config.election_timeout if raft.idleness.is_idle else config.heartbeat_interval
+    )
     leadership.heartbeat_deadline = raft.now + interval
 
 
 def _nothing_happens(raft: RaftState, leadership: Leadership) -> bool:
-    if raft.now - leadership.last_active < raft.config.idle_after:
+    if raft.now - raft.idleness.last_active < raft.config.idle_after:
         return False
     last = raft.log.last_index
     return raft.commit_index == last and all(

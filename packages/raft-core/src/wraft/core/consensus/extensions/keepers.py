@@ -1,206 +1,212 @@
 """Kept clusters: the voters are keepers (``wraft.core.keeper``), and any member may lead.
 
-A member that hears no leader *polls* the keepers that it is connected to. If one has a log that is
-more up to date, the member fetches it. If a majority of them hears no leader either, it starts an
-ordinary election. So a member can be the only one that runs, whenever it comes.
-
-Fetching is safe for any member, also for a voter (``docs/explanation/keepers.md`` has the proof):
-
-- It takes entries only from a log that is more up to date than its own, and takes the term with
-  them. Such a log has every entry that an acknowledgement of this member can commit.
-- It removes no entry in a term whose leader may count on it: it moves on to the next term.
-- A member that leads, or follows a leader, takes nothing. A candidate that takes entries gives up.
+This module has what the handlers of the paper do differently for keepers. ``fetching`` has what a
+member does instead of an election timeout.
 
 A keeper that was rolled back lets members write a second history, perhaps with the same terms. So
 the no-op of each leader contains a random *nonce*. A member that meets another nonce for one of its
-terms, or another committed entry in place of its own, stops with ``Diverged``. A snapshot contains
+terms, or another committed entry instead of its own, stops with ``Diverged``. A snapshot contains
 the newest nonces, so compaction hides nothing.
 """
 
+from collections.abc import Iterator
+from math import inf
 from typing import Final
 
-from wraft.core.consensus import election, follower, snapshots
-from wraft.core.consensus.log import follow
+from msgspec import Struct
+from msgspec.structs import replace
+
+from wraft.core.consensus.log import EncodedSnapshot, Snapshot
+from wraft.core.consensus.progress import REPLICATE, OutgoingSnapshot, PeerProgress
 from wraft.core.consensus.quorum import is_quorum
-from wraft.core.consensus.state import Poll, RaftState
-from wraft.core.types import NodeId, generation_of, is_credible, is_keeper
-from wraft.core.wire.messages import FetchLog, FetchReply, InstallSnapshot
+from wraft.core.consensus.state import Leadership, RaftState
+from wraft.core.errors import Diverged
+from wraft.core.types import Index, NodeId, Term, is_keeper
+from wraft.core.wire.entries import NOOP, Entry
+from wraft.core.wire.messages import AppendEntries, FetchLog
 
-_ROLLED_BACK: Final = "it has lost committed entries, by a restore perhaps: it gets them again"
-_OLDER_GENERATION: Final = "it keeps this cluster from before a forcing"
+MAX_TERM_STARTS: Final = 256
+"""A snapshot has the nonces of this many leaders, the newest. They take about 4 KiB."""
 
 
-def on_election_timeout(raft: RaftState) -> None:
-    """Poll the keepers. If keepers vote, their replies start the election."""
+class Poll(Struct):
+    """What the keepers have replied to a member without a leader (``fetching``)."""
+
+    source: NodeId | None = None
+    """The keeper whose log this member fetches."""
+    request: FetchLog | None = None
+    """The request to it that waits for a reply."""
+    advanced_at: float = -inf
+    """When the fetch began, or got its last part."""
+    free: set[NodeId] = set()
+    """Those that hear no leader, and whose logs are not ahead."""
+    lacking: set[NodeId] = set()
+    """Those that lack a committed entry."""
+
+
+class Keepers(Struct):
+    """What a member knows about keepers."""
+
+    connected: tuple[NodeId, ...] = ()
+    poll: Poll | None = None
+    """None unless this member has asked them, because it hears no leader."""
+    refused_at: tuple[Term, Index] = (0, 0)
+    """The term and the commit index when one of them last refused this leader's entries."""
+
+
+# --- elections ------------------------------------------------------------------------------------
+
+
+def may_lead(raft: RaftState) -> bool:
+    """Whether this member may lead without being a voter. A newcomer may, and then adds itself."""
+    return raft.versions.can_apply and raft.node_id not in raft.configuration.tombstones
+
+
+def candidates(raft: RaftState) -> frozenset[NodeId]:
+    """Return who may campaign now: all connected members, and this one."""
+    return raft.configuration.replicas & raft.connected | {raft.node_id}
+
+
+def retry_campaign_soon(raft: RaftState) -> None:
+    """This member still stores the term that it took from the keepers, and a person may wait."""
     if raft.configuration.keepers:
-        if raft.leader is not None:
-            raft.become_follower(raft.term, None)
-        raft.reset_election_timer()
-    else:
-        election.on_election_timeout(raft)
-        if raft.now >= raft.election_deadline and raft.connected_keepers:
-            raft.reset_election_timer()
-    poll(raft)
+        raft.election_deadline = raft.now + raft.config.heartbeat_interval
 
 
-def poll(raft: RaftState) -> None:
-    """Ask all connected keepers where their logs end, unless there is a leader.
-
-    A member does so in any configuration: it may have been away when the keepers were added.
-    """
-    if raft.connected_keepers and raft.leader is None:
-        earlier, raft.poll = raft.poll, Poll()
-        # On a slow link a fetch outlasts a poll. Another keeper would begin its snapshot anew.
-        if (
-            earlier is not None
-            and earlier.source in raft.connected_keepers
-            and raft.now - earlier.advanced_at < raft.config.storage_timeout
-        ):
-            raft.poll = Poll(earlier.source, advanced_at=earlier.advanced_at)
-        raft.send(raft.connected_keepers, FetchLog(raft.commit_index))
-
-
-def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
-    """Take what a keeper has and this member lacks. Then ask for more, or campaign.
-
-    :raises Diverged: the keeper has another history
-    """
-    if not is_keeper(keeper) or not _is_valid(raft, reply):
-        return
-    if raft.term and reply.term and generation_of(reply.term) != generation_of(raft.term):
-        _on_other_generation(raft, keeper, reply)
-        return
-    is_usable = not _lacks_committed(raft, keeper, reply)
-    current = raft.poll
-    if current is None or raft.leader is not None:
-        return
-    if reply.term > raft.term:
-        raft.become_follower(reply.term, None)
-    following = None
-    if is_usable and _is_ahead(raft, reply) and current.source in (None, keeper):
-        following = _take(raft, keeper, reply)
-    if raft.log.term_at(reply.last_index) == reply.last_term:
-        raft.commit_index = max(raft.commit_index, reply.commit_index)
-    if is_usable and _is_ahead(raft, reply):
-        if following is not None and current.request in (None, reply.request):
-            if current.source is None or reply.request.limit:
-                current.advanced_at = raft.now
-            current.source, current.request = keeper, following
-            raft.send((keeper,), following)
-            raft.reset_election_timer()
-        return
-    if keeper == current.source:
-        current.source = current.request = None
-        others = sorted({*raft.connected_keepers} - current.free - {keeper})
-        if others:  # Their replies were of no use while this one was ahead.
-            raft.send(tuple(others), FetchLog(raft.commit_index))
-    _count(raft, current, keeper, reply)
-
-
-def _on_other_generation(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
-    """A forcing removes all other members, and the survivor may never meet them to say so."""
-    if reply.term < raft.term:
-        raft.incompatible.append((keeper, _OLDER_GENERATION))
-    elif raft.leader is None:
-        raft.removed = True
-        raft.become_follower(raft.term, None)
-
-
-def _is_valid(raft: RaftState, reply: FetchReply) -> bool:
-    entries, chunk = reply.entries, reply.chunk
-    return (
-        is_credible(reply.term, raft.term)
-        and reply.last_term <= reply.term
-        and reply.commit_index <= reply.last_index
-        and follow(entries, reply.request.after, reply.after_term or 0)
-        and follower.are_readable(entries)
-        and (not entries or entries[-1].term <= reply.last_term)
-        and (chunk is None or chunk.last_term <= reply.last_term)
-        and (chunk is None or chunk.last_index <= reply.commit_index)
-    )
-
-
-def _is_ahead(raft: RaftState, reply: FetchReply) -> bool:
-    """Whether the keeper's log is more up to date than this member's (paper, 5.4.1)."""
-    return (reply.last_term, reply.last_index) > (raft.log.last_term, raft.log.last_index)
-
-
-def _lacks_committed(raft: RaftState, keeper: NodeId, reply: FetchReply) -> bool:
-    """Whether the keeper's log lacks an entry that this member knows to be committed.
-
-    Such a log can still be ahead of this member's, with entries that no leader will commit (paper,
-    figure 8).
-
-    :raises Diverged: the keeper has another committed entry there, or another nonce
-    """
-    known = [(reply.request.after, reply.after_term), (reply.last_index, reply.last_term)]
-    for entry in (*reply.term_starts, *reply.entries):
-        follower.compare_nonce(raft, keeper, entry)
-        known.append((entry.index, entry.term))
-    conflicts = [
-        index
-        for index, term in known
-        if term is not None and follower.replaces_committed(raft, index, term)
-    ]
-    if conflicts and min(conflicts) <= reply.commit_index:
-        raise follower.diverged(keeper, min(conflicts))
-    return bool(conflicts) or reply.last_index < raft.commit_index
-
-
-def _take(raft: RaftState, keeper: NodeId, reply: FetchReply) -> FetchLog | None:
-    """Take the entries or the chunk in a reply. Return the request for what follows."""
-    log, after, limit = raft.log, reply.request.after, raft.config.max_append_bytes
-    if reply.chunk is not None:
-        return _take_chunk(raft, keeper, reply.chunk)
-    if reply.entries and log.term_at(after) == reply.after_term is not None:
-        raft.become_follower(raft.term, None)
-        if follower.merge(raft, reply.entries) and reply.last_term < raft.term:
-            raft.become_follower(raft.term + 1, None)
-        after += len(reply.entries)
-        raft.commit_index = max(raft.commit_index, min(reply.commit_index, after))
-        return FetchLog(after, limit)
-    return FetchLog(raft.commit_index, limit, raft.incoming_offset)
-
-
-def _take_chunk(raft: RaftState, keeper: NodeId, chunk: InstallSnapshot) -> FetchLog | None:
-    index = chunk.last_index
-    if index <= raft.commit_index or raft.log.term_at(index) == chunk.last_term:
-        raft.commit_index = max(raft.commit_index, index)
-    elif snapshot := snapshots.collect(raft, keeper, chunk):
-        raft.install(snapshot)
-        raft.become_follower(raft.term, None)
-    elif chunk.digest == raft.unreadable_digest:
-        return None
-    return FetchLog(raft.commit_index, raft.config.max_append_bytes, raft.incoming_offset)
-
-
-def _count(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) -> None:
-    """Count a keeper that is not ahead. Campaign if a majority hears no leader."""
+def extra_timeout(raft: RaftState) -> float:
+    """Return how much longer a leader waits for a quorum: a keeper is silent while it writes."""
     configuration = raft.configuration
-    if keeper not in configuration.keepers:
-        return
-    if _has_lost_entries(raft, reply):
-        current.lacking.add(keeper)
-        if not is_quorum(configuration, configuration.all_voters - current.lacking):
-            raft.incompatible.append((keeper, _ROLLED_BACK))
-    timeout = raft.config.election_timeout * (3 if reply.leader_is_idle else 1)
-    if reply.leader_silence is None or reply.leader_silence >= 1000 * timeout:
-        current.free.add(keeper)
-    # Voters that are no keepers answer a pre-vote only if they hear no leader.
-    if is_quorum(configuration, (configuration.all_voters - configuration.keepers) | current.free):
-        raft.poll = None
-        election.on_election_timeout(raft)
+    if configuration.keepers and is_quorum(configuration, raft.connected | {raft.node_id}):
+        return raft.config.storage_timeout
+    return 0.0
 
 
-def _has_lost_entries(raft: RaftState, reply: FetchReply) -> bool:
-    """Whether a keeper lacks an entry that a majority of the present voters had before the poll.
+# --- nonces ---------------------------------------------------------------------------------------
 
-    After a joint configuration the new voters may have committed it alone.
+
+def new_nonce(raft: RaftState) -> bytes:
+    """Return the data of a new leader's no-op."""
+    return raft.rng.randbytes(8) if raft.configuration.keepers else b""
+
+
+def nonce_of(raft: RaftState, term: Term) -> bytes:
+    """Return the nonce of the leader of a term, or b"" if it is unknown."""
+    first = raft.log.first_of_term(term)
+    if first is not None and first.kind == NOOP and first.data:
+        return first.data
+    for entry in reversed(() if raft.snapshot is None else raft.snapshot.term_starts):
+        if entry.term <= term:
+            return entry.data if entry.term == term else b""
+    return b""
+
+
+def term_starts(raft: RaftState, last: Index) -> tuple[Entry, ...]:
+    """Return the newest no-ops with nonces up to ``last``, which is not before the snapshot."""
+    snapshot = raft.snapshot
+    compacted, after = ((), 0) if snapshot is None else (snapshot.term_starts, snapshot.index)
+    firsts = (raft.log.entry(index) for index, _ in raft.log.terms() if after < index <= last)
+    starts = (*compacted, *(entry for entry in firsts if entry.kind == NOOP and entry.data))
+    return starts[-MAX_TERM_STARTS:]
+
+
+def check_entries(raft: RaftState, sender: NodeId, message: AppendEntries) -> None:
+    """Compare a leader's message with this member's log.
+
+    :raises Diverged: the leader has another history
     """
-    is_poll, committed = not reply.request.limit, reply.request.after
-    return (
-        is_poll
-        and reply.last_index < committed
-        and raft.configuration_index <= committed <= raft.commit_index
-        and not raft.configuration.is_joint
+    prev = message.prev_log_index
+    if message.prev_nonce:
+        compare_nonce(raft, sender, Entry(prev, message.prev_log_term, NOOP, message.prev_nonce))
+    if prev < raft.log.last_index and raft.configuration.keepers:
+        for entry in message.entries:
+            compare_nonce(raft, sender, entry)
+            if replaces_committed(raft, entry.index, entry.term):
+                raise diverged(sender, entry.index)
+
+
+def check_snapshot(raft: RaftState, sender: NodeId, snapshot: Snapshot) -> None:
+    """The same leader must have written the last entry that this member knows to be committed.
+
+    :raises Diverged: the snapshot is of another history
+    """
+    commit_index = raft.commit_index
+    theirs = tuple(entry for entry in snapshot.term_starts if entry.index <= commit_index)
+    reaches_back = theirs or len(snapshot.term_starts) < MAX_TERM_STARTS
+    if reaches_back and theirs[-1:] != term_starts(raft, commit_index)[-1:]:
+        raise diverged(sender, commit_index)
+
+
+def has_leaders_entry(raft: RaftState, index: Index) -> bool:
+    """Whether this member's log agrees with the leader's up to ``index``.
+
+    What it acknowledged proves nothing: where keepers vote, a clone can run undetected. Only an
+    entry of the leader's term does.
+    """
+    return raft.log.term_at(index) == raft.term
+
+
+def replaces_committed(raft: RaftState, index: Index, term: Term) -> bool:
+    """Whether this member has committed an entry of another term there."""
+    return index <= raft.commit_index and raft.log.term_at(index) not in (None, term)
+
+
+def compare_nonce(raft: RaftState, sender: NodeId, entry: Entry) -> None:
+    """Stop if this no-op is of another leader than this member has for that term.
+
+    :raises Diverged: it is, so a keeper was rolled back
+    """
+    is_nonce = entry.kind == NOOP and entry.data
+    if is_nonce and nonce_of(raft, entry.term) not in (b"", entry.data):
+        raise diverged(sender, entry.index)
+
+
+def diverged(peer: NodeId, index: Index) -> Diverged:
+    """Return the error for a peer that has another history at this entry."""
+    return Diverged(
+        f"{peer} has another history than this member, at or before entry {index}: a keeper was "
+        "rolled back. This member keeps its data. Save what the others lack, and join them again "
+        "with an empty storage"
     )
+
+
+# --- snapshots, which a keeper cannot take --------------------------------------------------------
+
+
+def uploads(raft: RaftState, leadership: Leadership) -> Iterator[tuple[NodeId, OutgoingSnapshot]]:
+    """Yield the snapshots that keepers need to compact their logs. Entries continue meanwhile."""
+    if raft.snapshot is None:
+        return
+    for keeper in raft.keepers.connected:
+        progress = leadership.progress.get(keeper)
+        if progress is None or progress.state is not REPLICATE:
+            continue
+        upload = progress.upload
+        if upload is None or (upload.is_complete and upload.encoded.index < raft.snapshot.index):
+            encoded = hide_digest(raft, keeper, raft.snapshot_for_peers())
+            upload = progress.upload = OutgoingSnapshot(encoded)
+        if not upload.is_complete:
+            yield keeper, upload
+
+
+def hide_digest(raft: RaftState, peer: NodeId, encoded: EncodedSnapshot) -> EncodedSnapshot:
+    """Give a keeper's snapshot a random name: a digest would let it test guesses of the state."""
+    return replace(encoded, digest=raft.rng.randbytes(16)) if is_keeper(peer) else encoded
+
+
+def on_snapshot_sent(peer: NodeId, progress: PeerProgress, index: Index) -> None:
+    """A peer has all chunks. A member then sends an ``AppendReply``, but a keeper does not."""
+    if is_keeper(peer):
+        progress.on_accepted(index)
+
+
+def on_refusal(raft: RaftState, peer: NodeId, progress: PeerProgress) -> None:
+    """Ask for a snapshot if a keeper refuses entries, so that it can compact its log.
+
+    A keeper without space drops entries, and so rejects the next heartbeat. The log no longer grows
+    then, and no snapshot would ever be due.
+    """
+    position = (raft.term, raft.commit_index)
+    is_new = raft.commit_index and position > raft.keepers.refused_at
+    if is_new and progress.state is REPLICATE and is_keeper(peer):
+        raft.keepers.refused_at = position
+        raft.wants_snapshot = True

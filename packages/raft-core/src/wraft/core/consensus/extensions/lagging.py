@@ -5,32 +5,61 @@ not replied for longer than that. Only the leader can know this. It names these 
 AppendEntries, so all members report the same. No decision of the algorithm depends on it.
 """
 
+from collections import deque
+
+from msgspec import Struct, field
+
 from wraft.core.consensus.state import Leadership, RaftState
-from wraft.core.types import NodeId
+from wraft.core.types import Index, NodeId
+from wraft.core.wire.messages import AppendEntries
+
+
+class Lagging(Struct):
+    """What a member knows about voters that lag."""
+
+    voters: tuple[NodeId, ...] = ()
+    """Those that the latest leader has named."""
+    commits: deque[tuple[float, Index]] = field(default_factory=deque)
+    """The time and the commit index of a leader's latest heartbeats."""
+
+
+def on_append_entries(raft: RaftState, message: AppendEntries) -> None:
+    """The leader names the voters that lag."""
+    raft.lagging.voters = message.lagging
+
+
+def on_term_start(raft: RaftState) -> None:
+    """Forget the heartbeats of an earlier term."""
+    raft.lagging.commits.clear()
+
+
+def on_resigning(raft: RaftState) -> None:
+    """Name this leader as well, because its storage hangs."""
+    raft.lagging.voters = tuple(sorted({*raft.lagging.voters, raft.node_id}))
 
 
 def on_heartbeat(raft: RaftState, leadership: Leadership) -> None:
     """Find the voters that lag. One that lagged under an earlier leader must first catch up."""
-    config, commits = raft.config, leadership.commits
+    config, commits = raft.config, raft.lagging.commits
     limit = raft.now - config.storage_timeout
     commits.append((raft.now, raft.commit_index))
     while len(commits) > 1 and commits[1][0] <= limit:
         commits.popleft()
     due = commits[0][1] if commits[0][0] <= limit else 0
-    heard_limit = limit - config.election_timeout - raft.idle_extension()
-    raft.lagging = tuple(
+    heard_limit = limit - raft.leader_timeout()
+    raft.lagging.voters = tuple(
         voter
         for voter in sorted(raft.configuration.all_voters)
         if (progress := leadership.progress.get(voter)) is not None
         and (
             progress.match_index < due
             or progress.last_heard < heard_limit
-            or (voter in raft.lagging and progress.match_index < leadership.term_start)
+            or (voter in raft.lagging.voters and progress.match_index < leadership.term_start)
         )
     )
 
 
 def lagging_members(raft: RaftState) -> frozenset[NodeId]:
     """Return the connected voters that lag. This member also knows if its own storage hangs."""
-    lagging = (raft.connected | {raft.node_id}).intersection(raft.lagging)
+    lagging = (raft.connected | {raft.node_id}).intersection(raft.lagging.voters)
     return lagging | {raft.node_id} if raft.storage_hangs() else lagging

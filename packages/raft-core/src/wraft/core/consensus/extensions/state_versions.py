@@ -19,6 +19,8 @@ If no voter can apply the entry, there is no leader. No member goes past it by i
 may have applied it, and a client may have its result. An operator decides (``journal.forcing``).
 """
 
+from msgspec import Struct
+
 from wraft.core.consensus.effects import ApplyFailed
 from wraft.core.consensus.state import RaftState
 from wraft.core.types import NodeId, RequestId
@@ -31,16 +33,29 @@ from wraft.core.wire.messages import (
 )
 
 
+class Versions(Struct):
+    """What this member's program can apply."""
+
+    own: int
+    """The latest version of the state that it knows."""
+    can_apply: bool = True
+    """Whether it can apply the next entry."""
+    has_waited: bool = False
+    """It cannot, and no other member was elected in a whole election timeout."""
+
+
 def on_apply_failed(raft: RaftState, item: ApplyFailed) -> None:
     """Apply nothing more until the next start, or until a leader's snapshot replaces the entry."""
-    raft.can_apply = False
+    raft.versions.can_apply = False
     raft.applied_index = item.applied_index
     raft.reconsider_members()
 
 
-def may_lead(raft: RaftState, peer: NodeId) -> bool:
-    """Whether a peer can apply all entries, as far as this member knows."""
-    header = raft.headers.get(peer)
+def may_lead(raft: RaftState, member: NodeId) -> bool:
+    """Whether a member can apply all entries, as far as this one knows."""
+    if member == raft.node_id:
+        return raft.versions.can_apply
+    header = raft.headers.get(member)
     if header is None:
         return True
     return header.can_apply and header.state_version >= raft.configuration.state_version
@@ -53,26 +68,27 @@ def sees_able_voter(raft: RaftState) -> bool:
     return any(may_lead(raft, peer) for peer in voters & raft.connected)
 
 
+def may_campaign(raft: RaftState) -> bool:
+    """Whether this voter can apply the log, or could bring one that can up to date."""
+    return raft.versions.can_apply or sees_able_voter(raft)
+
+
 def lets_others_campaign(raft: RaftState) -> bool:
     """At an election timeout: return whether this voter waits for another one.
 
     One that cannot apply the log does so once, because one that can may win meanwhile.
     """
-    if raft.can_apply or raft.has_waited:
+    if raft.versions.can_apply or raft.versions.has_waited:
         return False
     raft.become_follower(raft.term, None)
-    raft.has_waited = True
+    raft.versions.has_waited = True
     raft.reset_election_timer()
     return True
 
 
 def outdated_members(raft: RaftState) -> frozenset[NodeId]:
     """Return the members that cannot apply all entries, as far as this one knows."""
-    return frozenset(
-        member
-        for member in raft.configuration.replicas
-        if not (raft.can_apply if member == raft.node_id else may_lead(raft, member))
-    )
+    return frozenset(one for one in raft.configuration.replicas if not may_lead(raft, one))
 
 
 def common_version(raft: RaftState) -> int:
@@ -88,7 +104,7 @@ def members_versions(raft: RaftState) -> dict[NodeId, int]:
 def version_of(raft: RaftState, member: NodeId) -> int:
     """Return the latest version that a member can apply, as far as this one knows."""
     if member == raft.node_id:
-        return raft.state_version
+        return raft.versions.own
     return raft.headers.get(member, NO_HEADER).state_version
 
 

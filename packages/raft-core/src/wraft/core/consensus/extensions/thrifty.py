@@ -27,17 +27,121 @@ time. Late is twice the time that the slowest member of the quorum usually takes
 sent, and are late, in the same way.
 """
 
-from collections.abc import Collection, Sequence
+from collections import defaultdict, deque
+from collections.abc import Collection
 from math import inf
 from typing import Final
 
+from msgspec import Struct, field
+
 from wraft.core.consensus import reads
-from wraft.core.consensus.progress import REPLICATE
-from wraft.core.consensus.state import FastQuorum, Leadership, RaftState
-from wraft.core.types import NodeId
+from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.progress import REPLICATE, PeerProgress
+from wraft.core.consensus.state import Leadership, RaftState
+from wraft.core.types import Index, NodeId
 
 TOLERANCE: Final = 2
 """How many times its usual time a quorum may take before it is late, or is replaced."""
+
+SMOOTHING: Final = 1 / 8
+"""The weight of the newest response time in the average (RFC 6298, section 2.3)."""
+
+
+class ResponseTime:
+    """The time from a message with entries to the reply, smoothed as TCP does it."""
+
+    __slots__ = ("_average", "_unacknowledged")
+
+    def __init__(self) -> None:
+        self._unacknowledged: deque[tuple[Index, float]] = deque()
+        """The last index of each message without a reply, and when it was sent."""
+        self._average = inf
+
+    def on_sent(self, last_index: Index, now: float) -> None:
+        """A message with entries up to ``last_index`` leaves. A repetition does not count."""
+        unacknowledged = self._unacknowledged
+        if not unacknowledged or unacknowledged[-1][0] < last_index:
+            unacknowledged.append((last_index, now))
+
+    def on_acknowledged(self, match_index: Index, now: float) -> None:
+        """The member has all entries up to ``match_index``."""
+        unacknowledged = self._unacknowledged
+        taken = None
+        while unacknowledged and unacknowledged[0][0] <= match_index:
+            taken = now - unacknowledged.popleft()[1]
+        if taken is not None:
+            average = self._average
+            self._average = taken if average == inf else average + SMOOTHING * (taken - average)
+
+    def expected(self, now: float) -> float:
+        """Seconds that a reply takes; ``inf`` before the first reply.
+
+        A reply that is overdue counts with the time it has taken so far: the member may be down.
+        """
+        if not self._unacknowledged:
+            return self._average
+        return max(self._average, now - self._unacknowledged[0][1])
+
+
+class FastQuorum(Struct):
+    """What a thrifty leader knows in one term."""
+
+    timeout: float
+    """Seconds in which the quorum must reach a goal, or everything goes to all again."""
+    deadline: float = inf
+    """When it must have reached the current one; ``inf`` if there is none."""
+    goal: Index = 0
+    """The entry that must be committed by then."""
+    round: int = 0
+    """The read round that a quorum must have acknowledged by then; 0: none."""
+
+    members: frozenset[NodeId] | None = None
+    """The quorum, which may include this leader. None: everything goes to all immediately."""
+    configuration: Configuration | None = None
+    """The configuration that the quorum was chosen from."""
+    response_times: defaultdict[NodeId, ResponseTime] = field(
+        default_factory=lambda: defaultdict(ResponseTime)
+    )
+    own_time: ResponseTime = field(default_factory=ResponseTime)
+    """How long this leader takes from an append until the entry is durable."""
+    last_index: Index = 0
+    """The end of the log in the last step."""
+
+    sent_to_all: Index = 0
+    """No peer waits for entries up to here."""
+    round_is_partial: bool = False
+    """Only the quorum has been sent the latest read round."""
+    rest_deadline: float = inf
+    """When the others must be sent what was held back."""
+
+    def holds_back_from(self, peer: NodeId, progress: PeerProgress) -> bool:
+        """Whether a peer gets its missing entries later: they are new, and it is not in the quorum.
+
+        The peer must lack entries, and its window must be open.
+        """
+        return (
+            progress.next_index > self.sent_to_all
+            and progress.state is REPLICATE
+            and self.members is not None
+            and peer not in self.members
+        )
+
+    def on_read(self, reader: PeerProgress, index: Index, now: float) -> None:
+        """A peer wants to read at ``index``: send it now what was held back, if it needs that."""
+        if self.rest_deadline < inf and reader.next_index <= index:
+            self.rest_deadline = now
+
+
+def on_term_start(raft: RaftState, leadership: Leadership) -> None:
+    """Start without a quorum. The first commit of the term may take a heartbeat interval."""
+    if raft.config.thrifty_delay:
+        leadership.thrifty = FastQuorum(raft.config.heartbeat_interval)
+
+
+def limit_compaction(raft: RaftState, index: Index) -> Index:
+    """Return how far up to ``index`` the log may be compacted: held-back entries must stay."""
+    fast = None if raft.leadership is None else raft.leadership.thrifty
+    return index if fast is None else min(index, fast.sent_to_all)
 
 
 def start_sending(
@@ -49,13 +153,13 @@ def start_sending(
     """
     starts = leadership.round_starts
     _check_deadline(raft, leadership, fast, round_starts=starts)
-    if to_all or fast.members is None or raft.now >= leadership.rest_deadline:
+    if to_all or fast.members is None or raft.now >= fast.rest_deadline:
         asked = raft.configuration.all_voters if starts or fast.round_is_partial else frozenset()
         if fast.members is not None:
             asked = asked if starts else asked - fast.members
             _choose(raft, leadership, fast)
         fast.round_is_partial = False
-        _hold_back_nothing(raft, leadership, fast)
+        _hold_back_nothing(raft, fast)
         return asked
     if not starts:
         return ()
@@ -64,9 +168,9 @@ def start_sending(
 
 
 def finish_sending(
-    raft: RaftState, leadership: Leadership, fast: FastQuorum, held_back: Sequence[NodeId]
+    raft: RaftState, leadership: Leadership, fast: FastQuorum, *, held_back: bool
 ) -> bool:
-    """After the messages of a step: return False if ``held_back`` must get theirs now as well.
+    """After the messages of a step: return False if what was held back must be sent now as well.
 
     That is so if a member of the quorum could not be sent all new entries.
     """
@@ -74,11 +178,11 @@ def finish_sending(
     if not served:
         fast.members = None
     if not (held_back and served):
-        _hold_back_nothing(raft, leadership, fast)
+        _hold_back_nothing(raft, fast)
         if not fast.round_is_partial:
             return served
-    if leadership.rest_deadline == inf:
-        leadership.rest_deadline = raft.now + raft.config.thrifty_delay
+    if fast.rest_deadline == inf:
+        fast.rest_deadline = raft.now + raft.config.thrifty_delay
     return served
 
 
@@ -94,11 +198,11 @@ def _is_served(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> boo
     return True
 
 
-def _hold_back_nothing(raft: RaftState, leadership: Leadership, fast: FastQuorum) -> None:
+def _hold_back_nothing(raft: RaftState, fast: FastQuorum) -> None:
     """All entries so far are sent to all in this step."""
     fast.sent_to_all = raft.log.last_index
     if not fast.round_is_partial:
-        leadership.rest_deadline = inf
+        fast.rest_deadline = inf
 
 
 def _check_deadline(

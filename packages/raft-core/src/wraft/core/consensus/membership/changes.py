@@ -150,7 +150,7 @@ def _missing_voters(raft: RaftState, leadership: Leadership, target: Configurati
 
     A recovering member counts as missing: if this leader failed, it could not vote.
     """
-    limit = raft.now - raft.config.election_timeout - raft.idle_extension()
+    limit = raft.now - raft.leader_timeout()
 
     def heard(member: NodeId) -> float:
         if member in raft.amnesia.recovering_members:
@@ -178,7 +178,7 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
     if configuration.is_joint:
         append(raft, leadership, configuration.leave_joint())
         return
-    if leadership.change is not None and raft.can_apply:
+    if leadership.change is not None and raft.versions.can_apply:
         _advance_change(raft, leadership, leadership.change)
         if leadership.change is not None:
             return
@@ -199,7 +199,7 @@ def reconfigure(raft: RaftState, leadership: Leadership) -> None:
 def _raise_state_version(raft: RaftState, leadership: Leadership) -> None:
     configuration = raft.configuration
     if (
-        configuration.state_version < raft.state_version
+        configuration.state_version < raft.versions.own
         and raft.commit_index >= raft.configuration_index
         and not configuration.is_closed  # All members begin its successor with one version.
     ):

@@ -35,8 +35,8 @@ def own_header(raft: RaftState) -> Header:
         cluster,
         generation,
         survivor,
-        raft.state_version,
-        raft.can_apply,
+        raft.versions.own,
+        raft.versions.can_apply,
         raft.config.voter_priority,
         raft.app,
     )

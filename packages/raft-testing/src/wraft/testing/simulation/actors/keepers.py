@@ -78,9 +78,9 @@ class Keepers(Actor):
             return
         leader = rng.choice(cluster.leaders)
         raft = cluster.members[leader].raft
-        if raft is None or len(raft.connected_keepers) < 3:
+        if raft is None or len(raft.keepers.connected) < 3:
             return
-        keeper = rng.choice(sorted(raft.connected_keepers))
+        keeper = rng.choice(sorted(raft.keepers.connected))
         cluster.record("stranded keeper", keeper, leader)
         self._partitions.replace(links_between({leader, keeper}, cluster.names))
         self._partitions.end_later(rng)

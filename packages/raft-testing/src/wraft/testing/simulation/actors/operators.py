@@ -118,4 +118,4 @@ class Updates(Actor):
         if any(map(is_deep, range(2 * self._cluster.counts["write"]))):
             version = PROGRAMS[-1].state_version  # Only the newest program can apply these writes.
         voters = [raft for raft in rafts if raft.node_id in newest.configuration.voters]
-        return next((raft.node_id for raft in voters if raft.state_version >= version), None)
+        return next((raft.node_id for raft in voters if raft.versions.own >= version), None)

@@ -1,0 +1,211 @@
+"""Fetching: a member without a leader takes the log from the keepers (``keepers``).
+
+A member that hears no leader *polls* the keepers that it is connected to. If one has a log that is
+more up to date, the member fetches it. If a majority of them hears no leader either, it starts an
+ordinary election. So a member can be the only one that runs, whenever it comes.
+
+Fetching is safe for any member, also for a voter (``docs/explanation/keepers.md`` has the proof):
+
+- It takes entries only from a log that is more up to date than its own, and takes the term with
+  them. Such a log has every entry that an acknowledgement of this member can commit.
+- It removes no entry in a term whose leader may count on it: it moves on to the next term.
+- A member that leads, or follows a leader, takes nothing. A candidate that takes entries gives up.
+"""
+
+from typing import Final
+
+from wraft.core.consensus import election, follower, snapshots
+from wraft.core.consensus.extensions import keepers
+from wraft.core.consensus.extensions.keepers import Poll
+from wraft.core.consensus.log import follow
+from wraft.core.consensus.quorum import is_quorum
+from wraft.core.consensus.state import RaftState
+from wraft.core.types import NodeId, generation_of, is_credible, is_keeper
+from wraft.core.wire.messages import FetchLog, FetchReply, InstallSnapshot
+
+_ROLLED_BACK: Final = "it has lost committed entries, by a restore perhaps: it gets them again"
+_OLDER_GENERATION: Final = "it keeps this cluster from before a forcing"
+
+
+def on_election_timeout(raft: RaftState) -> None:
+    """Poll the keepers. If keepers vote, their replies start the election."""
+    if raft.configuration.keepers:
+        if raft.leader is not None:
+            raft.become_follower(raft.term, None)
+        raft.reset_election_timer()
+    else:
+        election.on_election_timeout(raft)
+        if raft.now >= raft.election_deadline:
+            raft.reset_election_timer()
+    poll(raft)
+
+
+def on_peers_changed(raft: RaftState) -> None:
+    """Note which of the connected peers are keepers, and poll if one of them is new."""
+    earlier = raft.keepers.connected
+    raft.keepers.connected = tuple(sorted(filter(is_keeper, raft.connected)))
+    if not set(earlier).issuperset(raft.keepers.connected):
+        poll(raft)
+
+
+def poll(raft: RaftState) -> None:
+    """Ask all connected keepers where their logs end, unless there is a leader.
+
+    A member does so in any configuration: it may have been away when the keepers were added.
+    """
+    if raft.keepers.connected and raft.leader is None:
+        earlier, raft.keepers.poll = raft.keepers.poll, Poll()
+        # On a slow link a fetch outlasts a poll. Another keeper would begin its snapshot anew.
+        if (
+            earlier is not None
+            and earlier.source in raft.keepers.connected
+            and raft.now - earlier.advanced_at < raft.config.storage_timeout
+        ):
+            raft.keepers.poll = Poll(earlier.source, advanced_at=earlier.advanced_at)
+        raft.send(raft.keepers.connected, FetchLog(raft.commit_index))
+
+
+def on_fetch_reply(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
+    """Take what a keeper has and this member lacks. Then ask for more, or campaign.
+
+    :raises Diverged: the keeper has another history
+    """
+    if not is_keeper(keeper) or not _is_valid(raft, reply):
+        return
+    if raft.term and reply.term and generation_of(reply.term) != generation_of(raft.term):
+        _on_other_generation(raft, keeper, reply)
+        return
+    is_usable = not _lacks_committed(raft, keeper, reply)
+    current = raft.keepers.poll
+    if current is None or raft.leader is not None:
+        return
+    if reply.term > raft.term:
+        raft.become_follower(reply.term, None)
+    following = None
+    if is_usable and _is_ahead(raft, reply) and current.source in (None, keeper):
+        following = _take(raft, keeper, reply)
+    if raft.log.term_at(reply.last_index) == reply.last_term:
+        raft.commit_index = max(raft.commit_index, reply.commit_index)
+    if is_usable and _is_ahead(raft, reply):
+        if following is not None and current.request in (None, reply.request):
+            if current.source is None or reply.request.limit:
+                current.advanced_at = raft.now
+            current.source, current.request = keeper, following
+            raft.send((keeper,), following)
+            raft.reset_election_timer()
+        return
+    if keeper == current.source:
+        current.source = current.request = None
+        others = sorted({*raft.keepers.connected} - current.free - {keeper})
+        if others:  # Their replies were of no use while this one was ahead.
+            raft.send(tuple(others), FetchLog(raft.commit_index))
+    _count(raft, current, keeper, reply)
+
+
+def _on_other_generation(raft: RaftState, keeper: NodeId, reply: FetchReply) -> None:
+    """A forcing removes all other members, and the survivor may never meet them to say so."""
+    if reply.term < raft.term:
+        raft.incompatible.append((keeper, _OLDER_GENERATION))
+    elif raft.leader is None:
+        raft.removed = True
+        raft.become_follower(raft.term, None)
+
+
+def _is_valid(raft: RaftState, reply: FetchReply) -> bool:
+    entries, chunk = reply.entries, reply.chunk
+    return (
+        is_credible(reply.term, raft.term)
+        and reply.last_term <= reply.term
+        and reply.commit_index <= reply.last_index
+        and follow(entries, reply.request.after, reply.after_term or 0)
+        and follower.are_readable(entries)
+        and (not entries or entries[-1].term <= reply.last_term)
+        and (chunk is None or chunk.last_term <= reply.last_term)
+        and (chunk is None or chunk.last_index <= reply.commit_index)
+    )
+
+
+def _is_ahead(raft: RaftState, reply: FetchReply) -> bool:
+    """Whether the keeper's log is more up to date than this member's (paper, 5.4.1)."""
+    return (reply.last_term, reply.last_index) > (raft.log.last_term, raft.log.last_index)
+
+
+def _lacks_committed(raft: RaftState, keeper: NodeId, reply: FetchReply) -> bool:
+    """Whether the keeper's log lacks an entry that this member knows to be committed.
+
+    Such a log can still be ahead of this member's, with entries that no leader will commit (paper,
+    figure 8).
+
+    :raises Diverged: the keeper has another committed entry there, or another nonce
+    """
+    known = [(reply.request.after, reply.after_term), (reply.last_index, reply.last_term)]
+    for entry in (*reply.term_starts, *reply.entries):
+        keepers.compare_nonce(raft, keeper, entry)
+        known.append((entry.index, entry.term))
+    conflicts = [
+        index
+        for index, term in known
+        if term is not None and keepers.replaces_committed(raft, index, term)
+    ]
+    if conflicts and min(conflicts) <= reply.commit_index:
+        raise keepers.diverged(keeper, min(conflicts))
+    return bool(conflicts) or reply.last_index < raft.commit_index
+
+
+def _take(raft: RaftState, keeper: NodeId, reply: FetchReply) -> FetchLog | None:
+    """Take the entries or the chunk in a reply. Return the request for what follows."""
+    log, after, limit = raft.log, reply.request.after, raft.config.max_append_bytes
+    if reply.chunk is not None:
+        return _take_chunk(raft, keeper, reply.chunk)
+    if reply.entries and log.term_at(after) == reply.after_term is not None:
+        raft.become_follower(raft.term, None)
+        if follower.merge(raft, reply.entries) and reply.last_term < raft.term:
+            raft.become_follower(raft.term + 1, None)
+        after += len(reply.entries)
+        raft.commit_index = max(raft.commit_index, min(reply.commit_index, after))
+        return FetchLog(after, limit)
+    return FetchLog(raft.commit_index, limit, raft.incoming_offset)
+
+
+def _take_chunk(raft: RaftState, keeper: NodeId, chunk: InstallSnapshot) -> FetchLog | None:
+    index = chunk.last_index
+    if index <= raft.commit_index or raft.log.term_at(index) == chunk.last_term:
+        raft.commit_index = max(raft.commit_index, index)
+    elif snapshot := snapshots.collect(raft, keeper, chunk):
+        raft.install(snapshot)
+        raft.become_follower(raft.term, None)
+    elif chunk.digest == raft.unreadable_digest:
+        return None
+    return FetchLog(raft.commit_index, raft.config.max_append_bytes, raft.incoming_offset)
+
+
+def _count(raft: RaftState, current: Poll, keeper: NodeId, reply: FetchReply) -> None:
+    """Count a keeper that is not ahead. Campaign if a majority hears no leader."""
+    configuration = raft.configuration
+    if keeper not in configuration.keepers:
+        return
+    if _has_lost_entries(raft, reply):
+        current.lacking.add(keeper)
+        if not is_quorum(configuration, configuration.all_voters - current.lacking):
+            raft.incompatible.append((keeper, _ROLLED_BACK))
+    timeout = raft.config.election_timeout * (3 if reply.leader_is_idle else 1)
+    if reply.leader_silence is None or reply.leader_silence >= 1000 * timeout:
+        current.free.add(keeper)
+    # Voters that are no keepers answer a pre-vote only if they hear no leader.
+    if is_quorum(configuration, (configuration.all_voters - configuration.keepers) | current.free):
+        raft.keepers.poll = None
+        election.on_election_timeout(raft)
+
+
+def _has_lost_entries(raft: RaftState, reply: FetchReply) -> bool:
+    """Whether a keeper lacks an entry that a majority of the present voters had before the poll.
+
+    After a joint configuration the new voters may have committed it alone.
+    """
+    is_poll, committed = not reply.request.limit, reply.request.after
+    return (
+        is_poll
+        and reply.last_index < committed
+        and raft.configuration_index <= committed <= raft.commit_index
+        and not raft.configuration.is_joint
+    )
