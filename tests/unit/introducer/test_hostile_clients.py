@@ -2,13 +2,16 @@
 
 import asyncio
 import contextlib
+import json
 from collections.abc import AsyncIterator
 
 import anyio
 import pytest
+from websockets.asyncio.server import broadcast
 
 from tests.unit.introducer.clients import TIMEOUT, Client, can_signal, join_both
-from tests.unit.introducer.simulated_server import BOB, left
+from tests.unit.introducer.simulated_server import ANN, BOB, left, signal
+from tests.waiting import eventually
 from wraft import introducer
 from wraft.introducer.limits import Limits
 
@@ -20,7 +23,7 @@ REQUEST = (
 )
 CLOSE = b"\x88\x80\0\0\0\0"
 NO_JSON = b"\x81\x81\0\0\0\0{"
-PING = b"\x89\x80\0\0\0\0"
+PING, PONG = b"\x89\x80\0\0\0\0", b"\x8a\x80\0\0\0\0"
 FIRST_FRAGMENT, NEXT_FRAGMENT = b"\x01\x80\0\0\0\0", b"\x00\x80\0\0\0\0"
 
 
@@ -66,17 +69,29 @@ async def test_a_client_without_a_whole_request_is_disconnected(sent: bytes) -> 
     ],
     ids=["close", "no frame", "two", "body", "UTF-8", "empty", "noise"],
 )
-async def test_each_request_has_an_answer(request_: bytes) -> None:
-    """Otherwise a web server sends nobody to the introducer any more, for some seconds."""
-    async with introducer.serve() as server, connection(server) as (reader, writer):
+async def test_an_invalid_request_ends_its_connection_and_logs_nothing(
+    request_: bytes, caplog: pytest.LogCaptureFixture
+) -> None:
+    limits = Limits(join_seconds=3600.0, close_seconds=3600.0)
+    async with introducer.serve(limits=limits) as server, connection(server) as (reader, writer):
         writer.write(request_)
-        assert (await reader.read()).startswith(b"HTTP/1.1 400 ")
+        with contextlib.suppress(ConnectionError):
+            assert b" 101 " not in await reader.read()
         assert server.counts().connections == 0
+    assert caplog.messages == []
 
 
-async def send_for_ever(writer: asyncio.StreamWriter) -> None:
+async def test_an_endless_request_is_disconnected() -> None:
+    limits = Limits(join_seconds=3600.0, close_seconds=0.05)
+    async with introducer.serve(limits=limits) as server, connection(server) as (_, writer):
+        writer.write(REQUEST[:-2])
+        with pytest.raises(ConnectionError):
+            await send_forever(writer, b"X: " + b"x" * 1000 + b"\r\n")
+
+
+async def send_forever(writer: asyncio.StreamWriter, data: bytes) -> None:
     while True:
-        writer.write(PING)
+        writer.write(data)
         await writer.drain()
         await asyncio.sleep(0.001)
 
@@ -89,11 +104,13 @@ async def test_a_client_that_never_ends_its_connection_is_disconnected() -> None
         writer.write(CLOSE)
         assert await reader.read() == b"\x88\x00"  # and then the end of the stream
         with pytest.raises(ConnectionError):
-            await send_for_ever(writer)
+            await send_forever(writer, PING)
 
 
 @pytest.mark.parametrize(
-    "first, flood", [(b"", PING), (FIRST_FRAGMENT, NEXT_FRAGMENT)], ids=["pings", "fragments"]
+    "first, flood",
+    [(b"", PING), (b"", PONG), (FIRST_FRAGMENT, NEXT_FRAGMENT)],
+    ids=["pings", "pongs", "fragments"],
 )
 async def test_empty_frames_cost_tokens_too(first: bytes, flood: bytes) -> None:
     async with (
@@ -116,6 +133,50 @@ async def test_a_flood_after_a_refusal_is_not_read_to_its_end() -> None:
         writer.write(NO_JSON + 10_000 * PING)
         answer = await reader.read()  # to the end, though the client does not close
         assert b'"bad_frame"' in answer
+        assert answer.count(b"\x8a\x00") < 2000, "only the first reads are parsed"
+
+
+async def test_pings_of_a_client_that_has_gone_do_not_fill_the_log(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    async with introducer.serve() as server:
+        async with connection(server) as (reader, writer):
+            writer.write(REQUEST)
+            await reader.readuntil(b"\r\n\r\n")
+            writer.write(900 * PING)
+            writer.transport.abort()
+        await eventually(lambda: server.counts().connections == 0)
+    assert caplog.messages == []
+
+
+async def test_a_message_of_endless_fragments_is_refused_at_any_rate() -> None:
+    async with introducer.serve(limits=Limits(burst=100_000)) as server, Client(server) as ann:
+        ann.websocket.transport.write(FIRST_FRAGMENT + 10_000 * NEXT_FRAGMENT)
+        assert (await ann.wait_closed())[:2] == ([], 1009)
+
+
+async def test_a_client_that_sends_too_many_frames_is_refused() -> None:
+    async with (
+        introducer.serve(limits=Limits(burst=100, rate=1.0)) as server,
+        Client(server) as ann,
+        Client(server) as bob,
+    ):
+        await join_both(ann, bob)
+        for _ in range(200):
+            broadcast([bob.websocket], json.dumps(signal(ANN, {})))
+        assert await bob.wait_closed() == (["too_fast"], 4009, "too_fast")
+
+
+async def test_an_address_has_only_so_many_connections() -> None:
+    school, home = ({"X-Forwarded-For": address} for address in ("192.0.2.1", "192.0.2.2"))
+    async with (
+        introducer.serve(limits=Limits(address_connections=1)) as server,
+        Client(server, additional_headers=school) as ann,
+        Client(server, additional_headers=school) as second,
+        Client(server, additional_headers=home) as bob,
+    ):
+        assert (await second.wait_closed())[:2] == (["too_many_connections"], 4012)
+        await join_both(ann, bob)
 
 
 async def test_a_member_that_closes_only_one_direction_is_lost() -> None:

@@ -14,8 +14,8 @@ from tools.harness.keeper_client import KeeperClient
 from wraft import introducer
 from wraft.core.wire.messages import FetchLog, FetchReply, RequestVote, TimeoutNow, VoteReply
 from wraft.introducer.cli import main
+from wraft.introducer.handshake import KEEPER_PATH
 from wraft.introducer.metrics import prometheus_text
-from wraft.introducer.network.handshake import KEEPER_PATH
 from wraft.transport.keeper import frames
 from wraft.transport.keeper.frames import Copy, Create, Delete, Peers, Ping, Relay
 

@@ -8,11 +8,12 @@ import socket
 import sys
 from collections.abc import Sequence
 
-from wraft.introducer.network.handshake import KEEPER_PATH
+from wraft.introducer.clients import BACKLOG
+from wraft.introducer.handshake import KEEPER_PATH
 from wraft.introducer.options import Options, parse
 from wraft.introducer.process import OpenFileReports, raise_file_limit, write_log
 from wraft.introducer.status_pages import HEALTH_PATH, MetricsAddressError
-from wraft.introducer.websocket_server import BACKLOG, KeeperError, Server
+from wraft.introducer.websocket_server import KeeperError, Server
 
 _OTHER_FILES = 64
 """Open files besides those of the connections."""

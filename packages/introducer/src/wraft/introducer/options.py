@@ -10,9 +10,9 @@ import msgspec
 
 from wraft.introducer.access_tokens import check_secret
 from wraft.introducer.client_address import TrustedProxies, parse_network
+from wraft.introducer.handshake import host_name, parse_origin
 from wraft.introducer.ice_servers import IceServers
 from wraft.introducer.limits import Limits
-from wraft.introducer.network.handshake import host_name, parse_origin
 from wraft.introducer.settings import Keeping, Settings
 
 DEFAULT_PORT = 8765

@@ -3,17 +3,15 @@
 Neither has the name of a room, a member or an address.
 """
 
-import asyncio
 import http
 import logging
-from functools import partial
 from typing import Final, Protocol
 
 import msgspec
 from msgspec import Struct
+from websockets.asyncio.server import Server, ServerConnection, serve
 from websockets.datastructures import Headers
 from websockets.http11 import Request, Response
-from websockets.server import ServerProtocol
 
 from wraft.introducer.metrics import CONTENT_TYPE, Counts, Metrics, prometheus_text
 
@@ -86,11 +84,9 @@ class StatusPages:
 # --- serving them at an address of their own, which can be private -------------------------------
 
 # At level DEBUG the library logs every frame, and the content of signals must not get into a log.
-_websockets_logger = logging.getLogger("wraft.introducer.websockets")
-_websockets_logger.setLevel(logging.WARNING)
+LIBRARY_LOGGER = logging.getLogger("wraft.introducer.websockets")
+LIBRARY_LOGGER.setLevel(logging.WARNING)
 
-_TIMEOUT: Final = 10.0
-"""Seconds for a request and its response."""
 _NOT_FOUND: Final = Page("Not found.\n", status=http.HTTPStatus.NOT_FOUND)
 
 
@@ -103,44 +99,18 @@ class MetricsAddressError(OSError):
         self.port = port
 
 
-async def serve_pages(pages: StatusPages, host: str, port: int) -> asyncio.Server:
+async def serve_pages(pages: StatusPages, host: str, port: int) -> Server:
     """Listen at this address.
 
     :raises MetricsAddressError: that is impossible.
     """
-    try:
-        return await asyncio.start_server(partial(answer, pages), host, port)
+
+    def answer(_: ServerConnection, request: Request) -> Response:
+        return (pages.find(request.path.partition("?")[0]) or _NOT_FOUND).response()
+
+    try:  # Each request gets a page, so the handler for WebSockets is never called.
+        return await serve(
+            ServerConnection.wait_closed, host, port, process_request=answer, logger=LIBRARY_LOGGER
+        )
     except OSError as error:
         raise MetricsAddressError(error, host, port) from error
-
-
-async def answer(
-    pages: StatusPages, reader: asyncio.StreamReader, writer: asyncio.StreamWriter
-) -> None:
-    """Answer the request of one connection, and close it."""
-    try:
-        async with asyncio.timeout(_TIMEOUT):
-            path = path_of(await reader.readuntil(b"\r\n\r\n"))
-            page = pages.find(path.partition("?")[0]) or _NOT_FOUND
-            writer.write(page.response().serialize())
-            await writer.drain()
-    except (OSError, TimeoutError, ValueError, asyncio.IncompleteReadError):
-        pass  # a scraper repeats its request
-    except asyncio.LimitOverrunError:
-        pass  # it is none
-    finally:
-        writer.close()
-
-
-def make_parser(largest_frame: int) -> ServerProtocol:
-    """Return a protocol of `websockets`, which parses all that clients send."""
-    return ServerProtocol(max_size=largest_frame, logger=_websockets_logger)
-
-
-def path_of(request: bytes) -> str:
-    """Return the path of an HTTP request, with its query; "" if the request is invalid."""
-    parser = make_parser(0)
-    parser.receive_data(request)
-    return next(
-        (event.path for event in parser.events_received() if isinstance(event, Request)), ""
-    )

@@ -8,22 +8,21 @@ from collections.abc import AsyncIterator, Iterable
 from types import TracebackType
 from typing import TYPE_CHECKING, Final, Self
 
+from websockets.asyncio.server import Server as Listener
+
 from wraft.introducer.access_tokens import check_secret
 from wraft.introducer.client_address import TrustedProxies
+from wraft.introducer.clients import Clients
+from wraft.introducer.handshake import WEBSOCKET_PATH, Handshake, parse_origin
 from wraft.introducer.ice_servers import IceServer, IceServers
 from wraft.introducer.limits import Limits
 from wraft.introducer.metrics import KEEPER_METRICS, Counts, Metrics
-from wraft.introducer.network.clients import Clients
-from wraft.introducer.network.handshake import WEBSOCKET_PATH, Handshake, parse_origin
 from wraft.introducer.room_rules import Introducer
 from wraft.introducer.settings import Keeping, Settings
 from wraft.introducer.status_pages import StatusPages, serve_pages
 
 if TYPE_CHECKING:
     from wraft.keeper import KeeperServer
-
-BACKLOG = 1000
-"""Clients that can connect at the same moment. After a restart all of them do."""
 
 
 class KeeperError(Exception):
@@ -80,8 +79,7 @@ class Server:
         self._clients: Clients
         self._keeper: KeeperServer | None = None
         self._exits = contextlib.AsyncExitStack()
-        self._listener: asyncio.Server | None = None
-        self._metrics_listener: asyncio.Server | None = None
+        self._listener: Listener | None = None
 
     @property
     def port(self) -> int:
@@ -108,22 +106,27 @@ class Server:
         return metrics
 
     async def __aenter__(self) -> Self:
+        settings = self._settings
         async with contextlib.AsyncExitStack() as exits:
-            if keeper := make_keeper(self._settings, self._handshake):
+            if keeper := make_keeper(settings, self._handshake):
                 self._keeper = await exits.enter_async_context(keeper)
-            await self._listen()
+            if settings.metrics_address is not None:
+                await exits.enter_async_context(
+                    await serve_pages(self._pages, *settings.metrics_address)
+                )
+            self._clients = Clients(
+                self._introducer,
+                self._handshake,
+                settings.limits,
+                keeper=self._keeper,
+                log_clients=settings.log_clients,
+            )
+            self._listener = await self._clients.listen(*self._address)
+            exits.push_async_callback(self._clients.stop, self._listener)
+            limit_send_buffers(self._listener)
+            self._renew_credentials_later()
             self._exits = exits.pop_all()
         return self
-
-    async def _listen(self) -> None:
-        self._clients = Clients(self._introducer, self._handshake, self._settings, self._keeper)
-        if self._settings.metrics_address is not None:
-            self._metrics_listener = await serve_pages(self._pages, *self._settings.metrics_address)
-        self._listener = await asyncio.get_running_loop().create_server(
-            self._clients.make_websocket, *self._address, backlog=BACKLOG
-        )
-        limit_send_buffers(self._listener)
-        self._renew_credentials_later()
 
     async def __aexit__(
         self,
@@ -133,13 +136,6 @@ class Server:
     ) -> None:
         if self._renewal is not None:
             self._renewal.cancel()
-        if self._metrics_listener is not None:
-            self._metrics_listener.close()
-        if self._listener is not None:
-            self._listener.close()
-        await self._clients.stop()
-        if self._listener is not None:
-            await self._listener.wait_closed()
         await self._exits.aclose()
 
     def _ice_servers_for(self, member: str) -> tuple[IceServer, ...]:
@@ -151,7 +147,7 @@ class Server:
             self._renewal = asyncio.get_running_loop().call_later(seconds, self._renew_credentials)
 
     def _renew_credentials(self) -> None:
-        self._clients.send(self._introducer.on_credentials_due())
+        self._clients.flush(self._introducer.on_credentials_due())
         self._renew_credentials_later()
 
 
@@ -219,7 +215,7 @@ def serve(
 # --- the listening sockets -----------------------------------------------------------------------
 
 
-def address_of(listener: asyncio.Server | None) -> tuple[str, int]:
+def address_of(listener: Listener | None) -> tuple[str, int]:
     """Return the host and port; the first ones if there are several.
 
     :raises RuntimeError: the server does not listen.
@@ -230,7 +226,7 @@ def address_of(listener: asyncio.Server | None) -> tuple[str, int]:
     return host, port
 
 
-def url_of(listener: asyncio.Server | None) -> str:
+def url_of(listener: Listener | None) -> str:
     """Return the URL for clients on this machine. See `address_of`."""
     host, port = address_of(listener)
     host = {"0.0.0.0": "127.0.0.1", "::": "::1"}.get(host, host)  # noqa: S104  this binds nothing
@@ -242,7 +238,7 @@ _SEND_BUFFER_BYTES: Final = 32_768
 each connection. Then a few hundred hostile clients take the memory that it has for all."""
 
 
-def limit_send_buffers(listener: asyncio.Server) -> None:
+def limit_send_buffers(listener: Listener) -> None:
     """Limit the buffers of all connections that a server will accept."""
     for listening in listener.sockets:
         listening.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, _SEND_BUFFER_BYTES)

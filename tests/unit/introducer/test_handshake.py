@@ -10,8 +10,8 @@ from websockets.http11 import Request
 
 from tests.unit.introducer.clients import TIMEOUT, Client, join_both, request
 from wraft import introducer
+from wraft.introducer.handshake import Handshake, Visitor
 from wraft.introducer.limits import Limits
-from wraft.introducer.network.handshake import Handshake, Visitor
 from wraft.introducer.room_rules import Introducer
 from wraft.introducer.settings import Settings
 from wraft.introducer.status_pages import Page, StatusPages

@@ -1,1 +1,0 @@
-"""The network side of the introducer: HTTP requests, WebSockets, pings and timeouts."""
