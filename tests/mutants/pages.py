@@ -70,18 +70,11 @@ MUTANTS: tuple[Mutant, ...] = (
         '"readwrite", {"durability": "relaxed"}',
     ),
     Mutant(
-        "IndexedDB writes a checkpoint beside a transaction that may fail",
+        "IndexedDB starts a transaction beside one that may fail",
         "test_each_window_loads_what_the_last_one_acknowledged",
         "storage/indexeddb/storage.py",
-        "if self._checkpoint is not None and self._running:",
-        "if False:",
-    ),
-    Mutant(
-        "IndexedDB loads the refused block of a second window",
-        "test_each_window_loads_what_the_last_one_acknowledged",
-        "storage/indexeddb/journal.py",
-        "block.writer != writer and block.acknowledged < block.first - 1",
-        "False",
+        "if connection is None or self._running:",
+        "if connection is None:",
     ),
     Mutant(
         "local storage drops records before their checkpoint is stored",

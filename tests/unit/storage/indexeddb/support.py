@@ -6,7 +6,6 @@ from collections.abc import Callable
 from wraft.core import Journal
 from wraft.storage.indexeddb import IndexedDbStorage, journal_name, synced_name
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage, FakeTransaction, fake_browser
-from wraft.storage.indexeddb.storage import SECOND_TRANSACTION
 from wraft.testing.conformance.waiting import turns
 
 APP = "todo"
@@ -16,9 +15,6 @@ MEMBER = "00000000000000aa"
 OTHER_MEMBER = "00000000000000bb"
 NAME = journal_name(APP, CLUSTER, MEMBER)
 SYNCED_NAME = synced_name(APP, CLUSTER, MEMBER)
-
-LARGE = b"x" * SECOND_TRANSACTION
-"""A record that starts a second transaction."""
 
 Answers = list[Exception | None]
 

@@ -3,9 +3,9 @@ import asyncio
 import pytest
 
 from tests.unit.storage.indexeddb.support import NAME, settled, until_open
-from wraft.core import StorageError, StorageFull
+from wraft.core import StorageError
 from wraft.storage.indexeddb.connection import DatabaseConnection, open_connection
-from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage, FakeRequest
+from wraft.storage.indexeddb.fake import FakeIndexedDb, FakePage, FakeRequest
 
 
 async def connected(
@@ -73,13 +73,3 @@ async def test_a_closed_database_cannot_be_used() -> None:
     databases.evict(NAME)
     with pytest.raises(StorageError):
         await connection.read(NAME)
-    with pytest.raises(StorageError):
-        await connection.remove_above(0)
-
-
-async def test_a_failed_removal_of_values_raises() -> None:
-    databases = FakeIndexedDb()
-    connection = await connected(FakePage(databases), [])
-    databases.fail_next = FakeJsError("QuotaExceededError")
-    with pytest.raises(StorageFull):
-        await connection.remove_above(0)

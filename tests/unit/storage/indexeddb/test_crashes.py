@@ -8,8 +8,8 @@ from random import Random
 
 import pytest
 
-from tests.unit.recorded_writes import RecordedWrites, Write
-from tests.unit.storage.indexeddb.support import LARGE, NAME, settled
+from tests.unit.recorded_writes import RecordedWrites
+from tests.unit.storage.indexeddb.support import NAME, settled
 from wraft.core import Journal
 from wraft.storage.indexeddb import IndexedDbStorage
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, fake_browser
@@ -21,12 +21,6 @@ class Window(RecordedWrites):
     """A window with a loaded journal."""
 
     loaded: Journal
-
-    def random_write(self) -> Write:
-        write = super().random_write()
-        if self._random.random() < 0.15:
-            write.record += LARGE
-        return write
 
     def check(self, found: Journal) -> None:
         """Check the journal that the next window has loaded."""

@@ -7,7 +7,6 @@ import pytest
 from msgspec.structs import replace
 
 from tests.unit.storage.indexeddb.support import (
-    LARGE,
     NAME,
     Page,
     loaded,
@@ -19,7 +18,8 @@ from wraft.core import StorageError, StorageFull
 from wraft.core.interfaces import BoundedStorage
 from wraft.storage.indexeddb import IndexedDbStorage
 from wraft.storage.indexeddb.fake import FakeIndexedDb, FakeJsError, FakePage
-from wraft.storage.indexeddb.storage import MOST_TRANSACTIONS, SECOND_TRANSACTION
+
+LARGE = bytes(100_000)
 
 
 def records(count: int) -> list[bytes]:
@@ -37,21 +37,17 @@ async def test_records_that_wait_share_a_transaction() -> None:
     assert (await loaded(databases)).records == records(100)
 
 
-async def test_many_bytes_start_a_second_transaction_and_no_third() -> None:
+async def test_only_one_transaction_runs_at_a_time() -> None:
     databases = FakeIndexedDb()
     page = await opened(databases)
     databases.held = True
-    page.put(b"first", b"small")
-    assert len(databases.stored[NAME].transactions) == 1
-    large = [bytes([number]) * SECOND_TRANSACTION for number in range(3)]
-    page.put(*large)
+    page.put(b"first", LARGE)
     await settled(databases)
-    assert len(databases.stored[NAME].transactions) == MOST_TRANSACTIONS
+    assert len(databases.stored[NAME].transactions) == 1
     assert page.answers == {}
     databases.release()
     await settled(databases)
-    assert list(page.answers) == [b"first", b"small", *large]
-    assert [transaction.request_count for transaction in databases.committed] == [1, 1, 1]
+    assert list(page.answers) == [b"first", LARGE]
 
 
 async def test_records_that_callbacks_append_share_a_transaction() -> None:
@@ -112,9 +108,7 @@ async def test_an_error_fails_everything_that_is_not_acknowledged() -> None:
     errors = [page.answers[one] for one in (b"refused", LARGE, b"waiting", b"later")]
     assert all(isinstance(error, StorageFull) for error in errors)
 
-    assert len(databases.stored[NAME].data) == 3, "the second transaction has succeeded"
     assert (await loaded(databases)).records == [b"acknowledged"]
-    assert len(databases.stored[NAME].data) == 2, "the load has removed what it wrote"
     later = await opened(databases)
     later.put(b"next", b"and next")
     await settled(databases)

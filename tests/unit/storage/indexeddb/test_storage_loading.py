@@ -52,11 +52,11 @@ async def test_a_missing_record_is_damage_and_nothing_is_changed() -> None:
     "key, value, error, message",
     [
         (0, None, JournalDamaged, "head is missing"),
-        (0, f"2 {NAME}", UnsupportedVersion, "has format '2'"),
-        (0, f"1 {NAME.replace('00000000000000aa', OTHER_MEMBER)}", WrongJournal, OTHER_MEMBER),
+        (0, f"1 {NAME}", UnsupportedVersion, "has format '1'"),
+        (0, f"2 {NAME.replace('00000000000000aa', OTHER_MEMBER)}", WrongJournal, OTHER_MEMBER),
         (1, "text", JournalDamaged, "is not a Uint8Array"),
         (1, FakeUint8Array(b"noise"), JournalDamaged, "cannot be read"),
-        (1, FakeUint8Array(encode_block(Records(1, 0, []))), JournalDamaged, "has no records"),
+        (1, FakeUint8Array(encode_block(Records(1, []))), JournalDamaged, "has no records"),
     ],
 )
 async def test_a_database_with_other_contents_is_refused(

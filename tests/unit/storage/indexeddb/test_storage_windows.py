@@ -5,7 +5,6 @@ import asyncio
 import pytest
 
 from tests.unit.storage.indexeddb.support import (
-    LARGE,
     NAME,
     Page,
     loaded,
@@ -29,22 +28,6 @@ async def test_the_second_window_that_writes_fails() -> None:
     await settled(databases)
     assert is_refusal(other.answers[b"second"], "Another window has written")
     assert (await loaded(databases)).records == [b"first", b"third"]
-
-
-async def test_a_second_transaction_of_the_other_window_is_never_loaded() -> None:
-    databases = FakeIndexedDb()
-    one, other = await opened(databases), await opened(databases)
-    one.put(b"first")
-    await settled(databases)
-    other.put(b"refused", LARGE)
-    await settled(databases)
-    assert [type(answer) for answer in other.answers.values()] == [StorageError] * 2
-    assert len(databases.stored[NAME].data) == 3, "it has succeeded"
-    assert (await loaded(databases)).records == [b"first"]
-    later = await opened(databases)
-    later.put(b"next")
-    await settled(databases)
-    assert (await loaded(databases)).records == [b"first", b"next"]
 
 
 @pytest.mark.parametrize("is_checkpoint", [False, True])

@@ -64,9 +64,9 @@ async def test_usage_is_the_size_of_all_databases_of_a_cluster() -> None:
     copy = databases.stored[SYNCED_NAME] = StoredDatabase(SYNCED_NAME)
     copy.store_name = databases.stored[NAME].store_name
     copy.data = {**databases.stored[NAME].data, HEAD: f"{FORMAT} {SYNCED_NAME}"}
-    assert await usage(page.browser, APP) == {CLUSTER: 2 * 1013, OTHER_CLUSTER: 62}
+    assert await usage(page.browser, APP) == {CLUSTER: 2 * 1007, OTHER_CLUSTER: 56}
     databases.stored[NAME].data[HEAD] = "nonsense"
-    assert await usage(page.browser, APP) == {CLUSTER: 1013, OTHER_CLUSTER: 62}
+    assert await usage(page.browser, APP) == {CLUSTER: 1007, OTHER_CLUSTER: 56}
     assert page.proxies == set()
 
 

@@ -103,7 +103,7 @@ async def test_a_removed_database_is_reported() -> None:
 @pytest.mark.parametrize(
     "block, message",
     [
-        (Records(1, 0, [b"record"]), "it has records"),
+        (Records(1, [b"record"]), "it has records"),
         (Checkpoint(1, b"noise"), "its checkpoint cannot be read"),
     ],
 )

@@ -109,29 +109,6 @@ class DatabaseConnection:
         finally:
             reading.close()
 
-    async def remove_above(self, number: int) -> None:
-        """Remove all values with a key above `number`.
-
-        :raises StorageError: the browser refuses it
-        """
-        removed: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-
-        def complete(_event: Any) -> None:
-            removed.set_result(None)
-
-        def abort(event: Any) -> None:
-            removed.set_exception(storage_error(event.target.error))
-
-        try:
-            transaction = self.begin(self.proxy(complete))
-            transaction.onabort = self.proxy(abort)
-            above = self.browser.key_range.lowerBound(number, True)
-            transaction.objectStore(STORE).delete(above)
-            transaction.commit()
-        except Exception as error:
-            raise storage_error(error) from error
-        await removed
-
     def close(self) -> None:
         """Close the database after its transactions, without a call of `on_lost`. Idempotent."""
         database, self._database = self._database, None

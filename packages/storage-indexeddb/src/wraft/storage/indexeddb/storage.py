@@ -1,8 +1,8 @@
 """The journal of a running member: each record is on the disk before its `done` is called.
 
 A commit takes milliseconds, however many records are in it. So everything that is appended during a
-transaction goes into the next one. A second transaction runs at the same time only for many bytes:
-two small ones would wait for each other, and each would take half as many records.
+transaction goes into the next one. Only one transaction runs at a time, so nothing is ever written
+after a write that failed.
 
 Only one window can write to a journal. Each transaction adds a key that must be new, so if two
 windows have loaded the same journal, the second one to write fails. A checkpoint removes the old
@@ -11,8 +11,6 @@ would try next.
 """
 
 import asyncio
-import secrets
-from collections import deque
 from collections.abc import Callable, Iterable
 from typing import Any, TypeVar
 
@@ -31,10 +29,6 @@ from wraft.storage.indexeddb.names import JOURNAL, check_name
 
 Done = Callable[[Exception | None], None]
 
-MOST_TRANSACTIONS = 2
-"""The most transactions at the same time."""
-SECOND_TRANSACTION = 64 * 1024
-"""Bytes of waiting records for which a second transaction starts beside the first."""
 _SPARE = 1024 * 1024
 """Bytes that a browser may write beside a checkpoint."""
 
@@ -53,9 +47,7 @@ class IndexedDbStorage:
     """
 
     __slots__ = (
-        "_acknowledged",
         "_browser",
-        "_calling",
         "_checkpoint",
         "_connection",
         "_dones",
@@ -64,15 +56,12 @@ class IndexedDbStorage:
         "_fresh",
         "_idle",
         "_last",
-        "_limit",
         "_name",
         "_on_complete",
         "_on_lost",
         "_problem",
         "_records",
         "_running",
-        "_size",
-        "_writer",
         "used",
     )
 
@@ -96,19 +85,13 @@ class IndexedDbStorage:
         self._on_complete: Any = None
         self._free_space = FreeSpace(browser)
         self.used = 0
-        self._last = self._acknowledged = 0
+        self._last = 0
         # What waits for the next transaction: a checkpoint, if there is one, and then records.
         self._checkpoint: bytes | None = None
         self._records: list[bytes] = []
-        self._size = 0
-        """Bytes of the waiting records."""
         self._dones: list[Done] = []
-        self._running: deque[tuple[Any, int, list[Done]]] = deque()
-        """Transactions, oldest first: each with its last number and its `done` callbacks."""
-        self._limit = MOST_TRANSACTIONS
-        self._writer = 1 << 31 | secrets.randbits(31)  # always five bytes in MessagePack
-        self._calling = False
-        """Whether `done` callbacks are being called."""
+        self._running: tuple[Any, list[Done]] | None = None
+        """The transaction in flight, and its `done` callbacks."""
         self._idle: asyncio.Event | None = None
 
     async def load(self) -> Journal:
@@ -128,9 +111,7 @@ class IndexedDbStorage:
         )
         try:
             blocks = await connection.read(self._name)
-            found = read_blocks(self._name, blocks)
-            if found.has_refused:
-                await connection.remove_above(found.last)
+            journal, self._last = read_blocks(self._name, blocks)
             await self._free_space.ask()
         except BaseException as error:
             connection.close()
@@ -144,10 +125,9 @@ class IndexedDbStorage:
         self._connection = connection
         self._on_complete = connection.proxy(self._complete)
         self.used = sum(map(len, blocks))
-        self._last = self._acknowledged = found.last
-        self._first = found.last + 1
+        self._first = self._last + 1
         self._problem = None
-        return found.journal
+        return journal
 
     def append(self, record: bytes, done: Done, *, sync: bool = False) -> None:  # noqa: ARG002  see `sync` below
         """Store a record after all others. Returns at once.
@@ -163,10 +143,8 @@ class IndexedDbStorage:
             done(self._problem)
             return
         self._records.append(record)
-        self._size += len(record)
         self._dones.append(done)
-        if not self._running or self._size >= SECOND_TRANSACTION:
-            self._begin()
+        self._begin()
 
     def checkpoint(self, record: bytes, done: Done) -> None:
         """Replace everything stored before by one record. Calls `done` as `append` does."""
@@ -177,7 +155,6 @@ class IndexedDbStorage:
         # It replaces the waiting records, so they need not be written.
         self._checkpoint = record
         self._records.clear()
-        self._size = 0
         self._dones.append(done)
         self._begin()
 
@@ -215,15 +192,9 @@ class IndexedDbStorage:
             self._free_space.close()
 
     def _begin(self) -> None:
-        """Start a transaction with everything that waits, if another one may run now.
-
-        A transaction with a checkpoint runs alone. If one before it failed, its records would have
-        no gap before them and would count; so it waits, and the next ones wait for it.
-        """
+        """Start a transaction with everything that waits, unless one is in flight."""
         connection = self._connection
-        if connection is None or self._calling or len(self._running) >= self._limit:
-            return
-        if self._checkpoint is not None and self._running:
+        if connection is None or self._running:
             return
         last = self._last
         transaction: Any = None
@@ -232,11 +203,8 @@ class IndexedDbStorage:
             store = transaction.objectStore(STORE)
             if self._checkpoint is not None:
                 last = self._put_checkpoint(store, self._checkpoint, last)
-                self._limit = 1
             if self._records:
-                block = encode_block(
-                    Records(last + 1, self._acknowledged, self._records, self._writer)
-                )
+                block = encode_block(Records(last + 1, self._records))
                 store.add(self._browser.to_js(block), last + 1)
                 last += len(self._records)
                 self._free_space.subtract(len(block))
@@ -249,15 +217,15 @@ class IndexedDbStorage:
             self._fail(storage_error(error))
             return
         self._last = last
-        self._running.append((transaction, last, self._dones))
+        self._running = transaction, self._dones
         self._clear_waiting()
 
     def _clear_waiting(self) -> None:
-        self._checkpoint, self._records, self._dones, self._size = None, [], [], 0
+        self._checkpoint, self._records, self._dones = None, [], []
 
     def _put_checkpoint(self, store: Any, content: bytes, last: int) -> int:
         number = last + 1
-        block = encode_block(Checkpoint(number, content, self._writer))
+        block = encode_block(Checkpoint(number, content))
         store.add(self._browser.to_js(block), number)
         self.used = len(block)
         if last > HEAD:
@@ -270,29 +238,26 @@ class IndexedDbStorage:
         return number
 
     def _complete(self, _event: Any) -> None:
-        """The oldest transaction is on the disk. Transactions complete in order."""
-        _, self._acknowledged, dones = self._running.popleft()
-        self._limit = MOST_TRANSACTIONS
-        # Everything that these callbacks append goes into one transaction.
-        self._calling = True
-        call_each(dones, None)
-        self._calling = False
-        if self._dones and (not self._running or self._size >= SECOND_TRANSACTION):
+        """The transaction is on the disk."""
+        if self._running:
+            transaction, dones = self._running
+            # It still counts as running, so all that these callbacks append shares the next one.
+            self._running = transaction, []
+            call_each(dones, None)
+            self._running = None
+        if self._dones:
             self._begin()
         self._check_idle()
 
     def _fail(self, error: StorageError) -> None:
-        """Fail everything that is not acknowledged, and every later write.
-
-        A second transaction that was already running may still succeed. The next load removes what
-        it wrote.
-        """
+        """Fail everything that is not acknowledged, and every later write."""
         if self._problem is None:
             self._problem = error
-        refused = [done for _, _, dones in self._running for done in dones] + self._dones
-        for transaction, _, _ in self._running:
-            transaction.oncomplete = None
-        self._running.clear()
+        refused = self._dones
+        if self._running:
+            transaction, dones = self._running
+            transaction.oncomplete = self._running = None
+            refused = dones + refused
         self._clear_waiting()
         call_each(refused, error)
         self._check_idle()
