@@ -4,7 +4,7 @@ import pytest
 
 from tests.unit.storage.indexeddb.support import APP, CLUSTER, MEMBER, NAME, SYNCED_NAME
 from wraft.core import InvalidConfig
-from wraft.storage.indexeddb.names import (
+from wraft.storage.indexeddb.journal import (
     JOURNAL,
     SYNCED,
     check_name,

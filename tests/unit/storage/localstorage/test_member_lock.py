@@ -12,7 +12,7 @@ from tests.unit.storage.localstorage.support import APP, CLUSTER, MEMBER, OTHER_
 from wraft.core import StorageError, StorageInUse
 from wraft.storage.indexeddb.fake import FakeJsError
 from wraft.storage.localstorage.fake import Missing
-from wraft.storage.localstorage.member_lock import lock_member
+from wraft.storage.localstorage.stored_clusters import lock_member
 
 
 class Proxy:

@@ -5,7 +5,7 @@ import pytest
 from tests.unit.storage.localstorage.support import PREFIX
 from wraft.storage.localstorage.fake import FakeArea
 from wraft.storage.localstorage.journal import OWNER
-from wraft.storage.localstorage.records import Records, records_of
+from wraft.storage.localstorage.storage import Records, records_of
 
 
 @pytest.fixture

@@ -4,7 +4,7 @@ from pathlib import Path
 import pytest
 
 from wraft.core import JournalDamaged, StorageError, StorageFull, StorageInUse
-from wraft.storage.sqlite.error_mapping import storage_error
+from wraft.storage.sqlite.journal import storage_error
 
 PATH = Path("/data/member.db")
 

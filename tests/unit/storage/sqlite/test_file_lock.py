@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from wraft.core import StorageInUse
-from wraft.storage.sqlite.locks import JournalLock
+from wraft.storage.sqlite.database import JournalLock
 
 
 @pytest.fixture
@@ -18,7 +18,7 @@ def path(tmp_path: Path) -> Path:
 
 def test_the_lock_excludes_other_processes(path: Path) -> None:
     attempt = (
-        "import pathlib, sys; from wraft.storage.sqlite.locks import JournalLock; "
+        "import pathlib, sys; from wraft.storage.sqlite.database import JournalLock; "
         "JournalLock(pathlib.Path(sys.argv[1]))"
     )
     lock = JournalLock(path)

@@ -5,10 +5,10 @@ import pytest
 
 from wraft.core import Journal
 from wraft.storage.sqlite import journal
-from wraft.storage.sqlite.error_mapping import DamageFound
 from wraft.storage.sqlite.journal import (
     ROWS,
     TABLES,
+    DamageFound,
     insert_records,
     read_journal,
     write_checkpoint,

@@ -19,7 +19,7 @@ from tests.unit.storage.sqlite.support import (
 from tests.waiting import eventually, wait_until
 from wraft.core import StorageError, StorageFull
 from wraft.storage.sqlite import SqliteStorage, database
-from wraft.storage.sqlite.writer import Writer
+from wraft.storage.sqlite.storage import Writer
 
 pytestmark = pytest.mark.real_clock
 

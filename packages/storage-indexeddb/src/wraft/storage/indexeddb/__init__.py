@@ -5,7 +5,7 @@ beside a journal elsewhere. `find_member`, `clusters`, `usage` and `clear` manag
 """
 
 from wraft.storage.indexeddb.browser import Browser, storage_error, this_browser
-from wraft.storage.indexeddb.names import (
+from wraft.storage.indexeddb.journal import (
     SYNCED,
     app_prefix,
     cluster_prefix,
@@ -14,9 +14,13 @@ from wraft.storage.indexeddb.names import (
     only_member,
     synced_name,
 )
-from wraft.storage.indexeddb.storage import IndexedDbStorage, call_each
+from wraft.storage.indexeddb.storage import (
+    IndexedDbStorage,
+    SyncedData,
+    SyncedRecordStore,
+    call_each,
+)
 from wraft.storage.indexeddb.stored_clusters import clear, clusters, find_member, usage
-from wraft.storage.indexeddb.synced_record import SyncedData, SyncedRecordStore
 
 __all__ = [
     "SYNCED",

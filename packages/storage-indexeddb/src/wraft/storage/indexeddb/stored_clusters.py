@@ -6,7 +6,7 @@ from typing import Any
 from wraft.core import StorageError
 from wraft.storage.indexeddb.browser import Browser, storage_error
 from wraft.storage.indexeddb.connection import open_connection
-from wraft.storage.indexeddb.names import (
+from wraft.storage.indexeddb.journal import (
     JOURNAL,
     DatabaseName,
     app_prefix,

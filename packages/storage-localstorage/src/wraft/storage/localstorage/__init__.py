@@ -7,13 +7,14 @@
 from wraft.storage.indexeddb import cluster_prefix, journal_prefix
 from wraft.storage.localstorage.area import QUOTA, Area, keys_under, local_area
 from wraft.storage.localstorage.journal import LocalJournal
-from wraft.storage.localstorage.member_lock import MemberLock, lock_member
 from wraft.storage.localstorage.storage import LocalStorage
 from wraft.storage.localstorage.stored_clusters import (
+    MemberLock,
     clear,
     clusters,
     find_member,
     free_space,
+    lock_member,
     remove_remains,
     usage,
 )

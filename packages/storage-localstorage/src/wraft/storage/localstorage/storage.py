@@ -15,6 +15,7 @@ The newest records can still be removed by hand without anybody noticing.
 
 import secrets
 from collections.abc import Callable
+from typing import Any, Final
 
 from wraft.core import StorageError, StorageFull
 from wraft.storage.indexeddb import storage_error
@@ -24,6 +25,7 @@ from wraft.storage.localstorage.journal import (
     DIGITS,
     FORMAT,
     OWNER,
+    RECORD,
     LocalJournal,
     check_journal_prefix,
     decode_record,
@@ -35,7 +37,6 @@ from wraft.storage.localstorage.journal import (
     record_name,
     stopped_owner,
 )
-from wraft.storage.localstorage.records import Records, records_of
 from wraft.storage.localstorage.stored_clusters import units_of_others
 
 Done = Callable[[Exception | None], None]
@@ -77,7 +78,7 @@ class LocalStorage:
         "used",
     )
 
-    _records: Records  # exists after `load`
+    _records: "Records"  # exists after `load`
     used: int
     """Code units of the journal, keys included."""
 
@@ -278,3 +279,100 @@ class LocalStorage:
 def _check_record(record: bytes) -> None:
     if not isinstance(record, bytes):
         raise TypeError(f"record must be bytes, not {type(record).__name__}")
+
+
+# --- writing and removing records ----------------------------------------------------------------
+
+BUFFER_SIZE: Final = 2**16
+"""The most bytes of a record that JavaScript reads from Python's memory. Few are larger."""
+
+_SCRIPT: Final = """
+(area, owner, token, stem, digits, memory) => {
+  let buffer = memory.getBuffer("u8");
+  const key = sequence => stem + String(sequence).padStart(digits, "0");
+  return {
+    append: (sequence, size) => {
+      if (area.getItem(owner) !== token) return false;
+      if (buffer.data.byteLength === 0) {  // Python's memory has grown and moved
+        buffer.release();
+        buffer = memory.getBuffer("u8");
+      }
+      let text = "";
+      for (let at = 0; at < size; at += 16384) {  // the number of arguments is limited
+        const part = buffer.data.subarray(at, Math.min(at + 16384, size));
+        text += String.fromCharCode.apply(null, part);
+      }
+      area.setItem(key(sequence), text);
+      return true;
+    },
+    remove: (first, last) => {
+      for (let sequence = first; sequence <= last; sequence++) area.removeItem(key(sequence));
+    },
+  };
+}
+"""
+
+
+class Records:
+    """The records of one member. Both methods raise the errors of the area.
+
+    :param token: the value that the owner key must have
+    """
+
+    def __init__(self, area: Area, prefix: str, token: str) -> None:
+        self._area = area
+        self._prefix = prefix
+        self._token = token
+
+    def append(self, sequence: int, record: bytes) -> bool:
+        """Store a record. Returns false, and stores nothing, if the owner key has another value."""
+        if self._area.getItem(self._prefix + OWNER) != self._token:
+            return False
+        self._area.setItem(self._prefix + record_name(sequence), record.decode("latin-1"))
+        return True
+
+    def remove(self, first: int, last: int) -> None:
+        """Remove the records from `first` to `last`."""
+        for sequence in range(first, last + 1):
+            self._area.removeItem(self._prefix + record_name(sequence))
+
+
+class PageRecords(Records):
+    """The same in JavaScript, for the storage of a page.
+
+    Each call from Python costs more than the work itself, and Pyodide builds a string for
+    JavaScript character by character. So Python puts the record into memory that JavaScript reads.
+    In Chromium, writing a record of 200 bytes then takes 7 microseconds instead of 10, and removing
+    one takes 5 instead of 10.
+    """
+
+    def __init__(self, area: Area, prefix: str, token: str) -> None:
+        from pyodide.code import run_js  # noqa: PLC0415  exists only inside Pyodide
+        from pyodide.ffi import create_proxy  # noqa: PLC0415  likewise
+
+        super().__init__(area, prefix, token)
+        memory = bytearray(BUFFER_SIZE)
+        self._memory = memoryview(memory)
+        names = (prefix + OWNER, token, prefix + RECORD)
+        functions: Any = run_js(_SCRIPT)(area, *names, DIGITS, create_proxy(memory))
+        # To look up a method of a JavaScript object costs more than to call it.
+        self._append, self._remove = functions.append, functions.remove
+
+    def append(self, sequence: int, record: bytes) -> bool:
+        """Store a record. Returns false, and stores nothing, if the owner key has another value."""
+        size = len(record)
+        if size > BUFFER_SIZE:
+            return super().append(sequence, record)
+        self._memory[:size] = record
+        stored: bool = self._append(sequence, size)
+        return stored
+
+    def remove(self, first: int, last: int) -> None:
+        """Remove the records from `first` to `last`."""
+        self._remove(first, last)
+
+
+def records_of(area: Area, prefix: str, token: str) -> Records:
+    """Return the faster `PageRecords` if the area is a JavaScript object."""
+    kind = PageRecords if hasattr(area, "object_keys") else Records
+    return kind(area, prefix, token)

@@ -7,23 +7,29 @@ import ctypes
 import os
 import secrets
 import sqlite3
+import sys
+from array import array
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
+from struct import Struct
+from typing import BinaryIO
+
+import filelock
 
 from wraft.core import Journal, StorageError
-from wraft.storage.sqlite.error_mapping import DamageFound, translated
 from wraft.storage.sqlite.journal import (
     ROWS,
+    DamageFound,
     check_header,
     create_journal,
+    in_use,
     insert_records,
     read_journal,
     read_member,
+    translated,
     write_checkpoint,
 )
-from wraft.storage.sqlite.locks import JournalLock
-from wraft.storage.sqlite.write_ahead_log import check_log
 
 _LOG_LIMIT = 4 * 1024 * 1024
 """SQLite truncates a longer write-ahead log to this many bytes."""
@@ -236,3 +242,140 @@ def _leave_to_parent() -> None:
 
 if hasattr(os, "register_at_fork"):  # not on Windows
     os.register_at_fork(after_in_child=_leave_to_parent)
+
+
+# --- the lock that gives a file to one storage at a time -----------------------------------------
+
+_locked: set[tuple[int, int]] = set()
+"""Device and inode of each journal that this process has locked."""
+
+
+class JournalLock:
+    """Locks a journal for one storage, until `release` or until the process ends.
+
+    SQLite's own lock is not enough, because this package reads the file before SQLite opens it. So
+    a file beside the journal is locked, whose name ends with `-lock`. A forked child does not hold
+    that lock.
+
+    Closing a file removes all POSIX locks that the process has on it, also those of SQLite. So no
+    other storage of this process may read the journal, not even through a hard link.
+
+    :raises StorageInUse: another storage holds the lock
+    :raises OSError: the journal does not exist, or the lock file cannot be written
+    """
+
+    __slots__ = ("_inode", "_lock", "_path")
+
+    def __init__(self, path: Path) -> None:
+        self._path = path
+        self._inode = _inode(path)
+        if self._inode in _locked:
+            raise in_use(path)
+        # Another thread releases it. A soft lock would outlast a killed process.
+        self._lock = filelock.FileLock(
+            f"{path}-lock", mode=0o600, thread_local=False, fallback_to_soft=False
+        )
+        try:
+            self._lock.acquire(blocking=False)
+        except filelock.Timeout:
+            raise in_use(path) from None
+        _locked.add(self._inode)
+
+    @property
+    def is_held(self) -> bool:
+        """Whether this process has the lock: not after `release`, and not in a forked child."""
+        return self._lock.is_locked
+
+    def is_valid(self) -> bool:
+        """Whether this process has the lock, and the path still leads to the same journal."""
+        try:
+            return self._lock.is_locked and _inode(self._path) == self._inode
+        except OSError:
+            return False
+
+    def release(self) -> None:
+        """Release the lock. Call it once, after SQLite has closed the file."""
+        _locked.discard(self._inode)
+        self._lock.release()
+
+
+def _inode(path: Path) -> tuple[int, int]:
+    found = path.stat()
+    return found.st_dev, found.st_ino
+
+
+# --- checking the write-ahead log of a killed member ---------------------------------------------
+
+_LOG_HEADER = Struct(">8I")
+_FRAME_HEADER = Struct(">6I")
+_BIG_ENDIAN = 0x377F0683
+_LITTLE_ENDIAN = 0x377F0682
+_MASK = 0xFFFFFFFF
+
+_Sums = tuple[int, int]
+
+
+def check_log(path: Path) -> None:
+    """Check a write-ahead log, without changing it. A missing or empty one is correct.
+
+    SQLite reads the log up to the first frame with a wrong checksum, and treats the rest as cut off
+    by a crash. But each commit is synchronized before the next one starts. So if a complete commit
+    and a further frame follow the wrong frame, the wrong frame was acknowledged and has changed
+    since. Damage to the very last commit cannot be told from a crash.
+
+    The format is in section 4 of SQLite's "Database File Format". Takes about 0.1 ms a page.
+
+    :raises DamageFound: an acknowledged commit cannot be read
+    :raises OSError: the file cannot be read
+    """
+    try:
+        file = path.open("rb")
+    except FileNotFoundError:
+        return
+    with file:
+        head = file.read(_LOG_HEADER.size)
+        if len(head) == _LOG_HEADER.size and file.peek(1):
+            _check_frames(file, head)
+
+
+def _check_frames(file: BinaryIO, head: bytes) -> None:
+    magic, _, page_size, _, *rest = _LOG_HEADER.unpack(head)
+    salts, sums = tuple(rest[:2]), (rest[2], rest[3])
+    swap = (magic == _BIG_ENDIAN) != (sys.byteorder == "big")
+    # SQLite synchronizes the header before it writes the first frame.
+    if magic not in {_BIG_ENDIAN, _LITTLE_ENDIAN} or _add((0, 0), head[:24], swap=swap) != sums:
+        raise DamageFound("the header of its write-ahead log has changed")
+    number = 0
+    # The first wrong frame, and the first commit at or after it. Zero if there is none yet.
+    wrong = commit = 0
+    while True:
+        frame_head = file.read(_FRAME_HEADER.size)
+        page = file.read(page_size)
+        if len(page) < page_size:
+            return
+        number += 1
+        frame = _FRAME_HEADER.unpack(frame_head)
+        # Frames with other salts are left over from an earlier use of the log.
+        is_current = frame[2:4] == salts
+        if not wrong:
+            sums = _add(_add(sums, frame_head[:8], swap=swap), page, swap=swap)
+            if not is_current or sums != frame[4:]:
+                wrong = number
+        elif commit and is_current:
+            raise DamageFound(
+                f"page {wrong} of its write-ahead log has changed since it was acknowledged"
+            )
+        if wrong and not commit and is_current and frame[1]:
+            commit = number
+
+
+def _add(sums: _Sums, data: bytes, *, swap: bool) -> _Sums:
+    """Continue SQLite's checksum over `data`."""
+    words = array("I", data)
+    if swap:
+        words.byteswap()
+    first, second = sums
+    for even, odd in zip(words[::2], words[1::2], strict=True):
+        first = (first + even + second) & _MASK
+        second = (second + odd + first) & _MASK
+    return first, second
