@@ -30,7 +30,7 @@ from tools.harness.postgresql import Postgresql
 from wraft.core.keeper import Keeper
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.messages import AppendEntries, Header
-from wraft.introducer.process import raise_file_limit
+from wraft.introducer.cli import raise_file_limit
 from wraft.keeper import Limits
 from wraft.keeper.copies import Transaction
 from wraft.keeper.group_commit import SECONDS_IN_DAY, open_database
@@ -91,7 +91,7 @@ def fill(location: str, lists: int, with_keys: int, entries: int) -> int:
 def running(location: str, connections: int) -> Iterator[Process]:
     """Run a keeper during the block."""
     introducer, most = IntroducerProcess(), str(connections + 10)
-    introducer.start("--keep", location, "--connections", most, "--rooms", most)
+    introducer.start("--keep", location, "--connections", most)
     try:
         yield Process(introducer.pid, introducer.port)
     finally:

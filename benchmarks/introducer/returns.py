@@ -19,7 +19,7 @@ from benchmarks.introducer.returning_clients import Member
 from benchmarks.servers.system import free_addresses
 from tools.harness.options import whole_number
 from tools.harness.processes import kill_tree
-from wraft.introducer.process import raise_file_limit
+from wraft.introducer.cli import raise_file_limit
 
 _OUTAGE: Final = 20
 _STARTS_A_SECOND: Final = 1000
@@ -72,8 +72,7 @@ class Returns:
 
 
 def _start(port: int, connections: int) -> subprocess.Popen[bytes]:
-    options = ["--connections", str(connections + 1000), "--rooms", str(connections)]
-    options += ["--log-level", "error"]
+    options = ["--connections", str(connections + 1000), "--log-level", "error"]
     return subprocess.Popen(  # noqa: S603  our own program
         [sys.executable, "-m", "wraft", "introducer", "--port", str(port), *options],
         stdout=subprocess.PIPE,

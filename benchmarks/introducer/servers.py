@@ -36,10 +36,7 @@ class Server(Struct, frozen=True):
 
 
 def _introducer(port: int, connections: int) -> list[str]:
-    limits = ["--connections", str(connections), "--rooms", str(connections)]
-    # With several clients at a time, one of them sends more than a member ever does.
-    limits += ["--rate", "1000000", "--burst", "1000000"]
-    return [sys.executable, "-m", "wraft", "introducer", "--port", str(port), *limits]
+    return [sys.executable, "-m", "benchmarks.introducer.unthrottled", str(port), str(connections)]
 
 
 def _bare_relay(port: int, _connections: int) -> list[str]:

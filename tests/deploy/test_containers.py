@@ -9,7 +9,7 @@ import yaml
 
 from tests.deploy.files import DEPLOY
 from tools.harness.repository import ROOT
-from wraft.introducer.options import parse
+from wraft.introducer.cli import parse
 from wraft.node.cli.run import run
 
 FOLDER = DEPLOY / "containers"

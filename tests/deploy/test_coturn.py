@@ -14,7 +14,7 @@ from tests.deploy.files import adapted
 from tests.headless.coturn import listening, needs_coturn, run_coturn
 from tests.headless.processes import wraft
 from tools.harness.certificates import self_signed
-from tools.harness.introducer import IntroducerProcess
+from tools.harness.introducer import IntroducerProcess, turn_secret_options
 from tools.harness.ports import free_ports
 from wraft.introducer import IceServers
 
@@ -74,7 +74,7 @@ def test_members_use_the_turn_server(tmp_path: Path, monkeypatch: pytest.MonkeyP
     try:
         with run_coturn(tmp_path, text):
             options = [option for url in urls for option in ("--turn-url", url)]
-            introducer.start(*options, "--turn-for-anybody", "--turn-secret", "secret")
+            introducer.start(*options, *turn_secret_options(tmp_path, "secret"))
             result = wraft("doctor", "--json", "--introducer", introducer.url)
     finally:
         introducer.kill()

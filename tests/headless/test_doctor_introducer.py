@@ -16,7 +16,7 @@ import pytest
 from tests.headless.coturn import needs_coturn, turn_server
 from tests.headless.processes import wraft
 from tools.harness.certificates import CertificateFiles, self_signed
-from tools.harness.introducer import IntroducerProcess
+from tools.harness.introducer import IntroducerProcess, turn_secret_options
 from tools.harness.mosquitto import Mosquitto
 from tools.harness.ports import free_ports
 
@@ -166,7 +166,7 @@ def test_a_turn_server(introducer: IntroducerProcess, tmp_path: Path) -> None:
     with turn_server(tmp_path, "secret") as url:
         stun = url.replace("turn:", "stun:")
         introducer.start(
-            "--turn-url", url, "--turn-for-anybody", "--turn-secret", "secret", "--stun-url", stun
+            "--turn-url", url, *turn_secret_options(tmp_path, "secret"), "--stun-url", stun
         )
         works, failed = examine(introducer.url)
         assert (works, failed) == ([*STEPS[:4], "STUN", *STEPS[4:]], {})
@@ -175,19 +175,19 @@ def test_a_turn_server(introducer: IntroducerProcess, tmp_path: Path) -> None:
 @needs_coturn
 def test_a_turn_server_with_another_secret(introducer: IntroducerProcess, tmp_path: Path) -> None:
     with turn_server(tmp_path, "secret") as url:
-        introducer.start("--turn-url", url, "--turn-for-anybody", "--turn-secret", "another")
+        introducer.start("--turn-url", url, *turn_secret_options(tmp_path, "another"))
         works, failed = examine(introducer.url)
     assert "data channel" in works  # on one machine it needs no relay
     assert failed == {"TURN": f"{url} refuses to relay: Unauthorized (401)."}
 
 
-def test_servers_that_do_not_respond(introducer: IntroducerProcess) -> None:
+def test_servers_that_do_not_respond(introducer: IntroducerProcess, tmp_path: Path) -> None:
     with socket.socket(type=socket.SOCK_DGRAM) as silent:
         silent.bind(("127.0.0.1", 0))
         stun = f"stun:127.0.0.1:{silent.getsockname()[1]}"
         turn = stun.replace("stun:", "turn:")
         introducer.start(
-            "--stun-url", stun, "--turn-url", turn, "--turn-for-anybody", "--turn-secret", "secret"
+            "--stun-url", stun, "--turn-url", turn, *turn_secret_options(tmp_path, "secret")
         )
         works, failed = examine(introducer.url)
     assert "data channel" in works

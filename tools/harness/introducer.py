@@ -8,10 +8,18 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from pathlib import Path
 
 from tools.harness.ports import free_ports
 from tools.harness.processes import kill_tree
 from wraft.web.development.local_cluster import introducer_url, keeper_url
+
+
+def turn_secret_options(folder: Path, secret: str) -> tuple[str, ...]:
+    """Return the options with which an introducer gives everyone credentials for a TURN server."""
+    file = folder / "introducer-turn-secret"
+    file.write_text(secret)
+    return "--turn-for-anybody", "--turn-secret-file", str(file)
 
 
 class IntroducerProcess:

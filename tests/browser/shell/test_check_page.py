@@ -17,7 +17,7 @@ from tests.browser.shell.conftest import OpenPage, wait_for
 from tests.browser.site import Site
 from tests.headless.coturn import needs_coturn, turn_server
 from tools.harness.certificates import self_signed
-from tools.harness.introducer import IntroducerProcess
+from tools.harness.introducer import IntroducerProcess, turn_secret_options
 from tools.harness.mosquitto import Mosquitto
 from tools.harness.ports import free_ports
 
@@ -156,14 +156,14 @@ def test_the_relay_refuses_the_password(
 ) -> None:
     with turn_server(tmp_path, "secret") as url:
         introducer.kill()
-        introducer.start("--turn-url", url, "--turn-for-anybody", "--turn-secret", "another")
+        introducer.start("--turn-url", url, *turn_secret_options(tmp_path, "another"))
         site.settings(introducer=introducer.page_url)
         page = check(context, site)
         assert steps(page, "fails") == ["Relay (TURN)"]
         expect(page.get_by_test_id("report")).to_contain_text("refuses the password")
 
         introducer.kill()
-        introducer.start("--turn-url", url, "--turn-for-anybody", "--turn-secret", "secret")
+        introducer.start("--turn-url", url, *turn_secret_options(tmp_path, "secret"))
         page.get_by_role("button", name="Check again").click()
         expect(page.get_by_test_id("answer")).to_contain_text("can connect")
         assert "Relay (TURN)" in steps(page, "works")

@@ -14,6 +14,7 @@ from tests.browser.site import build_all
 from tests.headless.hosts.network import Network, network
 from tests.headless.hosts.turn_server import needs_coturn, run_turn_server
 from tests.headless.hosts.window import open_page
+from tools.harness.introducer import turn_secret_options
 from wraft.web.page.settings import site_json
 
 pytestmark = [needs_coturn, pytest.mark.slow]
@@ -27,9 +28,7 @@ async def office(directory: Path) -> AsyncIterator[tuple[Network, str, str]]:
         options = (
             "--stun-url",
             turn.replace("turn:", "stun:"),
-            "--turn-for-anybody",
-            "--turn-secret",
-            "secret",
+            *turn_secret_options(directory, "secret"),
         )
         urls = ("--turn-url", turn, "--turn-url", f"{turn}?transport=tcp")
         introducer = await hosts.run_introducer("server", *options, *urls)

@@ -14,6 +14,7 @@ from tests.headless.hosts.cluster import Cluster
 from tests.headless.hosts.network import Network, network
 from tests.headless.hosts.turn_server import needs_coturn, run_turn_server
 from tests.waiting import eventually
+from tools.harness.introducer import turn_secret_options
 from wraft.introducer import IceServers
 
 pytestmark = needs_coturn
@@ -33,15 +34,15 @@ async def separated(directory: Path, *hosts: str) -> AsyncIterator[tuple[Network
         yield created, await run_turn_server(created, "middle", directory, SECRET)
 
 
-def with_turn(url: str, secret: str) -> tuple[str, ...]:
+def with_turn(directory: Path, url: str, secret: str) -> tuple[str, ...]:
     """Return the options of an introducer that tells members about the TURN server."""
-    return ("--turn-url", url, "--turn-for-anybody", "--turn-secret", secret)
+    return ("--turn-url", url, *turn_secret_options(directory, secret))
 
 
 @pytest.mark.nightly
 async def test_members_connect_through_the_turn_server(tmp_path: Path) -> None:
     async with separated(tmp_path, *HOSTS) as (hosts, url):
-        introducer = await hosts.run_introducer("middle", *with_turn(url, SECRET))
+        introducer = await hosts.run_introducer("middle", *with_turn(tmp_path, url, SECRET))
         cluster = Cluster(hosts, introducer, tmp_path, *HOSTS)
         await cluster.start()
         await cluster.wait_until_complete()
@@ -92,6 +93,8 @@ async def test_with_invalid_credentials_each_member_says_that_the_server_refused
             old = servers.for_member("someone", time.time() - 2 * servers.turn_seconds)
             options = ("--ice-servers", msgspec.json.encode(old).decode())
         else:
-            introducer = await hosts.run_introducer("middle", *with_turn(url, f"not {SECRET}"))
+            introducer = await hosts.run_introducer(
+                "middle", *with_turn(tmp_path, url, f"not {SECRET}")
+            )
         for hint in await hints(Cluster(hosts, introducer, tmp_path, "one", "two"), *options):
             assert f"{url} gives no relay" in hint

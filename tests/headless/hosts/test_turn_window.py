@@ -15,6 +15,7 @@ from tests.headless.hosts.turn_server import needs_coturn, run_turn_server
 from tests.headless.hosts.window import Window, link_files, window
 from tests.waiting import eventually
 from tools.harness.browsers import CHROMIUM, FIREFOX
+from tools.harness.introducer import turn_secret_options
 
 pytestmark = [pytest.mark.browser, pytest.mark.nightly, needs_coturn]
 
@@ -37,7 +38,7 @@ async def separated(
         await hosts.remove_route("native", "window")
         await hosts.remove_route("window", "native")
         url = await run_turn_server(hosts, "middle", directory, SECRET)
-        options = ("--turn-url", url, "--turn-for-anybody", "--turn-secret", secret)
+        options = ("--turn-url", url, *turn_secret_options(directory, secret))
         introducer = await hosts.run_introducer("middle", *options)
         async with window(hosts, "window", site, browser_name) as page:
             cluster = Cluster(hosts, introducer, directory, "native")

@@ -78,7 +78,7 @@ async def test_options_reach_the_server(tmp_path: Path) -> None:
     secret = tmp_path / "secret"
     secret.write_text("north\n")
     async with running(
-        *("--log-level", "warning", "--room-members", "20", "--origin", "https://one.example"),
+        *("--log-level", "warning", "--origin", "https://one.example"),
         *(
             "--turn-url",
             "turn:turn.example.org",
@@ -93,7 +93,6 @@ async def test_options_reach_the_server(tmp_path: Path) -> None:
             with anyio.fail_after(TIMEOUT):
                 welcome = json.loads(await websocket.recv())
         _, errors = await stop(process)
-    assert welcome["limits"]["room_members"] == 20
     stun, turn = welcome["ice_servers"]
     assert stun == {"urls": ["stun:stun.example.org"]}
     assert turn["credential"] == turn_password("north", turn["username"])
@@ -121,13 +120,16 @@ async def test_it_warns_if_the_limit_of_open_files_is_too_low() -> None:
 
 @pytest.mark.slow
 async def test_a_lack_of_open_files_is_logged_once() -> None:
-    async with running("--join-seconds", "1", ulimit="-n 100") as (process, url):
+    async with running(ulimit="-n 100") as (process, url):
         port = int(url.split(":")[2].partition("/")[0])
         idle = [socket.create_connection(("127.0.0.1", port)) for _ in range(200)]
-        async with connect(url, open_timeout=TIMEOUT):
-            _, errors = await stop(process)
+        assert process.stderr is not None
+        with anyio.fail_after(TIMEOUT):
+            errors = (await process.stderr.readuntil(b"may not open more files")).decode()
         for one in idle:
             one.close()
+        async with connect(url, open_timeout=TIMEOUT):
+            errors += (await stop(process))[1]
     assert errors.count("may not open more files") == 1
     assert "out of system resource" not in errors  # as asyncio reports it each time
 

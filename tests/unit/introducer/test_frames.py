@@ -8,14 +8,15 @@ from hypothesis import strategies as st
 from tests.unit.introducer.simulated_server import ANN, BOB, join, signal
 from wraft.introducer.frames import (
     MAX_BODY_DEPTH,
+    Code,
     Join,
     Leave,
+    RefusalError,
     RelayedSignal,
     Signal,
     decode,
     encode,
 )
-from wraft.introducer.refusals import Code, RefusalError
 
 
 def refused_code(frame: bytes | dict[str, Any]) -> Code:

@@ -1,20 +1,17 @@
 import asyncio
 import json
 import time
-from typing import Any
 
 import jwt
 import pytest
 from websockets.datastructures import Headers
-from websockets.http11 import Request
+from websockets.http11 import Request, Response
 
 from tests.unit.introducer.clients import TIMEOUT, Client, join_both, request
 from wraft import introducer
 from wraft.introducer.handshake import Handshake, Visitor
 from wraft.introducer.limits import Limits
 from wraft.introducer.room_rules import Introducer
-from wraft.introducer.settings import Settings
-from wraft.introducer.status_pages import Page, StatusPages
 
 pytestmark = pytest.mark.real_clock
 
@@ -99,12 +96,18 @@ SCHOOL, HOME, PROXY = "192.0.2.1", "192.0.2.2", "127.0.0.1"
 DEFAULTS = Limits()
 
 
-def make_handshake(limits: Limits = DEFAULTS, **settings: Any) -> Handshake:
-    rules = Introducer(limits)
-    return Handshake(rules, StatusPages(rules), Settings(limits=limits, **settings))
+def make_handshake(limits: Limits = DEFAULTS, token_secret: str = "") -> Handshake:
+    return Handshake(
+        Introducer(limits),
+        {},
+        origins=None,
+        trusted_proxies=[PROXY],
+        token_secret=token_secret,
+        with_keeper=False,
+    )
 
 
-def answer(handshake: Handshake, path: str, client: str = SCHOOL) -> Page | Visitor:
+def answer(handshake: Handshake, path: str, client: str = SCHOOL) -> Response | Visitor:
     """Return the answer to a client behind a proxy."""
     return handshake.answer(PROXY, Request(path, Headers({"X-Forwarded-For": client})), 0.0)
 
@@ -114,8 +117,8 @@ def test_an_address_that_connects_too_often_gets_a_hint() -> None:
     assert handshake.may_connect(PROXY, 0.0)
     assert answer(handshake, "/v1") == answer(handshake, "/v1") == Visitor(SCHOOL)
     page = answer(handshake, "/v1")
-    assert isinstance(page, Page)
-    assert page.status == 429
+    assert isinstance(page, Response)
+    assert page.status_code == 429
     assert answer(handshake, "/v1", HOME) == Visitor(HOME)
 
 
@@ -154,6 +157,3 @@ async def test_others_get_a_refusal_that_a_page_can_read() -> None:
     async with introducer.serve(token_secret=SECRET) as server, Client(server) as ann:
         assert "This device has no token" in (await ann.receive())["message"]
         assert (await ann.wait_closed())[1:] == (4014, "bad_token")
-
-
-# ------------------------------------------------------------------------------------------ origins

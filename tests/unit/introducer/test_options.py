@@ -2,9 +2,9 @@ import sys
 
 import pytest
 
-from wraft.introducer import IceServers, TrustedProxies
-from wraft.introducer.options import parse
-from wraft.introducer.settings import Settings
+from wraft.introducer import IceServers
+from wraft.introducer.cli import parse
+from wraft.introducer.websocket_server import Settings
 
 
 @pytest.mark.parametrize(
@@ -13,17 +13,15 @@ from wraft.introducer.settings import Settings
         ("--port 65536", "--port: '65536' is not a port from 0 to 65535"),
         ("--port http", "--port: 'http' is not a port"),
         ("--origin one.example", "--origin: 'one.example' is not an origin"),
-        ("--rooms 0", "--rooms is 0, but must be int >= 1"),
-        ("--rate inf", "--rate is inf, but must be float <= 1000000"),
-        ("--turn-url turn:x", "--turn-secret is missing"),
-        ("--turn-secret north", "--turn-url is missing"),
-        ("--turn-url turn:x --turn-secret north", "or add --turn-for-anybody"),
+        ("--connections 0", "--connections is 0, but must be int >= 1"),
+        ("--turn-url turn:x", "--turn-secret-file is missing"),
+        (f"--turn-secret-file {__file__}", "--turn-url is missing"),
+        (f"--turn-url turn:x --turn-secret-file {__file__}", "or add --turn-for-anybody"),
         ("--stun-url x", "--stun-url has 'x'"),
         ("--turn-secret-file nowhere", "--turn-secret-file: cannot read the file: No such file"),
         ("--token-secret-file nowhere", "--token-secret-file: cannot read the file: No such file"),
         ("--token-secret-file /dev/null", "--token-secret-file: /dev/null is empty"),
         (f"--token-secret-file {sys.executable}", "is not a text file"),
-        ("--client-address-header X-Real-IP:", "'X-Real-IP:' is not the name of a header"),
         ("--trusted-proxy proxy.example", "--trusted-proxy: 'proxy.example' is not an address"),
         ("--metrics-address 9101", "--metrics-address: '9101' is not an address like"),
         ("--what", "--what"),
@@ -60,10 +58,10 @@ def test_a_short_secret_is_refused(
 
 def test_who_may_connect_and_what_operators_see() -> None:
     options = "--trusted-proxy 192.0.2.1 --trusted-proxy 10.1.1.1/8 --metrics-address [::1]:9101"
-    options += " --client-address-header Forwarded --log-clients --origin https://one.example"
+    options += " --log-clients --origin https://one.example"
     assert parse(options.split()).settings == Settings(
         origins=frozenset({"https://one.example"}),
-        proxies=TrustedProxies(networks=("192.0.2.1/32", "10.0.0.0/8"), header="Forwarded"),
+        trusted_proxies=("192.0.2.1/32", "10.0.0.0/8"),
         metrics_address=("::1", 9101),
         log_clients=True,
     )

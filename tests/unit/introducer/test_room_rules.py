@@ -17,7 +17,7 @@ from tests.unit.introducer.simulated_server import (
     refusal,
     signal,
 )
-from wraft.introducer.refusals import GOING_AWAY, LEFT
+from wraft.introducer.frames import GOING_AWAY, LEFT
 
 
 @pytest.fixture

@@ -3,15 +3,18 @@
 import asyncio
 from pathlib import Path
 
+from msgspec.structs import replace
+
 from tools.harness.keeper_client import TIMEOUT, KeeperClient
-from wraft.introducer.options import parse
+from wraft.introducer.cli import parse
 from wraft.introducer.websocket_server import Server
 from wraft.transport.keeper.frames import Refused
 
 
-def keeper(location: Path | str, *options: str) -> Server:
-    """Return the server that `wraft introducer --keep` runs with these options."""
-    return Server(("127.0.0.1", 0), parse(["--keep", str(location), *options]).settings)
+def keeper(location: Path | str, *options: str, **limits: float) -> Server:
+    """Return the server of `wraft introducer --keep` with these options, and these `Limits`."""
+    settings = parse(["--keep", str(location), *options]).settings
+    return Server(("127.0.0.1", 0), replace(settings, limits=replace(settings.limits, **limits)))
 
 
 async def close_code(client: KeeperClient) -> int | None:

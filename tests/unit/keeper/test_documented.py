@@ -13,7 +13,7 @@ from tests.unit.keeper.running import keeper
 from tools.harness.keeper_client import KeeperClient
 from tools.harness.repository import ROOT
 from wraft.introducer.metrics import prometheus_text
-from wraft.introducer.settings import Keeping
+from wraft.introducer.websocket_server import Keeping
 
 pytestmark = pytest.mark.real_clock
 

@@ -24,7 +24,7 @@ from wraft.core.wire.messages import (
     SnapshotReply,
     VoteReply,
 )
-from wraft.introducer.options import parse
+from wraft.introducer.cli import parse
 from wraft.keeper import group_commit
 from wraft.transport.keeper.frames import SEAL_BYTES, Copy, Create, Delete, Ping, Raft, Refused
 
@@ -186,14 +186,14 @@ async def test_copies_that_nobody_uses_are_deleted(
 
 
 @pytest.mark.parametrize(
-    "option, room, sentence",
-    [("--rooms=1", 1, "too busy"), ("--room-members=2", 0, "2 windows")],
+    "limits, room, sentence",
+    [({"rooms": 1}, 1, "too busy"), ({"room_members": 2}, 0, "2 windows")],
 )
 async def test_rooms_and_their_members_are_limited(
-    option: str, room: int, sentence: str, tmp_path: Path
+    limits: dict[str, int], room: int, sentence: str, tmp_path: Path
 ) -> None:
     async with (
-        keeper(tmp_path, option) as server,
+        keeper(tmp_path, **limits) as server,
         KeeperClient(server.port) as ann,
         KeeperClient(server.port, member="bob") as bob,
         KeeperClient(server.port, room, "eve") as eve,
@@ -220,7 +220,7 @@ async def test_the_introducer_counts_connections_and_checks_origins(tmp_path: Pa
 @pytest.mark.slow
 async def test_an_address_that_sends_too_much_is_read_more_slowly(tmp_path: Path) -> None:
     async with (
-        keeper(tmp_path, "--address-rate=1") as server,
+        keeper(tmp_path, address_rate=1) as server,
         from_address(server.port, "192.0.2.1", 0) as greedy,
         from_address(server.port, "192.0.2.2", 1) as ann,
     ):

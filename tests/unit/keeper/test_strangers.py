@@ -116,7 +116,7 @@ async def test_a_keeper_with_tokens_admits_only_visitors_of_the_site(
 
 @pytest.mark.slow
 async def test_a_silent_stranger_is_sent_away(tmp_path: Path) -> None:
-    async with keeper(tmp_path, "--join-seconds=3") as server, KeeperClient(server.port) as eve:
+    async with keeper(tmp_path, join_seconds=3) as server, KeeperClient(server.port) as eve:
         assert (await last_refusal(eve)).reason == "limit"
 
 

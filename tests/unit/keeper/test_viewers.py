@@ -89,9 +89,8 @@ async def test_a_viewer_has_one_request_at_a_time_and_creates_no_copy(tmp_path: 
 
 
 async def test_viewers_and_members_have_limits_of_their_own(tmp_path: Path) -> None:
-    options = "--room-members=2", "--rooms=1", "--keep-room-viewers=2"
     async with (
-        keeper(tmp_path, *options) as server,
+        keeper(tmp_path, "--keep-room-viewers=2", room_members=2, rooms=1) as server,
         KeeperClient(server.port) as one,
         KeeperClient(server.port) as two,
     ):

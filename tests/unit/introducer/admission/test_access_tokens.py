@@ -10,10 +10,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.introducer.access_tokens import AccessTokens, token_of
+from wraft.introducer.handshake import find_token_problem, token_of
 
 SECRET = "north" * 7
-TOKENS = AccessTokens(SECRET)
+
+
+def find_problem(token: str | None) -> str | None:
+    return find_token_problem(token, SECRET)
 
 
 def sign(secret: str = SECRET, algorithm: str = "HS256", **claims: Any) -> str:
@@ -21,9 +24,9 @@ def sign(secret: str = SECRET, algorithm: str = "HS256", **claims: Any) -> str:
 
 
 def test_a_token_of_the_site_is_valid() -> None:
-    assert TOKENS.find_problem(sign()) is None
-    assert TOKENS.find_problem(sign(sub="ann", aud="todo", iat=time.time() + 5)) is None
-    assert TOKENS.find_problem(sign(sub=7, jti=7)) is None
+    assert find_problem(sign()) is None
+    assert find_problem(sign(sub="ann", aud="todo", iat=time.time() + 5)) is None
+    assert find_problem(sign(sub=7, jti=7)) is None
 
 
 def test_any_other_token_is_refused() -> None:
@@ -40,7 +43,7 @@ def test_any_other_token_is_refused() -> None:
         (sign("north" * 13, algorithm="HS512"), "is malformed"),
         ("a.b.c", "is malformed"),
     ):
-        assert problem in (TOKENS.find_problem(token) or "")
+        assert problem in (find_problem(token) or "")
 
 
 PAGE = Path(__file__).parents[4] / "docs/how_to/protect_the_introducer.md"
@@ -52,7 +55,7 @@ def test_the_documented_server_signs_valid_tokens(tmp_path: Path) -> None:
     names: dict[str, Any] = {"__name__": "site"}
     exec(code.replace("token_secret", str(tmp_path / "secret")), names)
     token = names["app"].test_client().get("/introducer-token").text
-    assert TOKENS.find_problem(token) is None
+    assert find_problem(token) is None
 
 
 @pytest.mark.parametrize(
@@ -85,5 +88,5 @@ parts = st.one_of(
 
 @given(st.one_of(st.text(), st.lists(parts, min_size=2, max_size=4).map(".".join)))
 def test_no_forged_token_is_valid_or_raises(token: str) -> None:
-    assert TOKENS.find_problem(token) is not None
+    assert find_problem(token) is not None
     token_of(f"/v1?token={token}")

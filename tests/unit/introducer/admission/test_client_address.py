@@ -2,14 +2,11 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.introducer.client_address import ClientAddresses, TrustedProxies
-
-BEHIND_PROXIES = TrustedProxies(networks=("10.0.0.0/8", "2001:db8:f::/48"))
+from wraft.introducer.client_address import ClientAddresses
 
 
-def find(peer: str, *forwarded: str, header: str = "X-Forwarded-For") -> str | None:
-    proxies = TrustedProxies(networks=BEHIND_PROXIES.networks, header=header)
-    return ClientAddresses(proxies).find(peer, forwarded)
+def find(peer: str, *forwarded: str) -> str | None:
+    return ClientAddresses(["10.0.0.0/8", "2001:db8:f::/48"]).find(peer, forwarded)
 
 
 @pytest.mark.parametrize(
@@ -59,35 +56,20 @@ def test_a_client_has_no_limits_if_its_proxy_sends_no_header() -> None:
 @pytest.mark.parametrize(
     "forwarded", ["", "unknown", "_hidden", "192.0.2.1, unknown", "192.0.2.1.7, 10.2.2.2", "for="]
 )
-@pytest.mark.parametrize("header", ["X-Forwarded-For", "Forwarded"])
 @pytest.mark.parametrize("peer", ["10.1.1.1", ""])
 def test_all_clients_with_a_malformed_header_share_the_limits_of_one_address(
-    forwarded: str, header: str, peer: str
+    forwarded: str, peer: str
 ) -> None:
-    assert find(peer, forwarded, header=header) == "unknown"
-
-
-@pytest.mark.parametrize(
-    "forwarded",
-    [
-        "for=192.0.2.1",
-        'For="192.0.2.1:4711";proto=https;by=10.1.1.1',
-        "for=198.51.100.7, proto=https; for=192.0.2.1, for=10.2.2.2",
-        'for="198.51.100.7, for=192.0.2.1',
-    ],
-)
-def test_the_header_of_rfc_7239_is_understood(forwarded: str) -> None:
-    assert find("10.1.1.1", forwarded, header="forwarded") == "192.0.2.1"
-    assert find("10.1.1.1", 'for="[2001:db8:1:2::9]"', header="Forwarded") == "2001:db8:1::/56"
+    assert find(peer, forwarded) == "unknown"
 
 
 words = st.sampled_from(["for=", '"', "[", "]", ",", ";", "%", ":", "::1", "10.1.1.1", "192.0.2.1"])
 headers = st.lists(st.one_of(st.text(), st.lists(words).map("".join)))
 
 
-@given(headers, st.sampled_from(["X-Forwarded-For", "Forwarded"]))
-def test_no_client_can_change_what_the_last_proxy_adds(forged: list[str], header: str) -> None:
-    last = "192.0.2.1" if header != "Forwarded" else "for=192.0.2.1"
+@given(headers)
+def test_no_client_can_change_what_the_last_proxy_adds(forged: list[str]) -> None:
+    last = "192.0.2.1"
     for forwarded in [*forged, last], [", ".join([*forged, last])]:
-        assert find("10.1.1.1", *forwarded, header=header) == "192.0.2.1"
-    find("10.1.1.1", *forged, header=header)
+        assert find("10.1.1.1", *forwarded) == "192.0.2.1"
+    find("10.1.1.1", *forged)

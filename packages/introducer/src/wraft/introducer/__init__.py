@@ -8,10 +8,9 @@ not need it.
 docs/reference/introducer.md has the protocol.
 """
 
-from wraft.introducer.client_address import TrustedProxies
 from wraft.introducer.frames import PROTOCOL
 from wraft.introducer.ice_servers import IceServers
 from wraft.introducer.limits import Limits
 from wraft.introducer.websocket_server import KeeperError, Server, serve
 
-__all__ = ["PROTOCOL", "IceServers", "KeeperError", "Limits", "Server", "TrustedProxies", "serve"]
+__all__ = ["PROTOCOL", "IceServers", "KeeperError", "Limits", "Server", "serve"]

@@ -1,28 +1,63 @@
 """The command `wraft introducer`."""
 
+import argparse
 import asyncio
 import contextlib
 import errno
+import logging
+import os
 import signal
 import socket
 import sys
 from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
 
+import msgspec
+
+from wraft.introducer.client_address import THIS_MACHINE, parse_network
 from wraft.introducer.clients import BACKLOG
-from wraft.introducer.handshake import KEEPER_PATH
-from wraft.introducer.options import Options, parse
-from wraft.introducer.process import OpenFileReports, raise_file_limit, write_log
-from wraft.introducer.status_pages import HEALTH_PATH, MetricsAddressError
-from wraft.introducer.websocket_server import KeeperError, Server
+from wraft.introducer.handshake import (
+    HEALTH_PATH,
+    KEEPER_PATH,
+    check_secret,
+    host_name,
+    parse_origin,
+)
+from wraft.introducer.ice_servers import IceServers
+from wraft.introducer.limits import Limits
+from wraft.introducer.websocket_server import (
+    KeeperError,
+    Keeping,
+    MetricsAddressError,
+    Server,
+    Settings,
+)
+
+if sys.platform != "win32":  # Windows has no such limit
+    import resource
+
+logger = logging.getLogger("wraft.introducer")
 
 _OTHER_FILES = 64
 """Open files besides those of the connections."""
 
 
+class Options(msgspec.Struct, frozen=True):
+    """What the command line says."""
+
+    host: str
+    port: int
+    log_level: str
+    settings: Settings
+
+
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run an introducer until SIGINT or SIGTERM. Return 0, or 1 if it cannot start."""
     options = parse(arguments)
-    write_log(options.log_level)
+    logging.basicConfig(
+        level=options.log_level.upper(), format="%(asctime)s %(levelname)s %(message)s"
+    )
     _allow_connections(options.settings.limits.connections)
     try:
         asyncio.run(_run(options))
@@ -71,8 +106,8 @@ def _allow_connections(connections: int) -> None:
 def _explain(error: OSError, options: Options) -> str:
     """Return the problem and what to do about it."""
     host, port, option = options.host, options.port, "--port"
-    if isinstance(error, MetricsAddressError):
-        host, port, option = error.host, error.port, "--metrics-address"
+    if isinstance(error, MetricsAddressError) and options.settings.metrics_address:
+        (host, port), option = options.settings.metrics_address, "--metrics-address"
     if error.errno == errno.EADDRINUSE:
         return (
             f"another program uses port {port} on {host}. Stop that one, or choose another port"
@@ -87,3 +122,306 @@ def _explain(error: OSError, options: Options) -> str:
             " or 0.0.0.0 for all"
         )
     return f"cannot listen on {host} port {port}: {problem}"
+
+
+# --- options -------------------------------------------------------------------------------------
+
+DEFAULT_PORT = 8765
+_MAX_COUNT = 10**15
+
+_LIMITS = {
+    "connections": "connections at a time",
+    "address_connections": "connections at a time from one client address",
+    "address_attempts": "new connections in a minute from one client address",
+}
+
+_KEEPER_LIMITS = {
+    "copy_bytes": "bytes of one cluster's copy",
+    "total_bytes": "bytes of all copies",
+    "address_copies": "new copies in a day from one client address",
+    "days": "days after which a copy that nobody uses is deleted; 0 for never",
+    "room_viewers": "viewers of one cluster at a time",
+}
+
+_OPTION_OF_FIELD = {
+    "stun_urls": "stun_url",
+    "turn_urls": "turn_url",
+    "turn_secret": "turn_secret_file",
+}
+
+
+def parse(arguments: Sequence[str] | None) -> Options:
+    """Parse the command line. Exits with code 2 and a message if it is wrong."""
+    parser = _make_parser()
+    given = parser.parse_args(arguments)
+    with_turn = given.turn_url or given.turn_secret_file
+    try:
+        # Each room has a connection, so only that limit needs an option.
+        limits = Limits(
+            rooms=max(1, given.connections), **{name: getattr(given, name) for name in _LIMITS}
+        )
+        ice_servers = IceServers(
+            stun_urls=tuple(given.stun_url),
+            turn_urls=tuple(given.turn_url),
+            turn_secret=_read_secret(given, "turn_secret") if with_turn else "",
+        )
+        token_secret = _read_secret(given, "token_secret")
+        check_secret(token_secret)
+        if given.turn_url and not (token_secret or given.turn_for_anybody):
+            raise ValueError(
+                "turn_url would let anybody who makes up a room use your TURN server. Admit only "
+                "your visitors with --token-secret-file, or add --turn-for-anybody"
+            )
+    except ValueError as error:
+        field, space, problem = str(error).partition(" ")
+        option = _OPTION_OF_FIELD.get(field, field).replace("_", "-")
+        parser.error(f"--{option}{space}{problem}")
+    settings = Settings(
+        limits=limits,
+        ice_servers=ice_servers,
+        origins=None if given.origin is None else frozenset(given.origin),
+        trusted_proxies=tuple(given.trusted_proxy or THIS_MACHINE),
+        token_secret=token_secret,
+        metrics_address=given.metrics_address,
+        log_clients=given.log_clients,
+        keeping=_keeping(parser, given),
+    )
+    return Options(given.host, given.port, given.log_level, settings)
+
+
+def _make_parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(
+        prog="wraft introducer",
+        allow_abbrev=False,
+        description="The server through which members of a cluster find each other.",
+    )
+    parser.add_argument(
+        "--host",
+        type=_host,
+        default="127.0.0.1",
+        help="address to listen on; 0.0.0.0 for all IPv4 addresses (%(default)s)",
+    )
+    parser.add_argument(
+        "--port",
+        type=_port,
+        default=DEFAULT_PORT,
+        help="port to listen on; 0 selects a free one (%(default)s)",
+    )
+    parser.add_argument(
+        "--log-level",
+        choices=("debug", "info", "warning", "error"),
+        default="info",
+        help="least severity of messages on stderr (%(default)s)",
+    )
+    parser.add_argument(
+        "--log-clients",
+        action="store_true",
+        help="log who joins and leaves: address, member id and beginning of the room's name",
+    )
+    parser.add_argument(
+        "--metrics-address",
+        type=_address,
+        metavar="HOST:PORT",
+        help="serve /metrics there instead of at --port, like 127.0.0.1:9101",
+    )
+    _add_admission(parser.add_argument_group("who may connect"))
+    _add_keeper(parser.add_argument_group("the keeper, which stores encrypted copies of clusters"))
+    _add_ice_servers(parser.add_argument_group("STUN and TURN servers for members"))
+    group = parser.add_argument_group("limits")
+    defaults = Limits()
+    for name, meaning in _LIMITS.items():
+        default = getattr(defaults, name)
+        group.add_argument(
+            f"--{name.replace('_', '-')}",
+            type=type(default),
+            default=default,
+            metavar="N",
+            help=f"{meaning} (%(default)s)",
+        )
+    return parser
+
+
+def _add_admission(group: argparse._ArgumentGroup) -> None:
+    group.add_argument(
+        "--origin",
+        action="append",
+        type=_origin,
+        help="serve only pages of this origin, like https://example.org; can be repeated (all)",
+    )
+    group.add_argument(
+        "--token-secret-file",
+        type=Path,
+        metavar="FILE",
+        help="admit only clients with a token that is signed with the secret in this file;"
+        " alternatively, set INTRODUCER_TOKEN_SECRET",
+    )
+    group.add_argument(
+        "--trusted-proxy",
+        action="append",
+        type=_network,
+        metavar="NETWORK",
+        help="a reverse proxy whose header X-Forwarded-For counts, like 192.0.2.1 or"
+        " 10.0.0.0/8; can be repeated (this machine)",
+    )
+
+
+def _add_keeper(group: argparse._ArgumentGroup) -> None:
+    group.add_argument(
+        "--keep",
+        metavar="DIR",
+        help="serve a keeper at /keeper/v1, with its database in this folder, or at an address like"
+        " postgresql://user@host/database",
+    )
+    group.add_argument(
+        "--keep-host",
+        action="append",
+        type=host_name,
+        metavar="NAME",
+        help="the name under which members reach the keeper, like example.org; can be repeated"
+        " (the header Host of each request)",
+    )
+    for name, meaning in _KEEPER_LIMITS.items():
+        group.add_argument(
+            f"--keep-{name.replace('_', '-')}",
+            type=_count,
+            metavar="N",
+            help=f"{meaning} ({getattr(Keeping(location=''), name)})",
+        )
+
+
+def _keeping(parser: argparse.ArgumentParser, given: argparse.Namespace) -> Keeping | None:
+    values = {name: getattr(given, f"keep_{name}") for name in _KEEPER_LIMITS}
+    values = {name: value for name, value in values.items() if value is not None}
+    if given.keep:
+        return Keeping(location=given.keep, hosts=tuple(given.keep_host or ()), **values)
+    if given.keep is not None or values or given.keep_host:
+        parser.error("a keeper needs --keep with the folder for its database")
+    return None
+
+
+def _add_ice_servers(group: argparse._ArgumentGroup) -> None:
+    group.add_argument(
+        "--stun-url",
+        action="append",
+        default=[],
+        metavar="URL",
+        help="a STUN server, like stun:stun.example.org:3478; can be repeated",
+    )
+    group.add_argument(
+        "--turn-url",
+        action="append",
+        default=[],
+        metavar="URL",
+        help="a TURN server, like turn:turn.example.org:3478; can be repeated",
+    )
+    group.add_argument(
+        "--turn-for-anybody",
+        action="store_true",
+        help="give TURN passwords to all clients; otherwise --turn-url needs --token-secret-file",
+    )
+    group.add_argument(
+        "--turn-secret-file",
+        type=Path,
+        metavar="FILE",
+        help="a file with the TURN server's static-auth-secret; alternatively, set"
+        " INTRODUCER_TURN_SECRET",
+    )
+
+
+def _read_secret(given: argparse.Namespace, name: str) -> str:
+    """Return the secret in the file that an option names, or in the environment, or "".
+
+    :raises ValueError: the file cannot be read, or has no secret.
+    """
+    file: Path | None = getattr(given, f"{name}_file")
+    if file is None:
+        return os.environ.get(f"INTRODUCER_{name.upper()}", "")
+    try:
+        secret = file.read_text(encoding="utf-8").strip()
+    except OSError as error:
+        # Without the name of the file: it may be the secret itself, given by mistake.
+        raise ValueError(f"{name}_file: cannot read the file: {error.strerror}") from None
+    except UnicodeError:
+        raise ValueError(f"{name}_file: {file} is not a text file") from None
+    if not secret:
+        raise ValueError(f"{name}_file: {file} is empty")  # that would switch off what it protects
+    return secret
+
+
+def _count(text: str) -> int:
+    if not text.isdecimal() or int(text) > _MAX_COUNT:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a whole number from 0 to {_MAX_COUNT}")
+    return int(text)
+
+
+def _port(text: str) -> int:
+    if not text.isdecimal() or int(text) > 65535:
+        raise argparse.ArgumentTypeError(f"{text!r} is not a port from 0 to 65535")
+    return int(text)
+
+
+def _address(text: str) -> tuple[str, int]:
+    host, colon, port = text.rpartition(":")
+    if not colon or not host:
+        raise argparse.ArgumentTypeError(f"{text!r} is not an address like 127.0.0.1:9101")
+    return host.strip("[]"), _port(port)
+
+
+def _host(text: str) -> str:
+    return text.strip("[]")  # an IPv6 address, written as in a URL
+
+
+def _network(text: str) -> str:
+    try:
+        return str(parse_network(text))
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from None
+
+
+def _origin(text: str) -> str:
+    try:
+        return parse_origin(text)
+    except ValueError as error:
+        raise argparse.ArgumentTypeError(str(error)) from None
+
+
+# --- open files: each connection needs one -------------------------------------------------------
+
+
+_REPORT_SECONDS = 60.0
+
+
+class OpenFileReports:
+    """An exception handler of an event loop, which reports a lack of open files once a minute.
+
+    asyncio would do it a thousand times a second, each time with a traceback.
+    """
+
+    def __init__(self) -> None:
+        self._next = 0.0
+
+    def __call__(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
+        """Report an exception that nobody has caught."""
+        error = context.get("exception")
+        if not isinstance(error, OSError) or error.errno not in {errno.EMFILE, errno.ENFILE}:
+            loop.default_exception_handler(context)
+        elif loop.time() >= self._next:
+            self._next = loop.time() + _REPORT_SECONDS
+            logger.error("clients wait, because this process may not open more files (ulimit -n)")
+
+
+def raise_file_limit(wanted: int) -> int | None:
+    """Raise the limit of open files to `wanted`, or as far as the system allows.
+
+    :returns: the limit if it is below `wanted`, else None
+    """
+    if sys.platform == "win32":
+        return None
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if soft == resource.RLIM_INFINITY or soft >= wanted:
+        return None
+    reachable = wanted if hard == resource.RLIM_INFINITY else min(wanted, hard)
+    with contextlib.suppress(OSError, ValueError):  # macOS has another limit besides
+        resource.setrlimit(resource.RLIMIT_NOFILE, (reachable, hard))
+    soft, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
+    return None if soft >= wanted else soft

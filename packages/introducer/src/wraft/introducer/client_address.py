@@ -9,15 +9,14 @@ from collections.abc import Sequence
 from functools import lru_cache
 from typing import Final
 
-from msgspec import Struct
-
 _CACHED_PROXIES: Final = 1024
 
 Address = ipaddress.IPv4Address | ipaddress.IPv6Address
 Network = ipaddress.IPv4Network | ipaddress.IPv6Network
 
-FORWARDED: Final = "Forwarded"
-"""The header of RFC 7239, which has a format of its own."""
+HEADER: Final = "X-Forwarded-For"
+THIS_MACHINE: Final = ("127.0.0.0/8", "::1")
+"""The proxies that are trusted by default."""
 _UNKNOWN: Final = "unknown"
 """All clients with a malformed address count as this one. Otherwise they would have no limits."""
 _IPV6_PREFIX: Final = 56
@@ -25,31 +24,17 @@ _MAX_PROXIES: Final = 16
 """Addresses in a header that are read, from the last one on."""
 
 
-class TrustedProxies(Struct, frozen=True, kw_only=True):
-    """The proxies whose word on the addresses of their clients counts.
+class ClientAddresses:
+    """Finds the addresses of clients.
 
-    :raises ValueError: a network is malformed.
+    :param proxies: the trusted ones, as addresses like `192.0.2.1` or networks like `10.0.0.0/8`
+    :raises ValueError: one of them is malformed.
     """
 
-    networks: tuple[str, ...] = ("127.0.0.0/8", "::1")
-    """Addresses like `192.0.2.1`, or networks like `10.0.0.0/8`. The default is this machine."""
-    header: str = "X-Forwarded-For"
-    """The header that they set. Only one counts, because proxies pass on all others unchanged."""
-
-    def __post_init__(self) -> None:
-        for network in self.networks:
-            parse_network(network)
-
-
-class ClientAddresses:
-    """Finds the addresses of clients."""
-
-    def __init__(self, proxies: TrustedProxies) -> None:
-        self._networks = [parse_network(network) for network in proxies.networks]
-        self.header = proxies.header
+    def __init__(self, proxies: Sequence[str]) -> None:
+        self._networks = [parse_network(network) for network in proxies]
         self.is_proxy = lru_cache(_CACHED_PROXIES)(self._is_proxy)
         """Whether the connections of an address come from a trusted proxy."""
-        self._has_parameters = proxies.header.lower() == FORWARDED.lower()
 
     def _is_proxy(self, peer: str) -> bool:
         address = parse_address(peer)
@@ -61,7 +46,7 @@ class ClientAddresses:
         None if it is this machine, or a trusted proxy sends no header.
 
         :param peer: the address at the other end of the connection; "" for a Unix socket
-        :param forwarded: all values of the header `header`
+        :param forwarded: all values of `HEADER`
         """
         if not self.is_proxy(peer):
             address = parse_address(peer)
@@ -81,7 +66,7 @@ class ClientAddresses:
         """
         address = None
         for text in reversed(",".join(forwarded).rsplit(",", _MAX_PROXIES)[-_MAX_PROXIES:]):
-            address = parse_address(_for_parameter(text) if self._has_parameters else text)
+            address = parse_address(text)
             if address is None or not self._is_trusted(address):
                 break
         return address
@@ -116,15 +101,6 @@ def parse_address(text: str) -> Address | None:
         return None
     mapped = address.ipv4_mapped if isinstance(address, ipaddress.IPv6Address) else None
     return mapped or address
-
-
-def _for_parameter(element: str) -> str:
-    """Return the `for` of an element like `for="[2001:db8::1]:4711";proto=https`."""
-    for pair in element.split(";"):
-        name, _, value = pair.partition("=")
-        if name.strip().lower() == "for":
-            return value.strip().strip('"')
-    return ""
 
 
 def _subscriber(address: Address) -> str:

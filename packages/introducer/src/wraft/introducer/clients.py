@@ -25,16 +25,19 @@ from websockets.protocol import State
 from websockets.server import ServerProtocol
 
 from wraft.introducer.connection import ClientSocket, Service
+from wraft.introducer.frames import INTERNAL_ERROR, Closing
 from wraft.introducer.handshake import Handshake, Visitor
 from wraft.introducer.limits import BYTES_PER_TOKEN, Limits
-from wraft.introducer.refusals import INTERNAL_ERROR, Closing
 from wraft.introducer.room_rules import Introducer
-from wraft.introducer.status_pages import LIBRARY_LOGGER
 
 if TYPE_CHECKING:
     from wraft.keeper import KeeperServer
 
 logger = logging.getLogger("wraft.introducer")
+
+LIBRARY_LOGGER: Final = logging.getLogger("wraft.introducer.websockets")
+# At level DEBUG the library logs every frame, and the content of signals must not get into a log.
+LIBRARY_LOGGER.setLevel(logging.WARNING)
 
 BACKLOG: Final = 1000
 """Clients that can connect at the same moment. After a restart all of them do."""
@@ -192,7 +195,7 @@ class WebSocket(ServerConnection, asyncio.BufferedProtocol):
         """Return the response to the HTTP request, or None to open the WebSocket."""
         answer = self._clients.handshake.answer(self.peer, request, _now())
         if not isinstance(answer, Visitor):
-            return answer.response()
+            return answer
         self._visitor = answer
         return None
 

@@ -6,9 +6,8 @@ from typing import Final
 
 from msgspec import Struct
 
-from wraft.introducer.frames import Refused, encode
+from wraft.introducer.frames import Closing, RefusalError, Refused, encode
 from wraft.introducer.limits import AddressUse, Limits, TokenBucket
-from wraft.introducer.refusals import Closing, RefusalError
 
 _MOST_WAITING: Final = 128 << 20
 """Bytes for all clients together. With more, nothing is added for those that already have much."""

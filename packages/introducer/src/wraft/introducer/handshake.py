@@ -3,20 +3,21 @@
 import http
 import logging
 import re
+from collections.abc import Callable, Mapping, Sequence
 from typing import Final
+from urllib.parse import parse_qs
 
 from msgspec import Struct
-from websockets.http11 import Request
+from websockets.datastructures import Headers
+from websockets.http11 import Request, Response
 
-from wraft.introducer.access_tokens import AccessTokens, token_of
-from wraft.introducer.client_address import ClientAddresses
-from wraft.introducer.refusals import Code, RefusalError
+from wraft.introducer.client_address import HEADER, ClientAddresses
+from wraft.introducer.frames import Code, RefusalError
 from wraft.introducer.room_rules import Introducer
-from wraft.introducer.settings import Settings
-from wraft.introducer.status_pages import HEALTH_PATH, METRICS_PATH, Page, StatusPages
 
 logger = logging.getLogger("wraft.introducer")
 
+HEALTH_PATH = "/healthz"
 WEBSOCKET_PATH = "/v1"
 KEEPER_PATH = "/keeper/v1"
 
@@ -43,6 +44,24 @@ def host_name(host: str = "") -> str:
     return re.sub(r":[0-9]*$", "", host.lower()).strip("[]")
 
 
+def page(
+    body: str,
+    status: http.HTTPStatus = http.HTTPStatus.OK,
+    content_type: str = "text/plain; charset=utf-8",
+) -> Response:
+    """Return an HTTP response, after which the connection ends."""
+    encoded = body.encode()
+    headers = {
+        "Connection": "close",
+        "Content-Length": str(len(encoded)),
+        "Content-Type": content_type,
+        "Cache-Control": "no-store",
+        # The pages are public, and pages of other origins show whether the introducer is up.
+        "Access-Control-Allow-Origin": "*",
+    }
+    return Response(status.value, status.phrase, Headers(headers), encoded)
+
+
 class Visitor(Struct, frozen=True):
     """A client whose WebSocket opens."""
 
@@ -60,16 +79,27 @@ class Handshake:
 
     A client without an `Origin` header is not a page, and may connect whatever the origins are: the
     header protects users of browsers, and other programs could forge it.
+
+    :param pages: makes the status page of each path
+    :param origins: see `parse_origin`; None allows all
     """
 
-    def __init__(self, introducer: Introducer, pages: StatusPages, settings: Settings) -> None:
+    def __init__(
+        self,
+        introducer: Introducer,
+        pages: Mapping[str, Callable[[], Response]],
+        *,
+        origins: frozenset[str] | None,
+        trusted_proxies: Sequence[str],
+        token_secret: str,
+        with_keeper: bool,
+    ) -> None:
         self._introducer = introducer
         self._pages = pages
-        self._origins = settings.origins
-        self._addresses = ClientAddresses(settings.proxies)
-        self._tokens = AccessTokens(settings.token_secret) if settings.token_secret else None
-        self._with_metrics = settings.metrics_address is None
-        self._with_keeper = settings.keeping is not None
+        self._origins = origins
+        self._addresses = ClientAddresses(trusted_proxies)
+        self._token_secret = token_secret
+        self._with_keeper = with_keeper
         self._has_warned = False
 
     def may_connect(self, peer: str, now: float) -> bool:
@@ -82,9 +112,9 @@ class Handshake:
             return True  # the request tells whose connection it is
         return self._introducer.may_connect(self._addresses.find(peer, ()), now)
 
-    def answer(self, peer: str, request: Request, now: float) -> Page | Visitor:
+    def answer(self, peer: str, request: Request, now: float) -> Response | Visitor:
         """Return a page, or the visitor for whom a WebSocket is to open. See `may_connect`."""
-        forwarded = request.headers.get_all(self._addresses.header)
+        forwarded = request.headers.get_all(HEADER)
         address = self._addresses.find(peer, forwarded)
         if forwarded and not self._addresses.is_proxy(peer):
             self._warn_of_unknown_proxy()
@@ -94,9 +124,8 @@ class Handshake:
                 "Too many connections of this network in a minute. Try again in a minute.\n",
             )
         path = request.path.partition("?")[0]
-        page = self._pages.find(path)
-        if page is not None and (path != METRICS_PATH or self._with_metrics):
-            return page
+        if path in self._pages:
+            return self._pages[path]()
         if path == KEEPER_PATH and not self._with_keeper:
             return self._reject(
                 http.HTTPStatus.NOT_FOUND,
@@ -115,7 +144,7 @@ class Handshake:
             )
         if path == KEEPER_PATH:  # its token comes in the first frame
             return Visitor(address, None, host_name(*request.headers.get_all("Host")[:1]))
-        problem = self.check_token(token_of(request.path)) if self._tokens else None
+        problem = self.check_token(token_of(request.path))
         return Visitor(address, None if problem is None else RefusalError(Code.BAD_TOKEN, problem))
 
     def _warn_of_unknown_proxy(self) -> None:
@@ -125,12 +154,12 @@ class Handshake:
             logger.warning(
                 "a client that is no --trusted-proxy sends the header %s. If it is your web server,"
                 " name it: all its clients share the limits of one address",
-                self._addresses.header,
+                HEADER,
             )
 
     def check_token(self, token: str | None) -> str | None:
         """Return what is wrong with an access token and what to do; None if it is accepted."""
-        problem = None if self._tokens is None else self._tokens.find_problem(token)
+        problem = find_token_problem(token, self._token_secret) if self._token_secret else None
         if problem is None:
             return None
         return f"{problem}. Reload the page. If that does not help, tell the owner of the site."
@@ -138,6 +167,72 @@ class Handshake:
     def _is_allowed(self, origins: list[str]) -> bool:
         return self._origins is None or self._origins.issuperset(origins)
 
-    def _reject(self, status: http.HTTPStatus, reason: str) -> Page:
+    def _reject(self, status: http.HTTPStatus, reason: str) -> Response:
         self._introducer.metrics.count_rejection(status)
-        return Page(reason, status=status)
+        return page(reason, status)
+
+
+# --- the tokens with which a site admits its visitors --------------------------------------------
+# The site's own server signs a JSON Web Token (RFC 7519) with a secret that the introducer knows.
+# The page adds it to the introducer's address as `?token=...`: it can set no header of a WebSocket.
+
+MIN_SECRET_BYTES = 32
+"""RFC 7518, section 3.2: a key must be at least as long as the hash."""
+CLOCK_DIFFERENCE = 60.0
+"""Seconds by which the clocks of the site's server and of the introducer may differ."""
+
+
+def find_token_problem(token: str | None, secret: str) -> str | None:
+    """Return what is wrong with a token, without a full stop; None if it is valid.
+
+    A valid one has the algorithm HS256 and an `exp`, and is signed with `secret`.
+    """
+    import jwt  # noqa: PLC0415  loads slowly, and most introducers do not need it
+
+    if not token:
+        return "This device has no token of the site"
+    try:
+        jwt.decode(
+            token,
+            secret,
+            algorithms=["HS256"],
+            options={
+                "require": ["exp"],
+                "verify_aud": False,
+                "verify_sub": False,  # it would refuse the number of a user
+                "verify_jti": False,
+            },
+            leeway=CLOCK_DIFFERENCE,
+        )
+    except jwt.ExpiredSignatureError:
+        return "The token of this device has expired"
+    except jwt.InvalidSignatureError:
+        return "The token of this device is signed with another secret"
+    except jwt.MissingRequiredClaimError:
+        return "The token of this device has no time of expiry, `exp`"
+    except jwt.ImmatureSignatureError:
+        return "The token of this device is not valid yet, so a clock is wrong"
+    except (jwt.InvalidTokenError, ValueError, RecursionError, OverflowError):
+        return "The token of this device is malformed"
+    return None
+
+
+def check_secret(secret: str) -> None:
+    """Check the secret for tokens; "" is none.
+
+    :raises ValueError: it is too short.
+    """
+    if 0 < len(secret.encode()) < MIN_SECRET_BYTES:
+        raise ValueError(
+            f"token_secret must have at least {MIN_SECRET_BYTES} bytes. `openssl rand -hex 32`"
+            " makes one"
+        )
+
+
+def token_of(path: str) -> str | None:
+    """Return the token in the address of a request, such as `/v1?token=...`."""
+    try:
+        values = parse_qs(path.partition("?")[2], max_num_fields=16).get("token")
+    except ValueError:
+        return None
+    return values[0] if values else None

@@ -1,4 +1,7 @@
-"""What the introducer counts, in the text format of Prometheus, version 0.0.4."""
+"""What the introducer counts, and its text format for Prometheus.
+
+No metric has the name of a room, a member or an address.
+"""
 
 from collections.abc import Iterable
 from typing import Final

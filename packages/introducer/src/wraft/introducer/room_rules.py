@@ -18,12 +18,18 @@ from msgspec import Struct
 
 from wraft.introducer.connection import ClientSocket, Connections, Room, Service
 from wraft.introducer.frames import (
+    GOING_AWAY,
+    LEFT,
     PROTOCOL,
+    UNANSWERED,
+    Closing,
+    Code,
     Join,
     Joined,
     Left,
     LeftReason,
     NewIceServers,
+    RefusalError,
     RelayedSignal,
     Signal,
     Welcome,
@@ -41,14 +47,6 @@ from wraft.introducer.limits import (
     token_cost,
 )
 from wraft.introducer.metrics import Counts, Metrics
-from wraft.introducer.refusals import (
-    GOING_AWAY,
-    LEFT,
-    UNANSWERED,
-    Closing,
-    Code,
-    RefusalError,
-)
 
 _REPLACED = "This member is connected again, so this older connection was closed."
 

@@ -2,27 +2,78 @@
 
 import asyncio
 import contextlib
+import http
+import json
 import socket
 import time
-from collections.abc import AsyncIterator, Iterable
+from collections.abc import AsyncIterator, Iterable, Sequence
 from types import TracebackType
 from typing import TYPE_CHECKING, Final, Self
 
+from msgspec import Struct
+from msgspec.structs import asdict
 from websockets.asyncio.server import Server as Listener
+from websockets.asyncio.server import ServerConnection
+from websockets.asyncio.server import serve as listen
+from websockets.http11 import Request, Response
 
-from wraft.introducer.access_tokens import check_secret
-from wraft.introducer.client_address import TrustedProxies
-from wraft.introducer.clients import Clients
-from wraft.introducer.handshake import WEBSOCKET_PATH, Handshake, parse_origin
+from wraft.introducer.client_address import THIS_MACHINE
+from wraft.introducer.clients import LIBRARY_LOGGER, Clients
+from wraft.introducer.handshake import (
+    HEALTH_PATH,
+    WEBSOCKET_PATH,
+    Handshake,
+    check_secret,
+    page,
+    parse_origin,
+)
 from wraft.introducer.ice_servers import IceServer, IceServers
 from wraft.introducer.limits import Limits
-from wraft.introducer.metrics import KEEPER_METRICS, Counts, Metrics
+from wraft.introducer.metrics import CONTENT_TYPE, KEEPER_METRICS, Counts, Metrics, prometheus_text
 from wraft.introducer.room_rules import Introducer
-from wraft.introducer.settings import Keeping, Settings
-from wraft.introducer.status_pages import StatusPages, serve_pages
 
 if TYPE_CHECKING:
     from wraft.keeper import KeeperServer
+
+
+_SEND_BUFFER_BYTES: Final = 32_768
+"""Enough for 160 KB a second to the other side of the world. By itself, Linux keeps up to 4 MB for
+each connection. Then a few hundred hostile clients take the memory that it has for all."""
+
+
+class Keeping(Struct, frozen=True, kw_only=True):
+    """The settings of the keeper. See `wraft.keeper.Limits` for its limits."""
+
+    location: str
+    """A folder for SQLite, or an address like `postgresql://...`."""
+    hosts: tuple[str, ...] = ()
+    copy_bytes: int = 16_000_000
+    total_bytes: int = 10_000_000_000
+    address_copies: int = 200
+    days: int = 365
+    room_viewers: int = 1000
+
+
+class Settings(Struct, frozen=True, kw_only=True):
+    """All settings of an introducer but the address at which it listens. See `serve`."""
+
+    limits: Limits = Limits()
+    ice_servers: IceServers = IceServers()
+    origins: frozenset[str] | None = None
+    """In the form of browsers: see `parse_origin`."""
+    trusted_proxies: tuple[str, ...] = THIS_MACHINE
+    token_secret: str = ""
+    metrics_address: tuple[str, int] | None = None
+    log_clients: bool = False
+    keeping: Keeping | None = None
+
+    def __repr__(self) -> str:
+        # Without the secret, which must not get into a log.
+        return f"Settings(limits={self.limits}, ice_servers={self.ice_servers})"
+
+
+class MetricsAddressError(OSError):
+    """The introducer cannot listen at `Settings.metrics_address`."""
 
 
 class KeeperError(Exception):
@@ -74,8 +125,15 @@ class Server:
         self._settings = settings
         self._renewal: asyncio.TimerHandle | None = None
         self._introducer = Introducer(settings.limits, self._ice_servers_for)
-        self._pages = StatusPages(self)
-        self._handshake = Handshake(self._introducer, self._pages, settings)
+        self._pages = {HEALTH_PATH: self._health_page, "/metrics": self._metrics_page}
+        self._handshake = Handshake(
+            self._introducer,
+            {HEALTH_PATH: self._health_page} if settings.metrics_address else self._pages,
+            origins=settings.origins,
+            trusted_proxies=settings.trusted_proxies,
+            token_secret=settings.token_secret,
+            with_keeper=settings.keeping is not None,
+        )
         self._clients: Clients
         self._keeper: KeeperServer | None = None
         self._exits = contextlib.AsyncExitStack()
@@ -84,12 +142,14 @@ class Server:
     @property
     def port(self) -> int:
         """The TCP port, of the first address if `host` has several."""
-        return address_of(self._listener)[1]
+        return self._bound_address()[1]
 
     @property
     def url(self) -> str:
         """The URL for clients on this machine, of the first address if `host` has several."""
-        return url_of(self._listener)
+        host, port = self._bound_address()
+        host = {"0.0.0.0": "127.0.0.1", "::": "::1"}.get(host, host)  # noqa: S104  this binds nothing
+        return f"ws://{f'[{host}]' if ':' in host else host}:{port}{WEBSOCKET_PATH}"
 
     def counts(self) -> Counts:
         """Return how many rooms, members and connections there are."""
@@ -111,9 +171,7 @@ class Server:
             if keeper := make_keeper(settings, self._handshake):
                 self._keeper = await exits.enter_async_context(keeper)
             if settings.metrics_address is not None:
-                await exits.enter_async_context(
-                    await serve_pages(self._pages, *settings.metrics_address)
-                )
+                await exits.enter_async_context(await self._serve_pages(*settings.metrics_address))
             self._clients = Clients(
                 self._introducer,
                 self._handshake,
@@ -123,7 +181,8 @@ class Server:
             )
             self._listener = await self._clients.listen(*self._address)
             exits.push_async_callback(self._clients.stop, self._listener)
-            limit_send_buffers(self._listener)
+            for listening in self._listener.sockets:  # Accepted sockets inherit the option.
+                listening.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, _SEND_BUFFER_BYTES)
             self._renew_credentials_later()
             self._exits = exits.pop_all()
         return self
@@ -137,6 +196,34 @@ class Server:
         if self._renewal is not None:
             self._renewal.cancel()
         await self._exits.aclose()
+
+    def _bound_address(self) -> tuple[str, int]:
+        if self._listener is None or not self._listener.sockets:
+            raise RuntimeError("the introducer does not listen")
+        host, port = self._listener.sockets[0].getsockname()[:2]
+        return host, port
+
+    async def _serve_pages(self, host: str, port: int) -> Listener:
+        """Serve the status pages at an address of their own, which can be private."""
+
+        def answer(_: ServerConnection, request: Request) -> Response:
+            make = self._pages.get(request.path.partition("?")[0])
+            return make() if make else page("Not found.\n", http.HTTPStatus.NOT_FOUND)
+
+        never_called = ServerConnection.wait_closed  # No request gets a WebSocket.
+        try:
+            return await listen(
+                never_called, host, port, process_request=answer, logger=LIBRARY_LOGGER
+            )
+        except OSError as error:
+            raise MetricsAddressError(error.errno, error.strerror) from error
+
+    def _health_page(self) -> Response:
+        health = {"status": "ok", **asdict(self.counts())}
+        return page(json.dumps(health, separators=(",", ":")), content_type="application/json")
+
+    def _metrics_page(self) -> Response:
+        return page(prometheus_text(self.counts(), self.metrics), content_type=CONTENT_TYPE)
 
     def _ice_servers_for(self, member: str) -> tuple[IceServer, ...]:
         return self._settings.ice_servers.for_member(member, time.time())
@@ -158,7 +245,7 @@ def serve(
     limits: Limits | None = None,
     origins: Iterable[str] | None = None,
     ice_servers: IceServers | None = None,
-    proxies: TrustedProxies | None = None,
+    trusted_proxies: Sequence[str] = THIS_MACHINE,
     token_secret: str = "",
     metrics_address: tuple[str, int] | None = None,
     log_clients: bool = False,
@@ -173,14 +260,15 @@ def serve(
     :param port: the TCP port; 0 selects a free one, which `Server.port` returns
     :param origins: the origins whose pages may connect, like "https://example.org"; None allows all
     :param ice_servers: the STUN and TURN servers that members use; None for none
-    :param proxies: the reverse proxies that tell the addresses of their clients; None for this
-        machine
+    :param trusted_proxies: the reverse proxies whose header `X-Forwarded-For` counts, like
+        "192.0.2.1" or "10.0.0.0/8"; by default this machine
     :param token_secret: admit only clients whose token is signed with this secret; "" admits all
     :param metrics_address: the host and port at which `/metrics` is served; None for those above
     :param log_clients: whether the log has the addresses, members and rooms of clients
     :param keep: serve a keeper, with its database in this folder; see `wraft introducer --keep`
     :raises TypeError: an argument has the wrong type.
-    :raises ValueError: the port is out of range, an origin is malformed, or the secret is short.
+    :raises ValueError: the port is out of range, an origin or a proxy is malformed, or the secret
+        is short.
     :raises OSError: it cannot listen on this address. Raised at the beginning of the block.
     :raises KeeperError: the keeper cannot start. Likewise.
     """
@@ -190,7 +278,7 @@ def serve(
         ("keep", keep, str, "the name of a folder"),
         ("limits", limits, Limits | None, "a Limits"),
         ("ice_servers", ice_servers, IceServers | None, "an IceServers"),
-        ("proxies", proxies, TrustedProxies | None, "a TrustedProxies"),
+        ("trusted_proxies", trusted_proxies, list | tuple, "a list"),
     ):
         if not isinstance(value, kind):
             raise TypeError(f"{name} is {value!r}, but must be {expected}")
@@ -203,42 +291,10 @@ def serve(
         limits=limits or Limits(),
         ice_servers=ice_servers or IceServers(),
         origins=None if origins is None else frozenset(map(parse_origin, origins)),
-        proxies=proxies or TrustedProxies(),
+        trusted_proxies=tuple(trusted_proxies),
         token_secret=token_secret,
         metrics_address=metrics_address,
         log_clients=log_clients,
         keeping=Keeping(location=keep) if keep else None,
     )
     return Server((host, port), settings)
-
-
-# --- the listening sockets -----------------------------------------------------------------------
-
-
-def address_of(listener: Listener | None) -> tuple[str, int]:
-    """Return the host and port; the first ones if there are several.
-
-    :raises RuntimeError: the server does not listen.
-    """
-    if listener is None or not listener.sockets:
-        raise RuntimeError("the introducer does not listen")
-    host, port = listener.sockets[0].getsockname()[:2]
-    return host, port
-
-
-def url_of(listener: Listener | None) -> str:
-    """Return the URL for clients on this machine. See `address_of`."""
-    host, port = address_of(listener)
-    host = {"0.0.0.0": "127.0.0.1", "::": "::1"}.get(host, host)  # noqa: S104  this binds nothing
-    return f"ws://{f'[{host}]' if ':' in host else host}:{port}{WEBSOCKET_PATH}"
-
-
-_SEND_BUFFER_BYTES: Final = 32_768
-"""Enough for 160 KB a second to the other side of the world. By itself, Linux keeps up to 4 MB for
-each connection. Then a few hundred hostile clients take the memory that it has for all."""
-
-
-def limit_send_buffers(listener: Listener) -> None:
-    """Limit the buffers of all connections that a server will accept."""
-    for listening in listener.sockets:
-        listening.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, _SEND_BUFFER_BYTES)

@@ -16,8 +16,8 @@ _ADVICE: Final = {
     "bad_token": "Give this member a valid token with --introducer-token-file. The file is read "
     "again at each attempt, so a new token in it needs no restart.",
     "bad_protocol": "Update the older of the two programs.",
-    "room_full": "Stop members that nobody needs, or raise --room-members of the introducer.",
-    "too_many_rooms": "Raise --rooms of the introducer, or use another one.",
+    "room_full": "Stop members that nobody needs.",
+    "too_many_rooms": "Raise --connections of the introducer, or use another one.",
     "too_many_connections": "Raise --connections or --address-connections of the introducer.",
     "replaced": "If another process runs this member, stop one of the two.",
 }
