@@ -311,7 +311,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "the view secret is the seed of the signing key",
         "test_it_has_only_a_derived_secret_and_the_public_key",
-        "transport/keeper/keys.py",
+        "transport/keeper/sealing.py",
         "wraft view secret 1",
         "wraft keeper signature 1",
     ),

@@ -19,9 +19,15 @@ from wraft.core.wire.messages import (
     Removal,
 )
 from wraft.transport.keeper import frames
-from wraft.transport.keeper.keys import signer_of, view_key_of
 from wraft.transport.keeper.native import NativePlatform
-from wraft.transport.keeper.sealing import Forged, LogKey, open_reply, seal_request
+from wraft.transport.keeper.sealing import (
+    Forged,
+    LogKey,
+    open_reply,
+    seal_request,
+    signer_of,
+    view_key_of,
+)
 
 KEY = "1" * 32
 LOG = (Entry(5, 2, NOOP, b"nonce"), Entry(6, 2, COMMAND, b"milk"), Entry(7, 2, COMMAND, b"eggs", 9))

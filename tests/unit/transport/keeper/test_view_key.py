@@ -7,8 +7,8 @@ import pytest
 from wraft.transport.common.cluster_key import InvalidInvitationError, hide_keys, parse_invitation
 from wraft.transport.common.view_key import ViewKey
 from wraft.transport.keeper import view_key_of
-from wraft.transport.keeper.keys import signer_of
 from wraft.transport.keeper.native import NativePlatform
+from wraft.transport.keeper.sealing import signer_of
 
 KEY = "0123456789abcdef" * 2
 VIEW = ViewKey(bytes(range(16)), bytes(range(32)))

@@ -11,7 +11,6 @@ import time
 from collections import Counter
 from collections.abc import Callable, Collection
 from functools import partial
-from types import TracebackType
 from typing import Final, NamedTuple, Protocol, Self
 
 from cryptography.exceptions import InvalidSignature
@@ -150,12 +149,7 @@ class KeeperServer:
         self._sweep()
         return self
 
-    async def __aexit__(
-        self,
-        kind: type[BaseException] | None,
-        error: BaseException | None,
-        traceback: TracebackType | None,
-    ) -> None:
+    async def __aexit__(self, *_: object) -> None:
         self._is_stopping = True
         if self._sweeper is not None:
             self._sweeper.cancel()
@@ -392,7 +386,7 @@ class KeeperServer:
         if not is_other and outcome.term_before != room.term:
             # Another process has members of this room, too. They could neither reach these ones
             # nor know their leader. The load balancer brings all together.
-            self._close_room(room, _CONNECT_AGAIN, "the room has moved: connect again")
+            self._disconnect_all(room)
             return
         room.keeper_id, room.is_closed, room.term = (
             outcome.keeper_id,
@@ -457,12 +451,12 @@ class KeeperServer:
             self._jobs.add(Job(None, lambda _: forget(connection.member), lambda _: None))
         return room
 
-    def _close_room(self, room: _Room, code: int, reason: str) -> None:
+    def _disconnect_all(self, room: _Room) -> None:
         if room.members:
             del self._rooms[room.name]
         for member in tuple(room.members.values()):
             self._leave(member)
-            member.link.close(code, reason)
+            member.link.close(_CONNECT_AGAIN, "the room has moved: connect again")
 
     def _sweep(self) -> None:
         """Delete expired copies, a few at a time."""

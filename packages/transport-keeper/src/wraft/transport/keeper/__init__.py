@@ -3,11 +3,16 @@
 A process uses `native.NativeKeeperTransport`, and a page `browser.BrowserKeeperTransport`.
 """
 
-from wraft.transport.keeper.connection import Token, is_keeper_address
-from wraft.transport.keeper.events import KeeperChanged, KeeperEvent, KeeperInfo, OtherCopy
+from wraft.transport.keeper.connection import (
+    KeeperChanged,
+    KeeperEvent,
+    KeeperInfo,
+    Token,
+    is_keeper_address,
+)
 from wraft.transport.keeper.following import SourceStatus, follow
-from wraft.transport.keeper.keys import view_key_of
-from wraft.transport.keeper.transport import KeeperTransport
+from wraft.transport.keeper.sealing import view_key_of
+from wraft.transport.keeper.transport import KeeperTransport, OtherCopy
 
 __all__ = [
     "KeeperChanged",

@@ -114,10 +114,7 @@ class _Signer:
         self._signer = signer
         self.public_key: bytes = signer.publicKey.to_bytes()
 
-    async def sign(self, data: bytes) -> bytes:
-        return (await self.sign_all([data]))[0]
-
-    async def sign_all(self, items: Sequence[bytes]) -> list[bytes]:
+    async def sign(self, items: Sequence[bytes]) -> list[bytes]:
         return [signature.to_bytes() for signature in await self._signer.sign(to_js(items))]
 
 

@@ -11,14 +11,15 @@ import re
 import secrets
 import time
 from collections import deque
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterable
 from contextlib import suppress
 from functools import partial
 from random import SystemRandom
-from typing import Final, Protocol, TypeAlias
+from typing import Final, TypeAlias
 from urllib.parse import urlsplit
 
 import msgspec
+from msgspec import Struct
 from msgspec.structs import replace
 
 from wraft.core import OperationRefused
@@ -26,13 +27,27 @@ from wraft.core.errors import MalformedMessage, UnsupportedVersion
 from wraft.core.keeper import KeeperReply, KeeperRequest
 from wraft.core.wire.codec import decode_any_message, decode_header, encode_header, encode_message
 from wraft.core.wire.messages import AppendReply, FetchLog, FetchReply, Header
-from wraft.transport.common import LinkSettings, retry_delay
+from wraft.transport.common import (
+    AddressFailed,
+    ConnectionFailed,
+    LinkSettings,
+    OlderIncarnationSeen,
+    PeerConnected,
+    PeerLost,
+    SupersededBy,
+    retry_delay,
+)
 from wraft.transport.common.link import Liveness, Verdict
 from wraft.transport.keeper import frames
-from wraft.transport.keeper.events import KeeperInfo
-from wraft.transport.keeper.keys import signer_of, view_key_of
 from wraft.transport.keeper.platform import Platform, Socket, Unsupported
-from wraft.transport.keeper.sealing import Forged, LogKey, open_reply, seal_request
+from wraft.transport.keeper.sealing import (
+    Forged,
+    LogKey,
+    open_reply,
+    seal_request,
+    signer_of,
+    view_key_of,
+)
 
 Token: TypeAlias = str | Callable[[], Awaitable[str]]
 """A token for keepers that need one, or a function that gets one before each connection."""
@@ -67,6 +82,13 @@ def is_keeper_address(url: object) -> bool:
         return False
 
 
+def check_addresses(urls: Iterable[str]) -> None:
+    """:raises ValueError: one of them cannot be the address of a keeper"""
+    for url in urls:
+        if not is_keeper_address(url):
+            raise ValueError(f"urls has {url!r}, not a URL that starts with wss:// or ws://")
+
+
 def room_url(url: str, public_key: bytes) -> str:
     """Return the address to dial. It names the room, for a load balancer."""
     parts = urlsplit(url)
@@ -84,8 +106,44 @@ async def get_token(token: Token) -> str:
         raise ConnectionError("there is no token") from None
 
 
-class Owner(Protocol):
-    """What a connection reports to."""
+class KeeperInfo(Struct, frozen=True):
+    """What a member knows about the keeper at one address."""
+
+    url: str
+    connected: bool = False
+    keeper_id: str | None = None
+    """The id of its copy, as in `Status.keepers`. None if it has none, or is not connected."""
+    used_bytes: int = 0
+    max_bytes: int = 0
+    days: int = 0
+    """It deletes a copy that nobody uses for so long; 0: never."""
+    problem: str | None = None
+    """The latest refusal or forgery, as a sentence. None once it is over."""
+    is_closed: bool = False
+    """It says that this link was replaced by a new one. It then has no copy, and starts none."""
+
+
+class KeeperChanged(Struct, frozen=True, tag=True):
+    """An item of `KeeperTransport.keepers` has changed."""
+
+    keeper: KeeperInfo
+    before: KeeperInfo
+
+
+KeeperEvent: TypeAlias = (
+    KeeperChanged
+    | AddressFailed
+    | PeerConnected
+    | PeerLost
+    | ConnectionFailed
+    | SupersededBy
+    | OlderIncarnationSeen
+)
+"""The first two are about keepers, and the others about links to members through the relay."""
+
+
+class Owner:
+    """What a connection reports to. This base ignores it all, which suits a short visit."""
 
     def on_changed(self, keeper: "KeeperConnection", before: KeeperInfo, /) -> None:
         """`info` has changed, or `peers`."""
@@ -317,7 +375,8 @@ class KeeperConnection:
                 challenge = await self._receive(socket, frames.Challenge)
                 assert isinstance(challenge, frames.Challenge)  # noqa: S101 - for the type checker
                 host = urlsplit(self.info.url).hostname or ""
-                signature = await signer.sign(frames.signed_bytes(challenge.nonce, member, host))
+                signed = frames.signed_bytes(challenge.nonce, member, host)
+                [signature] = await signer.sign([signed])
                 hello = frames.Hello(signer.public_key, signature, member, token, host)
                 await socket.send(frames.encode_frame(hello))
                 deadline.reschedule(None)
@@ -378,9 +437,7 @@ class KeeperConnection:
             self._liveness.received = self._has_answered = True
             self.failure = ""
             if isinstance(frame, frames.Refused):
-                # It reaches terminals and pages, and comes from a server that nobody has to trust.
-                sentence = "".join(filter(str.isprintable, frame.sentence))
-                self._report(frame.reason, f"{self.name} refuses: {sentence}")
+                self._report(frame.reason, f"{self.name} refuses: {frame.printable}")
             elif frame is not None and isinstance(frame, expected):
                 return frame
             else:

@@ -28,7 +28,7 @@ from wraft.core.wire.messages import FetchReply, InstallSnapshot
 from wraft.transport.common import retry_delay
 from wraft.transport.common.view_key import ViewKey
 from wraft.transport.keeper import frames
-from wraft.transport.keeper.connection import Token, get_token, is_keeper_address, room_url
+from wraft.transport.keeper.connection import Token, check_addresses, get_token, room_url
 from wraft.transport.keeper.platform import Platform, Socket, Unsupported
 from wraft.transport.keeper.sealing import Forged, LogKey, open_reply
 
@@ -76,11 +76,8 @@ async def follow(
     :param token: see `KeeperTransport`
     :raises ValueError: an address is malformed
     """
-    for url in urls:
-        if not is_keeper_address(url):
-            raise ValueError(f"urls has {url!r}, not a URL that starts with wss:// or ws://")
-    follower = _Follower(viewer, view_key, platform, report, token or "")
-    follower.keepers = [_Keeper(url) for url in urls]
+    check_addresses(urls)
+    follower = _Follower(viewer, view_key, urls, platform, report=report, token=token or "")
     await asyncio.gather(*map(follower.run, follower.keepers))
 
 
@@ -107,16 +104,17 @@ class _Keeper(msgspec.Struct):
 
 
 class _Follower:
-    keepers: Sequence[_Keeper]
-
     def __init__(
         self,
         viewer: Viewer[Any],
         view_key: ViewKey,
+        urls: Sequence[str],
         platform: Platform,
+        *,
         report: Callable[[SourceStatus], object],
         token: Token,
     ) -> None:
+        self.keepers = [_Keeper(url) for url in urls]
         self._viewer = viewer
         self._public_key = view_key.public_key
         self._log_key = LogKey(platform, view_key)
@@ -163,7 +161,7 @@ class _Follower:
                     deadline.reschedule(None)  # A large snapshot takes its time.
                     if isinstance(frame, frames.Refused):
                         self._is_replaced |= frame.reason == "new-link"
-                        return "".join(filter(str.isprintable, frame.sentence))
+                        return frame.printable
                     if isinstance(frame, frames.Challenge):
                         await socket.send(frames.encode_frame(watch))
                         await socket.send(frames.encode_frame(frames.Fetch(self._viewer.index)))

@@ -123,6 +123,11 @@ class Refused(Struct, frozen=True, array_like=True, tag=9):
     reason: Annotated[str, Meta(max_length=32)]
     sentence: Annotated[str, Meta(max_length=1000)]
 
+    @property
+    def printable(self) -> str:
+        """`sentence`, safe for terminals and pages: nobody has to trust the server."""
+        return "".join(filter(str.isprintable, self.sentence))
+
 
 class Ping(Struct, frozen=True, array_like=True, tag=10):
     """Asks for `Copy`. A page cannot send the pings of WebSocket to test its connection."""

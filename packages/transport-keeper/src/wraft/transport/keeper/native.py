@@ -48,10 +48,7 @@ class _Signer:
         self._key = Ed25519PrivateKey.from_private_bytes(seed)
         self.public_key = self._key.public_key().public_bytes_raw()
 
-    async def sign(self, data: bytes) -> bytes:
-        return self._key.sign(data)
-
-    async def sign_all(self, items: Sequence[bytes]) -> list[bytes]:
+    async def sign(self, items: Sequence[bytes]) -> list[bytes]:
         return [self._key.sign(data) for data in items]
 
 

@@ -27,10 +27,7 @@ class Signer(Protocol):
 
     public_key: bytes
 
-    async def sign(self, data: bytes) -> bytes:
-        """Return the signature."""
-
-    async def sign_all(self, items: Sequence[bytes]) -> list[bytes]:
+    async def sign(self, items: Sequence[bytes]) -> list[bytes]:
         """Return the signature of each. It is one call, because a call costs in a page."""
 
 

@@ -24,8 +24,7 @@ from wraft.transport.common.incarnations import Comparison
 from wraft.transport.common.link import LOW_THRESHOLD, Channel, Link
 from wraft.transport.common.link_table import LinkTable
 from wraft.transport.keeper import frames
-from wraft.transport.keeper.connection import KeeperConnection
-from wraft.transport.keeper.events import KeeperEvent
+from wraft.transport.keeper.connection import KeeperConnection, KeeperEvent
 from wraft.transport.keeper.platform import Cipher
 from wraft.transport.keeper.sealing import Forged
 

@@ -6,6 +6,7 @@ before it. So a keeper cannot join entries of two leaders that never were in one
 contains its time, which a keeper neither sees nor stores apart.
 
 A viewer has the key that encrypts. The signature keeps it from writing with the help of a keeper.
+`docs/reference/security.md` has the derivations of all keys.
 """
 
 import os
@@ -20,7 +21,8 @@ from wraft.core.keeper import KeeperReply, KeeperRequest
 from wraft.core.types import Term, generation_of
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import AppendEntries, FetchReply, InstallSnapshot
-from wraft.transport.common.view_key import ViewKey
+from wraft.transport.common.cluster_key import key_bytes
+from wraft.transport.common.view_key import SECRET_BYTES, ViewKey
 from wraft.transport.keeper.frames import SEAL_BYTES
 from wraft.transport.keeper.platform import Platform, Signer
 
@@ -34,6 +36,26 @@ _encode: Final = msgspec.msgpack.Encoder().encode
 
 class Forged(Exception):
     """No member has written these bytes for this place."""
+
+
+async def signer_of(cluster_key: str, platform: Platform) -> Signer:
+    """Return the key that only members have. Sign only arrays whose first item names a purpose.
+
+    :raises ValueError: the cluster key is malformed
+    :raises Unsupported: the platform lacks the algorithms
+    """
+    return await platform.signer(key_bytes(cluster_key), b"wraft keeper signature 1")
+
+
+async def view_key_of(cluster_key: str, platform: Platform) -> ViewKey:
+    """Return the key that reads this cluster's data, and cannot change it.
+
+    :raises ValueError: the cluster key is malformed
+    :raises wraft.transport.keeper.platform.Unsupported: the platform lacks the algorithms
+    """
+    signer = await signer_of(cluster_key, platform)
+    secret = await platform.derive(key_bytes(cluster_key), b"wraft view secret 1")
+    return ViewKey(secret[:SECRET_BYTES], signer.public_key)
 
 
 class LogKey:
@@ -50,7 +72,7 @@ class LogKey:
         if not plain:
             return []
         assert self._signer is not None  # noqa: S101 - a viewer sends nothing to seal
-        signatures = await self._signer.sign_all([_signed(*item) for item in plain])
+        signatures = await self._signer.sign([_signed(*item) for item in plain])
         items = [
             (os.urandom(_NONCE_BYTES), signature + data, place)
             for signature, (data, place) in zip(signatures, plain, strict=True)

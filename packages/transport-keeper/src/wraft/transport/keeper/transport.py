@@ -17,8 +17,15 @@ from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.incarnations import Incarnation
 from wraft.transport.common.member_transport import MemberTransport
-from wraft.transport.keeper.connection import KeeperConnection, Owner, Token, is_keeper_address
-from wraft.transport.keeper.events import KeeperChanged, KeeperEvent, KeeperInfo, OtherCopy
+from wraft.transport.keeper.connection import (
+    KeeperChanged,
+    KeeperConnection,
+    KeeperEvent,
+    KeeperInfo,
+    Owner,
+    Token,
+    check_addresses,
+)
 from wraft.transport.keeper.frames import MAX_FRAME_BYTES, Raft
 from wraft.transport.keeper.platform import Platform
 from wraft.transport.keeper.relay import Relay
@@ -27,6 +34,13 @@ _MAX_PAYLOAD: Final = MAX_FRAME_BYTES * 3 // 4
 """Leaves room for encryption, which adds to each entry."""
 
 _SETTINGS: Final = LinkSettings(max_payload=_MAX_PAYLOAD, ping_interval=2.0, dead_after=8.0)
+
+
+class OtherCopy(OperationRefused):
+    """A keeper stores another cluster of this key, or this one from before a forcing.
+
+    That copy may have writes that this cluster lacks. `keep(replace=True)` deletes it.
+    """
 
 
 class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
@@ -57,9 +71,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
     ) -> None:
         super().__init__(cluster_key, on_event, min(settings.max_payload, _MAX_PAYLOAD))
         self._urls = (urls,) if isinstance(urls, str) else tuple(urls)
-        for url in self._urls:
-            if not is_keeper_address(url):
-                raise ValueError(f"urls has {url!r}, not a URL that starts with wss:// or ws://")
+        check_addresses(self._urls)
         if not self._urls or len(set(self._urls)) < len(self._urls):
             raise ValueError("urls must have at least one address, and each only once")
         self._token = token or ""
@@ -146,7 +158,7 @@ class KeeperTransport(MemberTransport["_Mesh", KeeperEvent]):
 
     @asynccontextmanager
     async def _visit(self) -> AsyncIterator[list[KeeperConnection]]:
-        keepers = self._make_connections(_Nobody())
+        keepers = self._make_connections(Owner())
         for keeper in keepers:
             keeper.start(new_member_id())
         try:
@@ -309,19 +321,7 @@ def _check_replaceable(
         )
 
 
-class _Nobody:
-    """An `Owner` that ignores everything."""
-
-    def on_changed(self, *_: object) -> None:
-        pass
-
-    on_failed = on_reply = on_changed
-
-    async def on_relayed(self, *_: object) -> None:
-        pass
-
-
-class _Mesh:
+class _Mesh(Owner):
     """The keepers and the relay of a transport that has started."""
 
     keepers: Sequence[KeeperConnection]
