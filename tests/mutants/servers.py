@@ -220,7 +220,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a stranger is told the addresses",
         "test_what_members_store_is_no_token_and_a_stranger_learns_nothing",
-        "transport/tcp/token_frames.py",
+        "transport/tcp/control_frames.py",
         "encode(TokenAnswer(verdict))",
         "encode(TokenAnswer(verdict, None, book if verdict is Verdict.UNAVAILABLE else {}))",
     ),
@@ -241,7 +241,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a client believes a member id without a proof",
         "test_a_client_believes_nobody_who_does_not_know_its_token",
-        "transport/tcp/token_frames.py",
+        "transport/tcp/control_frames.py",
         "else Verdict.UNKNOWN)",
         "else Verdict.UNKNOWN, answer.member)",
     ),
@@ -313,7 +313,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a member with two keys accepts only the new one",
         "test_no_write_fails_and_afterwards_the_old_key_is_refused",
-        "transport/tcp/keyring.py",
+        "transport/tcp/certificates.py",
         "for key in reversed(keys)}",
         "for key in keys[-1:]}",
     ),

@@ -27,7 +27,7 @@ from wraft.node.service.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node.service.tokens import Tokens
 from wraft.transport.common import LinkSettings
 from wraft.transport.common.client_token import ClientToken
-from wraft.transport.tcp import NoMemberFound, TcpClient, TcpSettings
+from wraft.transport.tcp import NoMemberFound, TcpClient
 
 pytestmark = pytest.mark.real_clock
 
@@ -44,7 +44,7 @@ async def servers(tmp_path: Path) -> AsyncIterator[Servers]:
 async def staying_at(address: str, token: str) -> AsyncIterator[list[str]]:
     """Connect like a changed client, which never leaves by itself. Yield why the link has ended."""
     ends: list[str] = []
-    patient = TcpSettings(link=LinkSettings(dead_after=3600))
+    patient = LinkSettings(dead_after=3600)
     client = TcpClient(ClientToken(token), address, settings=patient)
     link = await client.connect(lambda _: None, ends.append)
     try:

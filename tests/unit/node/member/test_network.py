@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from wraft.core import InvalidConfig
-from wraft.node.member.network import AddressFile, Network, parts_of
+from wraft.node.member.network import Network, parts_of
 from wraft.transport.tcp import TcpTransport
 from wraft.transport.webrtc.native.transport import NativeTransport
 
@@ -49,13 +49,3 @@ def test_incomplete_options_are_refused(options: dict[str, Any], message: str) -
 def test_two_keys_exclude_a_keeper() -> None:
     with pytest.raises(InvalidConfig, match="wraft members keep --off"):
         Network(listen=":0", keeper="ws://127.0.0.1/keeper/v1").make_transport(KEY, "1" * 32)
-
-
-def test_addresses_are_kept_in_a_file(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
-    file = AddressFile(tmp_path / "addresses.json")
-    assert file.load() is None
-    file.save(b"1")
-    file.save(b"2")
-    assert file.load() == b"2"
-    AddressFile(tmp_path / "missing" / "addresses.json").save(b"3")
-    assert "cannot be written" in caplog.text

@@ -12,12 +12,12 @@ from typing import Any
 from tests.waiting import eventually
 from tools.harness.repository import ROOT
 from wraft.transport.common import LinkSettings, PeerLost
-from wraft.transport.tcp import TcpEvent, TcpSettings, TcpTransport
+from wraft.transport.tcp import TcpEvent, TcpTransport
 
 KEY = "0123456789abcdef" * 2
 TIMEOUT = 30
 """Seconds until a test that waits in vain fails."""
-PATIENT = TcpSettings(link=LinkSettings(dead_after=3600))
+PATIENT = LinkSettings(dead_after=3600)
 """Silence ends no link."""
 
 

@@ -1,30 +1,18 @@
 """All members end up with the same addresses, and each decides about its own."""
 
 import itertools
+from pathlib import Path
 
 import pytest
 
-from wraft.transport.tcp.address_book import AddressBook
-from wraft.transport.tcp.addresses import Address
-from wraft.transport.tcp.control_frames import Addresses
+from wraft.transport.tcp.addresses import Address, AddressBook, Addresses
 
 ONE, TWO = "1" * 16, "2" * 16
 
 
-class Store:
-    def __init__(self, data: bytes | None = None) -> None:
-        self.data = data
-
-    def load(self) -> bytes | None:
-        return self.data
-
-    def save(self, data: bytes) -> None:
-        self.data = data
-
-
-def make(store: Store | None = None) -> tuple[AddressBook, list[dict[str, Addresses]]]:
+def make(file: Path | None = None) -> tuple[AddressBook, list[dict[str, Addresses]]]:
     news: list[dict[str, Addresses]] = []
-    return AddressBook(ONE, store, news.append), news
+    return AddressBook(ONE, file, news.append), news
 
 
 def test_only_newer_addresses_are_news() -> None:
@@ -53,8 +41,8 @@ def test_a_member_corrects_an_old_entry_about_itself() -> None:
     assert news[-1] == {ONE: Addresses(8, ("new:7400",))}
 
 
-def test_a_new_address_has_a_higher_version_also_after_a_restart() -> None:
-    store = Store()
+def test_a_new_address_has_a_higher_version_also_after_a_restart(tmp_path: Path) -> None:
+    store = tmp_path / "addresses.json"
     make(store)[0].set_own(("a:1",))
     book, news = make(store)
     book.set_own(("a:1",))
@@ -64,8 +52,18 @@ def test_a_new_address_has_a_higher_version_also_after_a_restart() -> None:
 
 
 @pytest.mark.parametrize("data", [b"", b"\xff", b"[]", b'{"1": {}}'])
-def test_damaged_data_is_ignored(data: bytes) -> None:
-    assert make(Store(data))[0].entries == {}
+def test_damaged_data_is_ignored(data: bytes, tmp_path: Path) -> None:
+    (tmp_path / "addresses.json").write_bytes(data)
+    assert make(tmp_path / "addresses.json")[0].entries == {}
+
+
+def test_a_file_that_cannot_be_written_is_only_logged(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    book, news = make(tmp_path / "missing" / "addresses.json")
+    book.set_own(("a:1",))
+    assert len(news) == 1
+    assert "cannot be written" in caplog.text
 
 
 def test_a_malformed_address_of_a_peer_is_left_out() -> None:

@@ -4,7 +4,7 @@ from wraft.transport.tcp.mesh import Interest
 
 
 def test_others_are_accepted_unless_the_member_refuses_them() -> None:
-    interest = Interest(3)
+    interest = Interest()
     interest.choose(frozenset({"a"}), accept_others=True)
     assert interest.needs("a", 0, ["a"])
     assert not interest.needs("b", 0, ["a"])
@@ -14,7 +14,7 @@ def test_others_are_accepted_unless_the_member_refuses_them() -> None:
 
 
 def test_who_reaches_no_needed_peer_for_a_while_needs_all() -> None:
-    interest = Interest(3)
+    interest = Interest()
     interest.choose(frozenset({"a"}), accept_others=False)
     assert not interest.needs("b", 10, [])
     assert not interest.needs("b", 12.9, ["b"])
@@ -24,7 +24,7 @@ def test_who_reaches_no_needed_peer_for_a_while_needs_all() -> None:
 
 
 def test_who_needs_nobody_is_content_with_any_peer() -> None:
-    interest = Interest(3)
+    interest = Interest()
     interest.choose(frozenset(), accept_others=True)
     assert not interest.needs_all(0, [])
     assert interest.needs_all(3, [])

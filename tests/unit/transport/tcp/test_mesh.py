@@ -1,6 +1,7 @@
 """Members find each other by addresses that change, and hostile connections keep nobody out."""
 
 import socket
+from pathlib import Path
 
 import pytest
 
@@ -13,22 +14,11 @@ from wraft.transport.tcp import dialer
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]
 
 
-class Store:
-    """Keeps addresses in memory."""
-
-    def __init__(self) -> None:
-        self.data: bytes | None = None
-
-    def load(self) -> bytes | None:
-        return self.data
-
-    def save(self, data: bytes) -> None:
-        self.data = data
-
-
-async def test_members_find_each_other_by_what_they_have_stored(start: StartMember) -> None:
+async def test_members_find_each_other_by_what_they_have_stored(
+    start: StartMember, tmp_path: Path
+) -> None:
     """Both restart, and one of them has another address now."""
-    stores = Store(), Store()
+    stores = tmp_path / "one.json", tmp_path / "two.json"
     one = await start(1, addresses=stores[0])
     two = await start(2, addresses=stores[1], join=one.address)
     await connected(one, two)

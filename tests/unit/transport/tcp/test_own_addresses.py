@@ -1,6 +1,6 @@
 """A member learns from its connections how others reach it."""
 
-from wraft.transport.tcp.address_book import OwnAddresses
+from wraft.transport.tcp.addresses import OwnAddresses
 
 
 def test_addresses_of_connections_are_learned() -> None:

@@ -17,11 +17,11 @@ from wraft.coordination import Coordination
 from wraft.core import InvalidConfig
 from wraft.node import Member
 from wraft.transport.common import LinkSettings
-from wraft.transport.tcp import CertificateFiles, TcpClient, TcpSettings, certificates
+from wraft.transport.tcp import CertificateFiles, TcpClient, certificates
 
 pytestmark = pytest.mark.real_clock
 
-OFTEN = TcpSettings(link=LinkSettings(ping_interval=0.02, dead_after=3600))
+OFTEN = LinkSettings(ping_interval=0.02, dead_after=3600)
 """Certificates are checked in each round of pings."""
 
 
@@ -101,7 +101,7 @@ async def test_a_connection_ends_when_a_certificate_of_its_chain_expires(
     later = dt.datetime(3000, 1, 2, tzinfo=dt.UTC)
     monkeypatch.setattr(certificates, "time", SimpleNamespace(time=later.timestamp))
     # The member shares this event loop, so its next round comes first on any machine.
-    await asyncio.sleep(2 * OFTEN.link.ping_interval)
+    await asyncio.sleep(2 * OFTEN.ping_interval)
     assert "its certificate has expired" in str(one.events)
 
 

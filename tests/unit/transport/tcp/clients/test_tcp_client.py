@@ -12,12 +12,11 @@ from tests.unit.transport.tcp.conftest import StartMember
 from tests.unit.transport.tcp.members import KEY, PATIENT, TIMEOUT, Member, connected
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
+from wraft.transport.common import LinkSettings
 from wraft.transport.tcp import (
     ClientLink,
-    ConnectSettings,
     NoMemberFound,
     TcpClient,
-    TcpSettings,
     connection,
 )
 
@@ -54,7 +53,7 @@ class Client:
     """A client that records what it is told."""
 
     def __init__(
-        self, *addresses: str, key: str = KEY, settings: TcpSettings | None = None
+        self, *addresses: str, key: str = KEY, settings: LinkSettings | None = None
     ) -> None:
         self.client = TcpClient(key, addresses, settings=settings)
         self.received: list[bytes] = []
@@ -115,8 +114,11 @@ async def test_each_failure_has_its_reason(start: StartMember) -> None:
         Client()
 
 
-async def test_a_member_refuses_clients_if_it_serves_none_or_too_many(start: StartMember) -> None:
-    one = await start(1, settings=TcpSettings(connect=ConnectSettings(max_clients=1)))
+async def test_a_member_refuses_clients_if_it_serves_none_or_too_many(
+    start: StartMember, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("wraft.transport.tcp.client_link._MAX_CLIENTS", 1)
+    one = await start(1)
     reasons: list[str] = []
     client = await TcpClient(KEY, one.address).connect(lambda _: None, reasons.append)
     await eventually(lambda: reasons, "the refusal")
@@ -153,13 +155,15 @@ async def test_a_client_that_never_reads_keeps_no_socket_of_the_member(
         await eventually(lambda: not mesh._open, "the socket is closed")
 
 
-async def test_an_address_that_does_not_answer_keeps_no_client_waiting(start: StartMember) -> None:
+async def test_an_address_that_does_not_answer_keeps_no_client_waiting(
+    start: StartMember, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """For example one that only the members can reach, or that of a machine without power."""
     member = await start(1)
     serve(member)
-    patient = TcpSettings(connect=ConnectSettings(timeout=3600))
+    monkeypatch.setattr("wraft.transport.tcp.client.CONNECT_TIMEOUT", 3600)
     with socket.create_server(("127.0.0.1", 0)) as silent:
         address = f"127.0.0.1:{silent.getsockname()[1]}"
-        client = Client(address, member.address, settings=patient)
+        client = Client(address, member.address)
         async with asyncio.timeout(TIMEOUT), client.connect() as link:
             assert link.peer == member.node_id

@@ -20,19 +20,17 @@ from tests.unit.transport.tcp.test_man_in_the_middle import attacker
 from tests.waiting import eventually
 from tools.harness.ports import free_ports
 from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
-from wraft.transport.tcp import ClientLink, ConnectSettings, NoMemberFound, TcpClient, TcpSettings
+from wraft.transport.tcp import ClientLink, NoMemberFound, TcpClient
+from wraft.transport.tcp.addresses import Addresses
 from wraft.transport.tcp.certificates import DerivedCertificates, NoCertificate
 from wraft.transport.tcp.control_frames import (
     CONTROL,
     LENGTH,
-    Addresses,
+    TOKEN_PREFIX,
+    Claim,
     Identity,
     PeerInfo,
     Prover,
-)
-from wraft.transport.tcp.token_frames import (
-    TOKEN_PREFIX,
-    Claim,
     TokenAnswer,
     decode_answer,
     encode_hello,
@@ -234,8 +232,11 @@ async def test_a_client_believes_nobody_who_does_not_know_its_token(
         link.close("done")
 
 
-async def test_who_waits_for_a_verdict_is_limited_like_any_stranger(start: StartMember) -> None:
-    member = await start(1, settings=TcpSettings(connect=ConnectSettings(max_pending=1)))
+async def test_who_waits_for_a_verdict_is_limited_like_any_stranger(
+    start: StartMember, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("wraft.transport.tcp.mesh._MAX_PENDING", 1)
+    member = await start(1)
     checks: list[asyncio.Future[Admission]] = []
 
     def admit(_token: str) -> asyncio.Future[Admission]:

@@ -434,7 +434,7 @@ def connector(
     """
     # The transport takes long to load, and a member of this machine does not need it.
     from wraft.transport.common import LinkSettings  # noqa: PLC0415  see above
-    from wraft.transport.tcp import CertificateFiles, TcpClient, TcpSettings  # noqa: PLC0415
+    from wraft.transport.tcp import CertificateFiles, TcpClient  # noqa: PLC0415
 
     # After a change of members, all commands that may be pending are sent at once.
     link = LinkSettings(send_limit=16 * 2**20)
@@ -444,7 +444,7 @@ def connector(
         credential,
         server,
         certificates=CertificateFiles(*map(Path, certificates)) if certificates else None,
-        settings=TcpSettings(link=link),
+        settings=link,
     )
 
 

@@ -29,29 +29,6 @@ DEFAULT_LISTEN: Final = ":7400"
 _log = logging.getLogger("wraft.node")
 
 
-class AddressFile:
-    """Keeps the addresses of all members in a file. An `AddressStore` of wraft.transport.tcp."""
-
-    def __init__(self, path: Path) -> None:
-        self._path = path
-
-    def load(self) -> bytes | None:
-        """Return the contents; None if the file cannot be read."""
-        try:
-            return self._path.read_bytes()
-        except OSError:
-            return None
-
-    def save(self, data: bytes) -> None:
-        """Replace the contents. A failure is only logged: the peers know the addresses, too."""
-        new = self._path.with_suffix(".new")
-        try:
-            new.write_bytes(data)
-            new.replace(self._path)
-        except OSError as error:
-            _log.warning("%s cannot be written: %s", self._path, error.strerror)
-
-
 class Network(msgspec.Struct, frozen=True):
     """The options of a member's connections. `Member` describes them."""
 
@@ -148,7 +125,7 @@ class Network(msgspec.Struct, frozen=True):
                 listen=self.listen or DEFAULT_LISTEN,
                 advertise=self.advertise,
                 join=self.join,
-                addresses=None if addresses is None else AddressFile(addresses),
+                addresses=addresses,
                 certificates=certificates,
                 on_event=on_event,
             )

@@ -248,7 +248,7 @@ def _exit_at_once(seconds: float) -> None:
 # --- open files -----------------------------------------------------------------------------------
 
 OPEN_FILES: Final = 8192
-"""More than the clients and strangers that `ConnectSettings` allows."""
+"""More than the clients and strangers that the TCP transport allows."""
 
 
 def raise_file_limit(wanted: int = OPEN_FILES) -> None:

@@ -66,7 +66,7 @@ read. That outlasts an election, and bounds how long a cut-off member serves a r
 _RENEW_AFTER: Final = 3.0
 _REVIEW_INTERVAL: Final = 0.5
 _CHECK_TIMEOUT: Final = 5.0
-"""Seconds that a new client waits for a leader: less than `ConnectSettings.timeout`."""
+"""Seconds that a new client waits for a leader: less than the TCP `CONNECT_TIMEOUT`."""
 _RESPONSE_GRACE: Final = 2.0
 """Seconds for the response to a command whose token has ended. It may have revoked its own."""
 

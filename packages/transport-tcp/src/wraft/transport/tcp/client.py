@@ -10,24 +10,27 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from wraft.transport.common import AddressReport
+from wraft.transport.common import AddressReport, LinkSettings
 from wraft.transport.common.client_token import ClientToken, Verdict
 from wraft.transport.common.framing import FrameError
-from wraft.transport.tcp.address_book import AddressBook
-from wraft.transport.tcp.addresses import Address, parse_address, parse_addresses
-from wraft.transport.tcp.certificates import Certificates, NoCertificate
+from wraft.transport.tcp.addresses import (
+    Address,
+    AddressBook,
+    Addresses,
+    parse_address,
+    parse_addresses,
+)
+from wraft.transport.tcp.certificates import Certificates, Keyring, NoCertificate
 from wraft.transport.tcp.client_link import ClientLink
-from wraft.transport.tcp.connection import TlsConnection, explain
+from wraft.transport.tcp.connection import CONNECT_TIMEOUT, TlsConnection, explain
 from wraft.transport.tcp.control_frames import (
     CLIENT,
-    Addresses,
     Identity,
     NotAccepted,
+    decode_answer,
     decode_info,
+    encode_hello,
 )
-from wraft.transport.tcp.keyring import Keyring
-from wraft.transport.tcp.settings import ConnectSettings, TcpSettings
-from wraft.transport.tcp.token_frames import decode_answer, encode_hello
 
 _HEAD_START: Final = 1.0
 """Seconds that an address has to answer before the next one is tried, too."""
@@ -65,7 +68,7 @@ class TcpClient:
         addresses: str | Sequence[str],
         *,
         certificates: Certificates | None = None,
-        settings: TcpSettings | None = None,
+        settings: LinkSettings | None = None,
     ) -> None:
         self._given = parse_addresses(addresses)
         if not self._given:
@@ -76,9 +79,9 @@ class TcpClient:
             self._certificates = certificates or NoCertificate()
         else:
             self._prover = self._certificates = Keyring(credential, certificates)
-        self._settings = settings or TcpSettings()
+        self._settings = settings or LinkSettings()
         self._id = secrets.token_hex(8)
-        self._book = AddressBook(self._id, None, _ignore)
+        self._book = AddressBook(self._id)
         self._last: Address | None = None
 
     async def connect(
@@ -102,7 +105,15 @@ class TcpClient:
         try:
             while len(problems) < len(addresses):
                 if (address := next(waiting, None)) is not None:
-                    attempt = self._make_attempt(address, on_message, on_ended)
+                    attempt = _Attempt(
+                        address,
+                        self._id,
+                        self._prover,
+                        self._settings,
+                        learn=self._book.merge,
+                        on_message=on_message,
+                        on_ended=on_ended,
+                    )
                     attempts[asyncio.create_task(attempt.connect(self._certificates))] = attempt
                 done, _ = await asyncio.wait(
                     attempts,
@@ -127,19 +138,6 @@ class TcpClient:
         in_order = {address: problems[address] for address in addresses if address in problems}
         raise NoMemberFound(in_order, is_final=is_refused, token_ended=token_ended)
 
-    def _make_attempt(
-        self, address: Address, on_message: Callable[[bytes], None], on_ended: Callable[[str], None]
-    ) -> _Attempt:
-        return _Attempt(
-            address,
-            self._id,
-            self._prover,
-            self._settings,
-            learn=self._book.merge,
-            on_message=on_message,
-            on_ended=on_ended,
-        )
-
     def _next_addresses(self) -> list[Address]:
         """Return all known addresses, beginning after the one that was reached last."""
         book = self._book
@@ -157,7 +155,7 @@ class _Attempt:
         address: Address,
         own: str,
         prover: ClientToken | Keyring,
-        settings: TcpSettings,
+        settings: LinkSettings,
         *,
         learn: Callable[[Mapping[str, Addresses]], None],
         on_message: Callable[[bytes], None],
@@ -168,6 +166,9 @@ class _Attempt:
         """Who answered has another cluster key, or does not know the token."""
         self.token_ended = ""
         """Why the token is not valid any more, if a member has said so with its proof."""
+        self.report = AddressReport(address=str(address))
+        """Who has proved the cluster key at this address, if anybody."""
+        self._sent_at = 0.0
         self._own = own
         self._prover = prover
         self._settings = settings
@@ -185,18 +186,12 @@ class _Attempt:
 
         :raises OSError: this failed
         """
-        async with asyncio.timeout(self._settings.connect.timeout):
+        async with asyncio.timeout(CONNECT_TIMEOUT):
             return await self._connect(certificates)
 
     async def _connect(self, certificates: Certificates) -> ClientLink:
         _, connection = await self._loop.create_connection(
-            lambda: TlsConnection(
-                self,
-                certificates.current(),
-                server=False,
-                max_unproved=self._settings.connect.max_unproved,
-            ),
-            *self.address,
+            lambda: TlsConnection(self, certificates.current(), server=False), *self.address
         )
         try:
             await connection.settled
@@ -217,6 +212,7 @@ class _Attempt:
         if isinstance(self._prover, ClientToken):
             connection.send_control(encode_hello(self._prover, self._own, *connection.ends))
             return
+        self._sent_at = time.time()
         identity = Identity(
             role=CLIENT, member=self._own, process=self._own, connection=secrets.token_hex(8)
         )
@@ -235,7 +231,7 @@ class _Attempt:
             connection,
             own=self._own,
             peer=member,
-            settings=self._settings.link,
+            settings=self._settings,
             clock=self._loop.time,
             on_connected=self._connected,
             on_ended=self._ended,
@@ -251,10 +247,18 @@ class _Attempt:
         if not isinstance(self._prover, ClientToken):
             try:
                 prover = self._prover.prover_of(connection.protocol)
-                return prover.decode(frame, *connection.ends).member
+                identity = prover.decode(frame, *connection.ends)
             except NotAccepted as error:
                 self.is_refused = True
                 raise FrameError(str(error)) from error
+            between = (self._sent_at + time.time()) / 2
+            self.report = replace(
+                self.report,
+                member=identity.member,
+                clock_ahead=identity.clock - between if identity.clock else 0.0,
+                certificate_expires=connection.chain.expires,
+            )
+            return identity.member
         answer = decode_answer(frame, self._prover, self._own, *connection.ends)
         if answer.member is not None:
             return answer.member
@@ -286,7 +290,7 @@ class _Attempt:
         self._check_certificate()
         if self._link is not None:
             self._link.tick(self._loop.time())
-        self._timer = self._loop.call_later(self._settings.link.ping_interval, self._tick)
+        self._timer = self._loop.call_later(self._settings.ping_interval, self._tick)
 
 
 async def _end(attempts: Collection[asyncio.Task[ClientLink]]) -> None:
@@ -296,10 +300,6 @@ async def _end(attempts: Collection[asyncio.Task[ClientLink]]) -> None:
     for result in await asyncio.gather(*attempts, return_exceptions=True):
         if isinstance(result, ClientLink):
             result.close("another member was faster")
-
-
-def _ignore(_news: dict[str, Addresses]) -> None:
-    pass
 
 
 # ------------------------------------------------------------------------------------------- probes
@@ -325,12 +325,38 @@ async def probe(
     reports: dict[str, AddressReport] = {}
     _add(owners, book, members)
     while waiting := owners.keys() - reports.keys():
-        attempts = [_Probe(address, owners[address], keyring) for address in sorted(waiting)]
-        for report in await asyncio.gather(*(each.report() for each in attempts)):
-            reports[report.address] = report
-        for attempt in attempts:
-            _add(owners, attempt.book, members)
+        books: list[Mapping[str, Addresses]] = []
+        found = await asyncio.gather(*(_probe(one, keyring, books.append) for one in waiting))
+        for address, report in zip(waiting, found, strict=True):
+            reports[address] = replace(report, address=address, owner=owners[address])
+        for told in books:
+            _add(owners, told, members)
     return [reports[address] for address in owners]
+
+
+async def _probe(
+    address: str, keyring: Keyring, learn: Callable[[Mapping[str, Addresses]], None]
+) -> AddressReport:
+    try:
+        attempt = _Attempt(
+            parse_address(address),
+            secrets.token_hex(8),
+            keyring,
+            LinkSettings(),
+            learn=learn,
+            on_message=lambda _: None,
+            on_ended=lambda _: None,
+        )
+    except ValueError as error:
+        return AddressReport(address=address, problem=str(error))
+    try:
+        async with asyncio.timeout(_PROBE_TIMEOUT):
+            link = await attempt.connect(keyring)
+        link.close("the probe has ended")
+    except OSError as error:
+        if not attempt.report.member:  # Otherwise it is a member that takes no more clients.
+            return replace(attempt.report, problem=explain(error))
+    return attempt.report
 
 
 def _add(owners: dict[str, str], book: Mapping[str, Addresses], members: Collection[str]) -> None:
@@ -339,83 +365,3 @@ def _add(owners: dict[str, str], book: Mapping[str, Addresses], members: Collect
             continue
         for address in entry.addresses:
             owners[address] = owners.get(address) or member
-
-
-class _Probe:
-    """One connection. A `ConnectionOwner`."""
-
-    def __init__(self, address: str, owner: str, keyring: Keyring) -> None:
-        self.book: Mapping[str, Addresses] = {}
-        self._report = AddressReport(address=address, owner=owner)
-        self._keyring = keyring
-        self._sent_at = 0.0
-
-    async def report(self) -> AddressReport:
-        """Connect, and return who answers."""
-        try:
-            async with asyncio.timeout(_PROBE_TIMEOUT):
-                await self._connect()
-        except OSError as error:
-            self._fail(explain(error))
-        except ValueError as error:
-            self._fail(str(error))
-        return self._report
-
-    async def _connect(self) -> None:
-        connection: TlsConnection
-        _, connection = await asyncio.get_running_loop().create_connection(
-            lambda: TlsConnection(
-                self,
-                self._keyring.current(),
-                server=False,
-                max_unproved=ConnectSettings().max_unproved,
-            ),
-            *parse_address(self._report.address),
-        )
-        try:
-            await connection.settled
-        finally:
-            connection.abort()
-        if not self._report.member:
-            self._fail(connection.problem)
-
-    def _fail(self, problem: str) -> None:
-        if not self._report.member:
-            self._report = replace(self._report, problem=problem)
-
-    def on_accepted(self, connection: TlsConnection) -> None:
-        """See `ConnectionOwner`. It accepts none."""
-
-    def on_encrypted(self, connection: TlsConnection) -> None:
-        """See `ConnectionOwner`."""
-        name = secrets.token_hex(8)
-        identity = Identity(role=CLIENT, member=name, process=name, connection=name)
-        self._sent_at = time.time()
-        connection.send_control(
-            self._keyring.prover_of(connection.protocol).encode(identity, *connection.ends)
-        )
-
-    def on_control(self, connection: TlsConnection, frame: bytes) -> None:
-        """See `ConnectionOwner`."""
-        if connection.is_proved:
-            self.book = decode_info(frame).book
-            connection.settle()
-            return
-        try:
-            identity = self._keyring.prover_of(connection.protocol).decode(frame, *connection.ends)
-        except NotAccepted as error:
-            raise FrameError(str(error)) from error
-        connection.is_proved = True
-        between = (self._sent_at + time.time()) / 2
-        self._report = replace(
-            self._report,
-            member=identity.member,
-            clock_ahead=identity.clock - between if identity.clock else 0.0,
-            certificate_expires=connection.chain.expires,
-        )
-
-    def on_lost(self, connection: TlsConnection, detail: str) -> None:
-        """See `ConnectionOwner`."""
-
-    def on_released(self, connection: TlsConnection) -> None:
-        """See `ConnectionOwner`."""

@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import Awaitable, Callable
-from typing import Protocol, TypeAlias
+from typing import Final, Protocol, TypeAlias
 
 import msgspec
 
@@ -10,11 +10,11 @@ from wraft.transport.common import LinkSettings, LossReason
 from wraft.transport.common.client_token import Admission, Verdict
 from wraft.transport.common.framing import FrameError, IncarnationFrame
 from wraft.transport.common.link import Link
-from wraft.transport.tcp.address_book import AddressBook
+from wraft.transport.tcp.addresses import AddressBook, Addresses
 from wraft.transport.tcp.connection import TlsConnection
-from wraft.transport.tcp.control_frames import Addresses, PeerInfo
-from wraft.transport.tcp.settings import TcpSettings
-from wraft.transport.tcp.token_frames import Claim
+from wraft.transport.tcp.control_frames import Claim, PeerInfo
+
+_MAX_CLIENTS: Final = 1024
 
 
 class ClientLink:
@@ -124,14 +124,13 @@ class ServedClients:
     The member only passes their messages to the program that serves them.
     """
 
-    def __init__(self, member: str, clock: Callable[[], float], settings: TcpSettings) -> None:
+    def __init__(self, member: str, clock: Callable[[], float], settings: LinkSettings) -> None:
         self.serve: Callable[[ClientLink], Served] | None = None
         """Called with each new client. None: this member serves none."""
         self.admit: Admit = admit_none
         self._member = member
         self._clock = clock
-        self._settings = settings.link
-        self._limit = settings.connect.max_clients
+        self._settings = settings
         self._links: dict[TlsConnection, ClientLink] = {}
         self._checks: dict[TlsConnection, asyncio.Task[None]] = {}
 
@@ -188,6 +187,7 @@ class ServedClients:
                 call()
 
         on_closed: list[Callable[[], None]] = []
+        connection.send_control(_encode(book))  # First: a probe leaves when the link is ready.
         link = ClientLink(
             connection,
             own=self._member,
@@ -199,9 +199,8 @@ class ServedClients:
             token=token,
         )
         self._links[connection] = link
-        connection.send_control(_encode(book))
-        if len(self._links) > self._limit:
-            self._close(connection, f"this member has {self._limit} clients already")
+        if len(self._links) > _MAX_CLIENTS:
+            self._close(connection, f"this member has {_MAX_CLIENTS} clients already")
 
     def inform(self, book: dict[str, Addresses]) -> None:
         """Tell all clients new addresses of members."""

@@ -16,6 +16,11 @@ from wraft.transport.common.link import LOW_THRESHOLD
 from wraft.transport.tcp.certificates import Chain, Tls, chain_of_peer, fingerprint_of_peer
 from wraft.transport.tcp.control_frames import CONTROL, LENGTH, MAX_CONTROL
 
+CONNECT_TIMEOUT: Final = 10.0
+"""Seconds from the start of a connection to its first message."""
+
+_MAX_UNPROVED: Final = 64 * 2**10
+"""Bytes that the other end may send before it has proved the cluster key or a token."""
 _TLS_RECORD: Final = 16_384
 _PREFIX: Final = LENGTH.size
 _NOT_SENT: Final = 128 * 2**10
@@ -44,17 +49,12 @@ class ConnectionOwner(Protocol):
 
 
 class TlsConnection(asyncio.Protocol):
-    """A `Channel` for a link. After `close` it reports nothing.
-
-    :param max_unproved: bytes that the other end may send before `is_proved` is set
-    """
+    """A `Channel` for a link. After `close` it reports nothing."""
 
     receive: Callable[[bytes], None]
     """Takes each frame of the link."""
 
-    def __init__(
-        self, owner: ConnectionOwner, tls: Tls, *, server: bool, max_unproved: int
-    ) -> None:
+    def __init__(self, owner: ConnectionOwner, tls: Tls, *, server: bool) -> None:
         self.is_server = server
         self.is_proved = False
         """The other end has proved that it knows the cluster key, or a token."""
@@ -77,7 +77,7 @@ class TlsConnection(asyncio.Protocol):
         self.receive = _ignore
         self._owner = owner
         self._contexts = tls
-        self._unproved = max_unproved
+        self._unproved = _MAX_UNPROVED
         self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
         self._tls: ssl.SSLObject | None = None
         self._is_encrypted = False

@@ -7,14 +7,17 @@ import socket
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from math import inf
-from random import Random
+from random import SystemRandom
 from threading import Thread
 from typing import Any, Final
 
 from wraft.transport.common import retry_delay
 from wraft.transport.tcp.addresses import Address
-from wraft.transport.tcp.connection import TlsConnection, explain
-from wraft.transport.tcp.settings import ConnectSettings
+from wraft.transport.tcp.connection import CONNECT_TIMEOUT, TlsConnection, explain
+
+_FIRST_DELAY: Final = 0.25
+"""Seconds before the next attempt to reach an address; doubled for each further one."""
+_MAX_DELAY: Final = 5.0
 
 _SEARCH_AGAIN: Final = 10.0
 """Seconds until a member is searched again at an address where another one was found."""
@@ -57,15 +60,12 @@ class Dialer:
         is_reached: Callable[[str], bool],
         on_failed: Callable[[Address, str], None],
         on_finished: Callable[[], None],
-        rng: Random,
-        settings: ConnectSettings,
     ) -> None:
         self._connect = connect
         self._is_reached = is_reached
         self._on_failed = on_failed
         self._on_finished = on_finished
-        self._rng = rng
-        self._settings = settings
+        self._rng = SystemRandom()
         self._loop = asyncio.get_running_loop()
         self._resolver = Resolver()
         self._targets: dict[Address, _Target] = {}
@@ -124,7 +124,7 @@ class Dialer:
         if self.has_reached_all(address):  # Search again: see `has_found_others`.
             target.members.clear()
         try:
-            async with asyncio.timeout(self._settings.timeout):
+            async with asyncio.timeout(CONNECT_TIMEOUT):
                 endpoints = await self._resolver.resolve(address)
                 target.members = {at: who for at, who in target.members.items() if at in endpoints}
                 problems = await asyncio.gather(
@@ -139,7 +139,7 @@ class Dialer:
         target.has_ended = True
         target.failures = 0 if is_reached else target.failures + 1
         target.next_at = self._loop.time() + retry_delay(
-            self._rng, max(1, target.failures), self._settings.first_delay, self._settings.max_delay
+            self._rng, max(1, target.failures), _FIRST_DELAY, _MAX_DELAY
         )
         if problem != target.problem:
             target.problem = problem

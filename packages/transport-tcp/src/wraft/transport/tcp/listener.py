@@ -128,9 +128,9 @@ class Listener:
 class PendingConnections:
     """Accepted connections that have proved nothing yet. They must not keep a member out.
 
-    There is room for `limit` of them. A new connection takes the place of the oldest one from the
-    address that has the most. So who opens many connections competes with himself, and a member has
-    the time that it takes to fill all places to prove who it is.
+    There is room for `limit` of them. A new connection replaces the oldest one from the address
+    that has the most. So an attacker who opens many connections only evicts its own, and a member
+    has the time that it takes to fill all places to prove who it is.
     """
 
     def __init__(self, limit: int) -> None:

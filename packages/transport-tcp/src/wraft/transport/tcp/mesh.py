@@ -6,37 +6,37 @@ import asyncio
 import secrets
 import time
 from collections.abc import Collection, Iterable
-from random import SystemRandom
+from pathlib import Path
 from typing import Final
 
 import msgspec
 
-from wraft.transport.common import AddressFailed
+from wraft.transport.common import AddressFailed, LinkSettings
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
 from wraft.transport.common.framing import FrameError, Yielded, encode
 from wraft.transport.common.incarnations import Incarnation, IncarnationHistory
 from wraft.transport.common.member_id import name_of
-from wraft.transport.tcp.address_book import AddressBook, AddressStore, OwnAddresses
-from wraft.transport.tcp.addresses import Address
+from wraft.transport.tcp.addresses import Address, AddressBook, Addresses, OwnAddresses
+from wraft.transport.tcp.certificates import Keyring
 from wraft.transport.tcp.client_link import ServedClients
-from wraft.transport.tcp.connection import TlsConnection
+from wraft.transport.tcp.connection import CONNECT_TIMEOUT, TlsConnection
 from wraft.transport.tcp.control_frames import (
     CLIENT,
-    Addresses,
+    TOKEN_PREFIX,
     Identity,
     NotAccepted,
     PeerInfo,
     decode_info,
 )
 from wraft.transport.tcp.dialer import Dialer
-from wraft.transport.tcp.events import TcpEvent
-from wraft.transport.tcp.keyring import Keyring
 from wraft.transport.tcp.listener import PendingConnections
-from wraft.transport.tcp.peer_links import Peering, PeerLinks
-from wraft.transport.tcp.settings import TcpSettings
-from wraft.transport.tcp.token_frames import TOKEN_PREFIX
+from wraft.transport.tcp.peer_links import Peering, PeerLinks, TcpEvent
 
+_MAX_PENDING: Final = 256
+"""Accepted connections that have not proved the cluster key or a token yet."""
+_ALONE_TIMEOUT: Final = 3.0
+"""Seconds without a needed peer after which a member connects to all: it may know only old ones."""
 _SECOND_DIAL_DELAY: Final = 0.3
 """Seconds by which one of two members dials later, so that usually only one connection is made."""
 
@@ -56,10 +56,10 @@ class Mesh:
         callbacks: Callbacks[TcpEvent],
         *,
         join: Iterable[Address],
-        store: AddressStore | None,
+        address_file: Path | None,
         interest: Interest,
         history: IncarnationHistory | None,
-        settings: TcpSettings,
+        settings: LinkSettings,
     ) -> None:
         self._member = member
         self._callbacks = callbacks
@@ -76,15 +76,20 @@ class Mesh:
             fence=self._fence,
             callbacks=callbacks,
             clock=self._loop.time,
-            settings=settings.link,
+            settings=settings,
             wants=self._wants,
         )
         self.clients = ServedClients(member, self._loop.time, settings)
-        self.book = AddressBook(member, store, self._on_news)
+        self.book = AddressBook(member, address_file, self._on_news)
         self._own_addresses = OwnAddresses((), 0)
         self._connected = self.links.connected
-        self._dialer = self._make_dialer()
-        self._pending = PendingConnections(settings.connect.max_pending)
+        self._dialer = Dialer(
+            connect=lambda: self.make_connection(server=False),
+            is_reached=lambda peer: peer == member or peer in self._connected,
+            on_failed=lambda address, why: callbacks.emit(AddressFailed(str(address), why)),
+            on_finished=self._wake,
+        )
+        self._pending = PendingConnections(_MAX_PENDING)
         self._open: dict[TlsConnection, float] = {}
         """All connections, and until when each must have a link."""
         self._peerings: dict[TlsConnection, Peering] = {}
@@ -93,24 +98,9 @@ class Mesh:
         self._next_round = 0.0
         self._timer: asyncio.TimerHandle | None = None
 
-    def _make_dialer(self) -> Dialer:
-        return Dialer(
-            connect=lambda: self.make_connection(server=False),
-            is_reached=lambda peer: peer == self._member or peer in self._connected,
-            on_failed=lambda address, why: self._callbacks.emit(AddressFailed(str(address), why)),
-            on_finished=self._wake,
-            rng=SystemRandom(),
-            settings=self._settings.connect,
-        )
-
     def make_connection(self, *, server: bool) -> TlsConnection:
         """Make the protocol of a new connection."""
-        return TlsConnection(
-            self,
-            self._keyring.current(),
-            server=server,
-            max_unproved=self._settings.connect.max_unproved,
-        )
+        return TlsConnection(self, self._keyring.current(), server=server)
 
     @property
     def is_searching(self) -> bool:
@@ -166,7 +156,7 @@ class Mesh:
             return
         now = self._loop.time()
         if self._next_round <= now:
-            self._next_round = now + self._settings.link.ping_interval
+            self._next_round = now + self._settings.ping_interval
             self.links.tick(now)
             self.clients.tick(now)
             tls = self._keyring.current()
@@ -212,13 +202,13 @@ class Mesh:
         if self._callbacks.stopped:
             connection.abort()
             return
-        self._open[connection] = self._loop.time() + self._settings.connect.timeout
+        self._open[connection] = self._loop.time() + CONNECT_TIMEOUT
         self._pending.add(connection)
 
     def on_encrypted(self, connection: TlsConnection) -> None:
         """See `ConnectionOwner`."""
         if not connection.is_server:
-            self._open[connection] = self._loop.time() + self._settings.connect.timeout
+            self._open[connection] = self._loop.time() + CONNECT_TIMEOUT
             self._identify(connection, "0" * 16)
 
     def on_control(self, connection: TlsConnection, frame: bytes) -> None:
@@ -341,14 +331,9 @@ class Mesh:
 
 
 class Interest:
-    """The peers that this member needs, and whether it accepts others.
+    """The peers that this member needs, and whether it accepts others."""
 
-    :param patience: seconds without a needed peer after which the member connects to all: it may
-        know old ones only
-    """
-
-    def __init__(self, patience: float) -> None:
-        self._patience = patience
+    def __init__(self) -> None:
         self._needed: frozenset[str] | None = None
         self._accepts_others = True
         self._lonely_since: float | None = None
@@ -367,7 +352,7 @@ class Interest:
             return False
         if self._lonely_since is None:
             self._lonely_since = now
-        return now - self._lonely_since >= self._patience
+        return now - self._lonely_since >= _ALONE_TIMEOUT
 
     def needs(self, peer: str, now: float, connected: Collection[str]) -> bool:
         """Whether this member needs a connection to this peer."""

@@ -12,8 +12,14 @@ from functools import partial
 from typing import Final
 
 from wraft.transport.common import (
+    AddressFailed,
+    ConnectionFailed,
     LinkSettings,
     LossReason,
+    OlderIncarnationSeen,
+    PeerConnected,
+    PeerLost,
+    SupersededBy,
 )
 from wraft.transport.common.events import Callbacks
 from wraft.transport.common.fencing import Fence
@@ -23,7 +29,16 @@ from wraft.transport.common.link import Link
 from wraft.transport.common.link_table import LinkTable
 from wraft.transport.tcp.connection import TlsConnection
 from wraft.transport.tcp.control_frames import Identity, PeerInfo
-from wraft.transport.tcp.events import TcpEvent
+
+TcpEvent = (
+    PeerConnected
+    | PeerLost
+    | ConnectionFailed
+    | SupersededBy
+    | OlderIncarnationSeen
+    | AddressFailed
+)
+"""The events of a TCP transport."""
 
 _SUPERSEDED: Final = bytes([SUPERSEDED])
 

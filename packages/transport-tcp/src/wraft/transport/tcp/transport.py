@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
+from pathlib import Path
 
-from wraft.transport.common import AddressReport, PeerStats
+from wraft.transport.common import AddressReport, LinkSettings, PeerStats
 from wraft.transport.common.member_transport import MemberTransport
-from wraft.transport.tcp.address_book import AddressBook, AddressStore, OwnAddresses
-from wraft.transport.tcp.addresses import Address, parse_address, parse_addresses
-from wraft.transport.tcp.certificates import Certificates
+from wraft.transport.tcp.addresses import (
+    Address,
+    AddressBook,
+    OwnAddresses,
+    parse_address,
+    parse_addresses,
+)
+from wraft.transport.tcp.certificates import Certificates, Keyring
 from wraft.transport.tcp.client import probe
 from wraft.transport.tcp.client_link import Admit, ClientLink, Served, admit_none
-from wraft.transport.tcp.events import TcpEvent
-from wraft.transport.tcp.keyring import Keyring
 from wraft.transport.tcp.listener import Listener, is_any
 from wraft.transport.tcp.mesh import Interest, Mesh
-from wraft.transport.tcp.settings import TcpSettings
+from wraft.transport.tcp.peer_links import TcpEvent
 
 _CLOSE_TIMEOUT = 1.0
 """Seconds that `stop` waits for a peer that does not read."""
@@ -39,7 +43,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         its network interfaces: behind a router, or in a container
     :param join: addresses of other members. This member's own may be among them, so that all can
         have the same list. A name may be unknown at first, and may have several IP addresses
-    :param addresses: keeps the addresses of all members for the next start
+    :param addresses: a file that keeps the addresses of all members for the next start
     :param certificates: own certificates, see `CertificateFiles`. None: this member issues itself
         one, with an authority that all members derive from the cluster key
     :param on_event: called with each event; must not raise
@@ -54,21 +58,21 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
         listen: str | None = ":7400",
         advertise: str | Sequence[str] = (),
         join: str | Sequence[str] = (),
-        addresses: AddressStore | None = None,
+        addresses: Path | None = None,
         certificates: Certificates | None = None,
         on_event: Callable[[TcpEvent], None] | None = None,
-        settings: TcpSettings | None = None,
+        settings: LinkSettings | None = None,
     ) -> None:
-        if settings is not None and not isinstance(settings, TcpSettings):
-            raise TypeError(f"settings is {settings!r}, but must be a TcpSettings")
-        self._settings = settings or TcpSettings()
+        if settings is not None and not isinstance(settings, LinkSettings):
+            raise TypeError(f"settings is {settings!r}, but must be a LinkSettings")
+        self._settings = settings or LinkSettings()
         self._keyring = Keyring(cluster_key, certificates)
-        super().__init__(self._keyring.newest, on_event, self._settings.link.max_payload)
+        super().__init__(self._keyring.newest, on_event, self._settings.max_payload)
         self._listen = None if listen is None else parse_address(listen, listen=True)
         self._advertise = parse_addresses(advertise)
         self._join = parse_addresses(join)
         self._addresses = addresses
-        self._interest = Interest(self._settings.connect.patience)
+        self._interest = Interest()
         self._listener: Listener | None = None
         self.port = 0 if self._listen is None else self._listen.port
         """The port that the member listens on. If it was 0, it is known after `start`."""
@@ -94,7 +98,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
             self._keyring,
             callbacks,
             join=self._join,
-            store=self._addresses,
+            address_file=self._addresses,
             interest=self._interest,
             history=self._history,
             settings=self._settings,
@@ -137,7 +141,7 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
 
         :param members: leave out the addresses of all others, which may be gone. Empty: all
         """
-        book = AddressBook("", self._addresses, _ignore)
+        book = AddressBook("", self._addresses)
         known = book if self._mesh is None else self._mesh.book
         return await probe(self._keyring, self._join, known.entries, members)
 
@@ -157,7 +161,3 @@ class TcpTransport(MemberTransport[Mesh, TcpEvent]):
     def stats(self) -> dict[str, PeerStats]:
         """Return statistics about all peers."""
         return self._mesh.links.stats() if self._mesh is not None else {}
-
-
-def _ignore(_event: object) -> None:
-    pass
