@@ -1,4 +1,4 @@
-"""Of a member and a clone of its data directory only one runs, and it loses no committed entry."""
+"""A member whose data directory was copied stops, loses no committed entry, and can rejoin."""
 
 from __future__ import annotations
 
@@ -23,12 +23,7 @@ def clone(original: MemberProcess, cluster: Cluster) -> MemberProcess:
     return copy
 
 
-def recovered(member: MemberProcess) -> bool:
-    """Whether the member saw that it was an older clone, and has recovered."""
-    return bool(member.events("MemberRecovering") and member.events("MemberRecovered"))
-
-
-def test_an_older_clone_recovers_before_it_votes(cluster: Cluster) -> None:
+def test_an_older_clone_stops_before_it_votes(cluster: Cluster) -> None:
     """Only the leader and the original have a write, and the clone could elect the third member."""
     leader = cluster.leader()
     behind, original = (member for member in cluster.running if member is not leader)
@@ -46,47 +41,43 @@ def test_an_older_clone_recovers_before_it_votes(cluster: Cluster) -> None:
     wait_until(lambda: original.node_id in behind.status["connected"])
     original.kill()
 
-    older.start()
-    # Without a leader, only the answer to its candidacy tells a member that a peer is recovering.
-    wait_until(lambda: behind.status["recovering_members"] or behind.status["leader"])
+    older.start_without_waiting()
+    assert older.wait() == ExitCode.SUPERSEDED, older.log
     leader.start()
-    assert older.call("get", "acknowledged", "--timeout", str(TIMEOUT)).out == "yes\n"
-    wait_until(lambda: recovered(older))
+    assert behind.call("get", "acknowledged", "--timeout", str(TIMEOUT)).out == "yes\n"
 
 
-def test_an_older_clone_catches_up_when_it_replaces_the_running_original(cluster: Cluster) -> None:
+def test_a_member_that_was_restored_from_a_backup_rejoins_as_a_new_one(cluster: Cluster) -> None:
+    leader = cluster.leader()
+    member = next(member for member in cluster.running if member is not leader)
+    before, backup = member.node_id, clone(member, cluster).directory
+    leader.run("put", "colour", "blue")
+    wait_until(lambda: member.call("get", "colour", "--local").out == "blue\n")
+    member.run("put", "size", "big")
+    member.kill()
+    shutil.rmtree(member.directory)
+    backup.rename(member.directory)
+    member.start_without_waiting()
+    assert member.wait() == ExitCode.SUPERSEDED, member.log
+    assert "away to join again as a new member" in member.log
+
+    member.directory.rename(backup)
+    member.start()
+    assert member.run("get", "colour") == "blue\n"
+    wait_until(lambda: member.node_id in leader.status["voters"])
+    assert before not in leader.status["voters"]
+
+
+def test_two_running_copies_both_stop_permanently(cluster: Cluster) -> None:
     leader = cluster.leader()
     original = next(member for member in cluster.running if member is not leader)
-    older = clone(original, cluster)
-    leader.run("put", "colour", "blue")
-    older.start()
-    assert original.wait() == ExitCode.SUPERSEDED
-    wait_until(lambda: recovered(older))
-    assert older.run("get", "colour") == "blue\n"
-    assert older.node_id == original.node_id
-
-
-def test_of_two_equal_clones_one_stops_for_good(cluster: Cluster) -> None:
-    a, b, c = cluster.running
-    node_id = c.node_id
-    assert c.stop() == ExitCode.DONE, c.log
-    copy = cluster.member(f"{c.directory.name}-copy")
-    shutil.copytree(c.directory, copy.directory)
-    c.start()
-    c.run("wait")
-    # Both count this start alike, so a random nonce decides which one continues.
+    copy = clone(original, cluster)
     copy.start_without_waiting()
-    wait_until(lambda: not (c.is_running and copy.is_running))
-    loser, winner = (copy, c) if c.is_running else (c, copy)
-    assert loser.wait() == ExitCode.SUPERSEDED, loser.log
-    if loser is c:  # The copy can stop before it has any link on which it could say that it yields.
-        wait_until(lambda: winner.events("OlderIncarnationSeen") != [])
-    winner.run("wait")
-    wait_until(lambda: all(node_id in member.status["connected"] for member in (a, b)))
-    assert b.run("put", "colour", "red") == ""
+    assert (original.wait(), copy.wait()) == (ExitCode.SUPERSEDED, ExitCode.SUPERSEDED)
+    assert leader.run("put", "colour", "red") == ""
 
-    loser.start_without_waiting()  # With one more start, it would be the newer one.
-    wait_until(lambda: not (loser.is_running and winner.is_running))
-    assert winner.is_running
-    assert loser.wait() == ExitCode.SUPERSEDED
-    assert winner.run("get", "colour") == "red\n"
+    cluster.kill()  # Now only its own journal can stop it.
+    original.start_without_waiting()
+    wait_until(lambda: not original.is_running or original.call("state", "--local").code == 0)
+    assert not original.is_running
+    assert original.wait() == ExitCode.SUPERSEDED

@@ -53,7 +53,10 @@ def test_the_members_of_the_other_cluster_save_their_data_and_join(
     assert other.status["cluster"] in report
     assert "wraft state --local > saved.json" in report
 
-    assert json.loads(other.run("state", "--local"))["items"] == {"colour": "blue", "size": "big"}
+    assert json.loads(other.run("state", "--local"))["store"]["entries"].keys() == {
+        "colour",
+        "size",
+    }
     other.stop()
     other.directory.rename(new_cluster.directory / "given-up")
     other.start()

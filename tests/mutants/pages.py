@@ -253,10 +253,10 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "the state of a clone is not kept",
-        "test_a_device_that_is_called_a_clone_can_save_its_state_after_a_reload",
+        "test_a_clone_keeps_its_state_aside_and_joins_again_with_its_pending_changes",
         "web/shell/member_runner.py",
-        "status.problem == str(Superseded())",
-        "status.problem == Superseded()",
+        ' and self._keep_state("cloned")',
+        "",
     ),
     Mutant(
         "a second new link forgets the first old copy",

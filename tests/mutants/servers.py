@@ -433,17 +433,17 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         "a superseded clone starts again",
-        "test_of_two_equal_clones_one_stops_for_good",
+        "test_two_running_copies_both_stop_permanently",
         "core/journal/startup.py",
         "if restored.incarnation.superseded:",
         "if restored.incarnation.superseded and restored.torn:",
     ),
     Mutant(
-        "a clone votes while it recovers",
-        "test_an_older_clone_recovers_before_it_votes",
-        "core/consensus/election.py",
-        "    if raft.recovering:\n",
-        "    if raft.recovering and not raft.amnesia.cloned:\n",
+        "a clone that lacks a start of the original continues",
+        "test_an_older_clone_stops_before_it_votes",
+        "transport/common/fencing.py",
+        "if is_lacking and older not in",
+        "if False and older not in",
     ),
     # Strangers and foreign data
     Mutant(

@@ -67,11 +67,11 @@ EXPECTED = {
     ),
     "clones": Expected(
         (
-            *("clone of a leader", "clone of a clone", "clone beside an old leader"),
+            "clone of a leader",
             *("clone detected at its start", "clone detected by a peer", "clone detected in time"),
             *("lost records", "snapshots installed", "change: done", "transfer: done"),
         ),
-        {"clone": 80, "clone recovered": 40},
+        {"clone": 80, "clone stopped": 40},
         stuck=5,
     ),
     "crowds": Expected(

@@ -1,4 +1,4 @@
-"""A cloned browser profile, for example on another machine: only one clone of the member runs."""
+"""A cloned browser profile, for example on another machine: both copies stop and join again."""
 
 from __future__ import annotations
 
@@ -41,55 +41,33 @@ def open_profile(
         yield open_one
 
 
-def test_one_clone_stops_and_the_user_can_force_a_new_cluster_from_the_other(
+def test_both_copies_join_again_as_new_members(
     open_profile: OpenProfile, site: Site, introducer: IntroducerProcess, tmp_path: Path
 ) -> None:
     site.settings(introducer=introducer.page_url, target_size=1)
+    leader = open_profile(tmp_path / "leader").new_page()
+    leader.goto(site.url(), wait_until="commit")
+    wait_for(leader, "running")
     original, clone = tmp_path / "original", tmp_path / "clone"
     browser = open_profile(original)
     page = browser.new_page()
-    page.goto(site.url(), wait_until="commit")
+    page.goto(leader.url, wait_until="commit")
     wait_for(page, "running")
-    address = page.url
+    before = member_of(page)
     browser.close()
     shutil.copytree(original, clone, ignore=shutil.ignore_patterns(*LOCKS))
 
-    # Both start the same incarnation, so a random nonce decides which one continues.
-    pages = [open_profile(folder).new_page() for folder in (original, clone)]
-    for page in pages:
-        page.goto(address, wait_until="commit")
+    pages = []
+    for folder in (original, clone):
+        pages.append(page := open_profile(folder).new_page())
+        page.goto(leader.url, wait_until="commit")
+        wait_for(page, "running")
+    wait_until(lambda: before not in map(member_of, pages), "both copies to get new ids")
     for page in pages:
         wait_for(page, "running")
-    # The introducer's word stops neither. A third device links to both, and tells the older one.
-    for page in pages:
-        expect(page.get_by_test_id("message")).to_contain_text("has seen this device twice")
+        expect(page.get_by_test_id("role")).to_have_text("learner")
         expect(page.get_by_test_id("problem")).to_be_hidden()
-    open_profile(tmp_path / "third").new_page().goto(address, wait_until="commit")
-    stopped, running = _sorted(pages)
-    expect(stopped.get_by_test_id("problem")).to_contain_text("was started later in another place")
-    expect(stopped.get_by_test_id("message")).to_contain_text("This device has stopped")
-    expect(running.get_by_test_id("message")).to_contain_text("nly one copy")
-    expect(running.get_by_test_id("problem")).to_be_hidden()
-
-    stopped.reload(wait_until="commit")
-    wait_for(stopped, "error")
-    expect(stopped.get_by_test_id("error-text")).to_contain_text("an old copy of a device")
-    expect(stopped.get_by_test_id("error-hint")).to_contain_text("Delete this copy")
-
-    # The other clone may have added members meanwhile, so this one must not lead by itself.
-    expect(running.get_by_test_id("role")).to_have_text("follower")
-    expect(running.get_by_test_id("fault-tolerance")).to_contain_text("a person must choose")
-    running.get_by_test_id("new-cluster-options").click()
-    running.get_by_test_id("force-new-cluster").click()
-    running.get_by_test_id("confirm").click()
-    expect(running.get_by_test_id("role")).to_have_text("leader")
-    expect(running.get_by_test_id("problem")).to_be_hidden()
 
 
-def _sorted(pages: list[Page]) -> list[Page]:
-    """The stopped one first."""
-    stopped = wait_until(
-        lambda: [page for page in pages if page.get_by_test_id("problem").is_visible()],
-        "a clone to stop",
-    )
-    return sorted(pages, key=lambda page: page is not stopped[0])
+def member_of(page: Page) -> str:
+    return page.get_by_test_id("node-id").text_content() or ""

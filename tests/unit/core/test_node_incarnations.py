@@ -10,11 +10,12 @@ from tests.unit.core.storages import LossyStorage
 from tests.waiting import eventually
 from wraft.core.errors import Superseded
 from wraft.core.interfaces import Journal
+from wraft.core.journal.forcing import force_new_cluster
 from wraft.core.journal.records import restore
 from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
 from wraft.core.node import Node
 from wraft.core.state_machine.keyvalue import KeyValue, Put
-from wraft.core.types import NodeId, Role
+from wraft.core.types import NodeId
 from wraft.core.wire.records import Incarnation
 
 
@@ -27,18 +28,16 @@ class Fencing(MemoryTransport):
         self.number = 0
         self.nonces: tuple[str, ...] = ()
         self.superseded: Callable[[], None]
-        self.cloned: Callable[[], None]
 
     def set_incarnation(
         self,
         number: int,
         nonces: tuple[str, ...],
         superseded: Callable[[], None],
-        cloned: Callable[[], None],
     ) -> None:
         assert not self.is_started
         self.number, self.nonces = number, nonces
-        self.superseded, self.cloned = superseded, cloned
+        self.superseded = superseded
 
     async def start(
         self,
@@ -98,11 +97,10 @@ async def test_a_start_is_recorded_before_the_transport_knows_it() -> None:
             number: int,
             nonces: tuple[str, ...],
             superseded: Callable[[], None],
-            cloned: Callable[[], None],
         ) -> None:
             assert (number, nonces) == (1, stored_incarnation(storage).nonces)
             assert storage.last_synced == storage.records[-1]
-            super().set_incarnation(number, nonces, superseded, cloned)
+            super().set_incarnation(number, nonces, superseded)
 
     async with member(Checking(), storage):
         pass
@@ -137,14 +135,15 @@ async def test_a_member_whose_start_cannot_be_recorded_only_shows_its_state() ->
         await eventually(lambda: items(node) == {"k": "v"})
 
 
-async def test_a_clone_recovers_also_after_a_restart() -> None:
+async def test_a_new_cluster_can_be_forced_from_a_clone() -> None:
+    """That is the way back for the only member of a cluster."""
     storage = MemoryStorage()
     async with member(transport := Fencing(), storage) as node:
-        await eventually(lambda: node.status().role is Role.LEADER)
-        transport.cloned()
-        assert (node.status().recovering, node.status().role) == (True, Role.FOLLOWER)
+        await node.propose(Put("k", "v"))
+        transport.superseded()
+    await force_new_cluster(storage, A, others_are_gone_for_ever=True)
     async with member(Fencing(), storage) as node:
-        assert (node.status().recovering, node.status().role) == (True, Role.FOLLOWER)
+        assert await node.propose(Put("k", "w")) == "v"
 
 
 async def test_a_superseded_member_halts_and_cannot_start_again() -> None:

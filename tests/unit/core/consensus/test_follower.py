@@ -69,10 +69,10 @@ def test_a_new_member_gets_its_configuration_from_the_leader() -> None:
 def test_a_refusal_says_where_the_logs_may_agree(
     ours: list[int], prev: int, prev_term: int, hint: int, hint_term: int
 ) -> None:
-    member = Member(ours, term=3, incarnation=Incarnation(2, True, 1, cloned=True))
+    member = Member(ours, term=3, incarnation=Incarnation(2, True, 1))
     before = terms(member.raft)
     message = AppendEntries(3, prev, prev_term, 9, (), read_round=5)
-    expected = AppendReply(3, False, prev, hint, hint_term, 5, 2, True, True)
+    expected = AppendReply(3, False, prev, hint, hint_term, 5, 2, True)
     assert only(member.receive("b", message), AppendReply) == expected
     assert (terms(member.raft), member.raft.commit_index) == (before, 0)
 

@@ -54,12 +54,10 @@ def test_a_leader_needs_replies_of_a_quorum(reply: AppendReply) -> None:
     assert (member.raft.role, member.raft.leader) == (Role.FOLLOWER, None)
 
 
-def test_replies_of_learners_and_clones_are_not_sufficient() -> None:
+def test_replies_of_learners_are_not_sufficient() -> None:
     member = settled()
-    clone = AppendReply(member.raft.term, True, 1, memory_epoch=1, recovering=True, cloned=True)
     for _ in range(20):
         member.accept("d")
-        member.receive("b", clone)
         member.step(after=HEARTBEAT)
     assert member.raft.role is not Role.LEADER
 

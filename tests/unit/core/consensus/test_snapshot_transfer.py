@@ -176,14 +176,12 @@ def test_a_new_member_gets_a_snapshot_only_if_it_needs_one() -> None:
     assert leadership_of(member.raft).progress["d"].state is PROBE
 
 
-def test_a_reply_confirms_its_read_round_unless_the_peer_is_a_clone() -> None:
+def test_a_reply_confirms_its_read_round_unless_it_is_of_an_earlier_memory_epoch() -> None:
     member = sending()
     member.step(ReadRequested(7), ReadRequested(8))
     assert member.raft.encoded_snapshot is not None
     digest, number = member.raft.encoded_snapshot.digest, leadership_of(member.raft).read_round
-    clone = SnapshotReply(2, digest, 0, 0, number, 1, True, True)
-    assert member.receive("c", clone).reads == ()
-    assert member.raft.amnesia.clones == {"c"}
+    member.receive("c", SnapshotReply(2, digest, 0, 0, 0, 1, True))
     earlier = SnapshotReply(2, digest, 0, 0, number)
     assert member.receive("c", earlier).reads == (), "it is of an earlier memory epoch"
     member = sending()

@@ -34,8 +34,8 @@ def install(member: Member, sender: NodeId = "b") -> Output:
 
 
 def test_a_reply_says_how_many_bytes_have_arrived() -> None:
-    member = Member([1, 1], incarnation=Incarnation(3, True, 1, cloned=True))
-    recovering = (3, True, True)
+    member = Member([1, 1], incarnation=Incarnation(3, True, 1))
+    recovering = (3, True)
     out = member.receive("b", chunk(0, 60))
     assert only(out, SnapshotReply) == SnapshotReply(4, ENCODED.digest, 60, 0, 0, *recovering)
     probe = replace(chunk(7, 0), read_round=5)

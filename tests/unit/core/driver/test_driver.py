@@ -1,6 +1,7 @@
 """A running member as its clients and its peers see it."""
 
 import pytest
+from msgspec.structs import replace
 
 from tests.unit.core.rig import Rig, alone, command
 from tests.unit.core.support import append, entry, lowered
@@ -9,12 +10,15 @@ from wraft.core.errors import (
     Overloaded,
     RaftError,
     Stopped,
+    Superseded,
     TooLarge,
 )
+from wraft.core.state_machine.keyvalue import Put
 from wraft.core.state_machine.sessions import SESSION_OVERHEAD, Outcome, decode_session_commands
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.messages import (
     APPLIED,
+    Acknowledged,
     AppendEntries,
     Forward,
     ForwardedProposal,
@@ -184,17 +188,25 @@ def test_a_superseded_member_records_it_and_halts() -> None:
     assert [type(error) for error in answers] == [OutcomeUnknown]
 
 
+def test_a_superseded_member_assumes_that_the_other_copy_has_proposed_its_queue() -> None:
+    rig = Rig("abc")
+    copied, own = (rig.queue.add(Put("key", value), None) for value in "12")
+    copied.record = replace(copied.record, client="an earlier start")
+    rig.driver.on_superseded()
+    assert (copied.record.proposed_at, own.record.proposed_at) == (0, None)
+
+
 def test_a_superseded_member_halts_even_if_it_cannot_record_it() -> None:
     rig = Rig("abc").lead()
     rig.refusal = OSError("the disk is full")
     rig.driver.on_superseded()
-    assert "newer incarnation" in str(rig.driver.problem)
+    assert "another copy" in str(rig.driver.problem)
 
 
-def test_a_clone_records_it_and_recovers() -> None:
-    rig = Rig("abc", incarnation=Incarnation(start=4)).lead()
-    rig.driver.on_clone_detected()
+def test_a_member_that_its_leader_finds_to_be_a_clone_records_it_and_halts() -> None:
+    rig = Rig("abc").follow()
+    rig.deliver("b", Acknowledged(rig.raft.term, 9, 1))
     record = decode_record(rig.stored[-1])
     assert isinstance(record, Step)
-    assert record.incarnation == Incarnation(5, True, 1, 4, cloned=True)
-    assert (rig.driver.problem, rig.raft.role) == (None, "follower")
+    assert record.incarnation == Incarnation(0, False, 1, superseded=True)
+    assert rig.driver.problem == str(Superseded())

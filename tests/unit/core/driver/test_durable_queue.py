@@ -119,6 +119,23 @@ def test_a_member_that_has_seen_the_whole_log_proposes_an_expired_command_again(
     assert rig.texts.count("a") == 1
 
 
+@pytest.mark.parametrize("expires", [False, True])
+def test_a_command_of_a_clone_is_not_applied_again(*, expires: bool) -> None:
+    rig = QueueRig(max_clients=1)
+    rig.add("a")
+    copy = dict(rig.storage)
+    rig.apply(rig.propose())
+    if expires:
+        rig.expire_sessions()
+    rig.storage.update(copy)
+    rig.raft.leader, leader = None, rig.raft.leader
+    rig.restart()
+    rig.queue.on_superseded()
+    rig.raft.leader = leader
+    assert rig.restart() == []
+    assert isinstance(rig.results[-1], OutcomeUnknown) is expires
+
+
 def test_a_snapshot_can_contain_the_batch_under_way() -> None:
     rig = QueueRig()
     rig.machine.apply(rig.propose("a").data)

@@ -165,7 +165,7 @@ async def test_a_recovering_voter_can_be_the_survivor() -> None:
 async def test_the_survivor_keeps_the_number_of_its_starts() -> None:
     """Otherwise peers would take its next start for an older one, and ignore it."""
     incarnation = {"memory_epoch": 2, "recovering": True, "start": 7, "nonces": ("a",)}
-    storage = stored(journal(Configuration.of([A, B]), cloned=True, **incarnation))
+    storage = stored(journal(Configuration.of([A, B]), superseded=True, **incarnation))
     await recover(storage, A)
     last = decode_record(storage.records[-1])
     assert isinstance(last, Step)

@@ -249,11 +249,6 @@ def test_after_an_unclean_shutdown_the_member_recovers_in_a_new_memory_epoch() -
     assert restored.incarnation == Incarnation(5, True, 1)
 
 
-def test_the_new_memory_epoch_is_above_the_number_of_starts() -> None:
-    restored = restore_lossy(step(2, 3, "b", Incarnation(2, False, 1, 7)), synced=None)
-    assert restored.incarnation == Incarnation(8, True, 1, 7)
-
-
 def test_after_a_clean_shutdown_the_memory_epoch_stays() -> None:
     incarnation = Incarnation(4, True, 1)
     record = step(2, 3, "b", incarnation)

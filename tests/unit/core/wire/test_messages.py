@@ -54,19 +54,15 @@ FORMS: list[tuple[AnyMessage, object]] = [
         AppendEntries(3, 6, 2, 5, (Entry(7, 3, NOOP, b""), Entry(8, 3, 1, b"x"))),
         [3, 3, 6, 2, 5, [[7, 3, 0, b"", 0], [8, 3, 1, b"x", 0]], 0, False, [], b""],
     ),
-    (AppendReply(3, accepted=True, match_index=8), [4, 3, True, 8, 0, 0, 0, 0, False, False]),
-    (AppendReply(3, False, 8, 5, 2, 9, 4, True), [4, 3, False, 8, 5, 2, 9, 4, True, False]),
-    (
-        AppendReply(3, True, 8, 0, 0, 9, 4, True, True),
-        [4, 3, True, 8, 0, 0, 9, 4, True, True],
-    ),
+    (AppendReply(3, accepted=True, match_index=8), [4, 3, True, 8, 0, 0, 0, 0, False]),
+    (AppendReply(3, False, 8, 5, 2, 9, 4, True), [4, 3, False, 8, 5, 2, 9, 4, True]),
     (Forward((ForwardedProposal(11, b"x"),)), [5, [[11, b"x", 0]]]),
     (
         ForwardReply(3, 8, (Answer(11, APPLIED, b"r"), Answer(12, NOT_LEADER))),
         [6, 3, 8, [[11, 0, b"r"], [12, 2, b""]]],
     ),
     (InstallSnapshot(3, 7, 2, 10, b"d", 4, b"chunk"), [7, 3, 7, 2, 10, b"d", 4, b"chunk", 0]),
-    (SnapshotReply(3, b"d", 9, 2), [8, 3, b"d", 9, 2, 0, 0, False, False]),
+    (SnapshotReply(3, b"d", 9, 2), [8, 3, b"d", 9, 2, 0, 0, False]),
     (TimeoutNow(3), [11, 3]),
     (TransferRequest("me.1", 2, "b"), [12, "me.1", 2, "b"]),
     (

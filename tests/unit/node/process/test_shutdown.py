@@ -10,28 +10,25 @@ from typing import Any
 import pytest
 
 from tests.unit.statuses import make_status
+from wraft.core import Superseded
 from wraft.core.observability import events
 from wraft.node.errors import ExitCode
 from wraft.node.process.member_process import Shutdown
-from wraft.transport.common import OlderIncarnationSeen, SupersededBy
 
 
 @pytest.mark.parametrize(
-    "changes, superseded, code",
+    "changes, code",
     [
-        ({"problem": "the disk is full"}, False, ExitCode.FAILED),
-        ({"problem": "this member was removed", "removed": True}, False, ExitCode.REMOVED),
-        ({"problem": "a clone was started later"}, True, ExitCode.SUPERSEDED),
+        ({"problem": "the disk is full"}, ExitCode.FAILED),
+        ({"problem": "this member was removed", "removed": True}, ExitCode.REMOVED),
+        ({"problem": str(Superseded())}, ExitCode.SUPERSEDED),
     ],
 )
 async def test_the_process_ends_when_the_member_stops_by_itself(
-    changes: dict[str, Any], superseded: bool, code: ExitCode
+    changes: dict[str, Any], code: ExitCode
 ) -> None:
     shutdown = Shutdown()
     shutdown.on_status(make_status())
-    if superseded:
-        shutdown.on_transport_event(SupersededBy(7))
-    shutdown.on_transport_event(OlderIncarnationSeen(5))
     assert not shutdown.requested.is_set()
     shutdown.on_status(make_status(**changes))
     assert shutdown.requested.is_set()

@@ -38,7 +38,6 @@ class FakeMember(Struct):
     progress: dict[str, PeerProgress] = {}
     recovering: bool = False
     memory_epoch: int = 0
-    cloned: bool = False
 
     @property
     def leadership(self) -> Leadership:
@@ -51,7 +50,7 @@ class FakeMember(Struct):
 
     @property
     def amnesia(self) -> Amnesia:
-        return Amnesia(self.memory_epoch, cloned=self.cloned)
+        return Amnesia(self.memory_epoch)
 
 
 def leader(node_id: str, term: int, **state: object) -> FakeMember:

@@ -56,17 +56,6 @@ def test_a_memory_epoch_continues_after_a_clean_restart() -> None:
         invariant.stepped(FakeMember("a", term=3, memory_epoch=2), NOTHING)
 
 
-def test_a_clone_needs_all_entries_that_are_committed_when_it_is_detected() -> None:
-    invariant = RecoveringMembers(committed(1, 2))
-    state = durable("a", 1, 2, term=3)
-    state.restore(durable("a", 1, term=3).image())
-    invariant.started(FakeMember("a", term=3, memory_epoch=0), state)
-    clone = FakeMember("a", term=3, recovering=True, cloned=True, memory_epoch=5)
-    invariant.stepped(clone, NOTHING)
-    with pytest.raises(InvariantViolated, match="without entry 2"):
-        invariant.stepped(FakeMember("a", term=3, memory_epoch=5), NOTHING)
-
-
 @pytest.mark.parametrize("role", [Role.PRE_CANDIDATE, Role.CANDIDATE, Role.LEADER])
 def test_a_recovering_member_is_a_follower(role: Role) -> None:
     invariant, _ = recovering()

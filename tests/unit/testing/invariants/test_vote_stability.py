@@ -55,15 +55,3 @@ def test_a_clone_may_vote_again_only_if_the_original_has_elected_nobody() -> Non
     invariant.transmitted(durable("a"), "c", VoteReply(2, granted=True, pre=False))
     with pytest.raises(InvariantViolated, match="votes for b and for c in term 2"):
         cloned_after_election().transmitted(durable("a"), "c", VoteReply(2, True, False))
-
-
-def test_a_clone_recovers_in_no_lower_term_than_that_of_a_leader_it_has_elected() -> None:
-    for term in (1, 2):
-        invariant = cloned_after_election()
-        invariant.stepped(FakeMember("a"), NOTHING)
-        invariant.stepped(FakeMember("a", recovering=True, cloned=True), NOTHING)
-        if term == 2:
-            invariant.stepped(FakeMember("a", term=term), NOTHING)
-        else:
-            with pytest.raises(InvariantViolated, match="recovers in term 1, but the original"):
-                invariant.stepped(FakeMember("a", term=term), NOTHING)

@@ -27,7 +27,6 @@ class FakeTransport:
         number: int,
         nonces: tuple[str, ...],
         superseded: Callable[[], None],
-        cloned: Callable[[], None],
     ) -> None:
         self.superseded = superseded
 
@@ -110,9 +109,7 @@ async def test_if_one_cannot_start_the_others_stop(
 
 def test_a_newer_incarnation_is_reported_once(parts: list[FakeTransport]) -> None:
     calls: list[str] = []
-    CombinedTransport(*parts).set_incarnation(
-        1, ("0" * 16,), partial(calls.append, "x"), calls.clear
-    )
+    CombinedTransport(*parts).set_incarnation(1, ("0" * 16,), partial(calls.append, "x"))
     for part in parts:
         part.superseded()
     assert calls == ["x"]

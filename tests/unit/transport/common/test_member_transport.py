@@ -56,4 +56,4 @@ def test_arguments_are_checked() -> None:
         Transport(on_event="no function")
     for number, nonces in ((0, ("0" * 16,)), (1, ()), (1, ("zero",))):
         with pytest.raises(ValueError, match="but must"):
-            Transport().set_incarnation(number, nonces, lambda: None, lambda: None)
+            Transport().set_incarnation(number, nonces, lambda: None)

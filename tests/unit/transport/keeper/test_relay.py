@@ -112,7 +112,7 @@ async def test_the_older_incarnation_of_a_member_is_stopped(room: Room) -> None:
     def bob(number: int) -> Endpoint:
         transport = room.transport()
         nonces = (str(number) * 16,)
-        transport.set_incarnation(number, nonces, lambda: superseded.append(number), lambda: None)
+        transport.set_incarnation(number, nonces, lambda: superseded.append(number))
         return Endpoint("bob", transport)
 
     async with Endpoint("ann", room.transport()) as ann, bob(2) as newer:

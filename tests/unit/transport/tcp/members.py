@@ -32,7 +32,6 @@ class Member:
         self.changes: list[frozenset[str]] = []
         self.received: dict[str, list[bytes]] = defaultdict(list)
         self.superseded = 0
-        self.cloned = 0
         options = {"listen": "127.0.0.1:0", "settings": PATIENT, **options}
         self.transport = TcpTransport(key, on_event=self.events.append, **options)
 
@@ -42,10 +41,7 @@ class Member:
         def superseded() -> None:
             self.superseded += 1
 
-        def cloned() -> None:
-            self.cloned += 1
-
-        self.transport.set_incarnation(number, (secrets.token_hex(8),), superseded, cloned)
+        self.transport.set_incarnation(number, (secrets.token_hex(8),), superseded)
 
     @property
     def peers(self) -> frozenset[str]:

@@ -120,10 +120,10 @@ async def test_a_clone_stops_and_the_newer_one_learns_of_it(
     first = await start(1, incarnation=4 if older_listens else 5)
     second = await start(1, incarnation=5 if older_listens else 4, join=first.address)
     older, newer = (first, second) if older_listens else (second, first)
-    await eventually(lambda: older.superseded and newer.cloned, "both learn it")
+    await eventually(lambda: older.superseded and newer.superseded, "both learn it")
     assert SupersededBy(5) in older.events
     assert OlderIncarnationSeen(4) in newer.events
-    assert newer.superseded == older.cloned == 0
+    assert newer.superseded == older.superseded == 1
 
 
 async def test_only_needed_peers_are_connected(start: StartMember) -> None:

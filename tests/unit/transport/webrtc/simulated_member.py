@@ -9,7 +9,7 @@ from typing import TypeVar
 from tests.unit.transport.webrtc.simulated_introducer import SimulatedIntroducer, SimulatedSocket
 from tests.unit.transport.webrtc.simulated_network import SimulatedConnection, SimulatedNetwork
 from wraft.transport.common import LossReason, PeerLost
-from wraft.transport.common.events import Callbacks
+from wraft.transport.common.events import Callbacks, SupersededBy
 from wraft.transport.common.incarnations import IncarnationHistory
 from wraft.transport.webrtc import IceServer, MeshSettings, TransportEvent
 from wraft.transport.webrtc.mesh.backend import Peering
@@ -67,7 +67,6 @@ class SimulatedMember:
             peers_changed=self._on_peers,
             on_event=self._on_event,
             superseded=self._on_superseded,
-            cloned=self._on_cloned,
         )
         self.mesh = Mesh(
             member,
@@ -140,10 +139,11 @@ class SimulatedMember:
         self._count()
 
     def _on_superseded(self) -> None:
-        self.superseded += 1
-
-    def _on_cloned(self) -> None:
-        self.cloned += 1
+        """Count apart whether the transport has stopped for a newer incarnation."""
+        if self.events_of(SupersededBy):
+            self.superseded += 1
+        else:
+            self.cloned += 1
 
     def _count(self) -> None:
         self.callbacks += 1

@@ -50,9 +50,8 @@ class FencingBelow(Below):
         number: int,
         nonces: tuple[str, ...],
         superseded: Callable[[], None],
-        cloned: Callable[[], None],
     ) -> None:
-        self.incarnation = (number, nonces, superseded, cloned)
+        self.incarnation = (number, nonces, superseded)
 
 
 @pytest.fixture
@@ -145,7 +144,7 @@ async def test_a_frozen_leader_is_replaced_and_follows_when_it_resumes() -> None
 
 def test_the_incarnation_is_passed_to_a_fencing_transport() -> None:
     fencing = FencingBelow()
-    arguments = (7, ("a", "b"), lambda: None, lambda: None)
+    arguments = (7, ("a", "b"), lambda: None)
     FreezableTransport(fencing, lambda: 0.0).set_incarnation(*arguments)
     assert fencing.incarnation == arguments
     FreezableTransport(Below(), lambda: 0.0).set_incarnation(*arguments)

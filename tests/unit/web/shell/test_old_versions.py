@@ -10,7 +10,7 @@ import anyio
 import pytest
 
 from tests.unit.web.shell.browser import Add, Browser, Devices
-from wraft.core import StorageFull, Superseded
+from wraft.core import StorageFull
 from wraft.core.consensus import snapshots
 from wraft.core.memory import MemoryNetwork
 from wraft.web.shell import old_versions
@@ -146,16 +146,29 @@ async def test_a_repair_waits_until_the_state_is_kept_or_the_user_deletes_it(
         keep(None)
 
 
-async def test_a_device_that_is_called_a_clone_can_save_its_state_after_a_reload(
+async def test_a_clone_keeps_its_state_aside_and_joins_again_with_its_pending_changes(
     devices: Devices,
 ) -> None:
-    victim = await devices.add(bootstrap=True)
-    await victim.app.member.propose(Add(7))
-    victim.runner._node._started().on_superseded()
-    await devices.reload(victim)
-    with pytest.raises(Superseded):
-        await devices.tasks.pop(victim)
-    assert offered(victim) == 7
+    other = await devices.add(bootstrap=True)
+    clone = await devices.add()
+    await clone.app.member.propose(Add(7))
+    before = clone.runner._node.node_id
+    devices.network.disconnect(before, other.runner._node.node_id)
+    clone.app.member.propose(Add(1))
+    clone.runner._node._started().on_superseded()
+    await devices.restarts(clone)
+    await other.until(lambda: other.app.member.state.total == 8)
+    assert clone.runner._node.node_id != before
+    assert offered(clone) == 7
+
+
+async def test_a_clone_whose_state_does_not_fit_keeps_its_journal(devices: Devices) -> None:
+    clone = await devices.add(bootstrap=True)
+    await clone.app.member.propose(Add(7))
+    clone.area.quota = clone.area.used
+    clone.runner._node._started().on_superseded()
+    await clone.until(lambda: clone.page.shell.is_shown("old-version"))
+    assert (clone.runner._after_stop, offered(clone)) == (None, 7)
 
 
 async def test_a_snapshot_that_nobody_can_read_leaves_the_last_readable_state(

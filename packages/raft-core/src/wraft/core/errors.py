@@ -18,7 +18,7 @@ RaftError
 |   |-- Removed                it was removed from the cluster
 |   |-- Diverged               a keeper was rolled back, and others wrote a second history
 |   |-- WrongApp               the cluster or the journal belongs to another app
-|   `-- Superseded             a newer incarnation runs from a clone of its journal
+|   `-- Superseded             another copy of its journal has been used
 |-- MalformedMessage           a peer's message cannot be decoded, and was dropped
 |-- StorageError               the journal cannot be used or written; the member stops
 |   |-- UnsupportedVersion     a later version wrote it. Also for snapshots and peers' messages
@@ -195,15 +195,16 @@ class WrongApp(Stopped):
 
 
 _SUPERSEDED = (
-    "a newer incarnation of this member runs from a copy of its journal, so this one has stopped "
-    "for ever. Use the newer one, or start here with an empty storage and a new id"
+    "another copy of this member's journal has been used, so this member has stopped permanently; "
+    "to rejoin, start it with an empty storage and a new id"
 )
 
 
 class Superseded(Stopped):
-    """A newer incarnation of this member runs from a clone of its journal.
+    """Another copy of this member's journal has been used, so this one may be out of date.
 
-    This one has stopped and cannot be started again. Its state stays readable.
+    The member has stopped and cannot be started again. Its state stays readable. To rejoin, start
+    it with an empty storage and a new id.
     """
 
     def __init__(self, sentence: str = _SUPERSEDED) -> None:

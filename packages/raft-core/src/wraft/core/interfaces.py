@@ -81,26 +81,21 @@ class FencingTransport(Protocol):
     """
 
     def set_incarnation(
-        self,
-        number: int,
-        nonces: tuple[str, ...],
-        superseded: Callable[[], None],
-        cloned: Callable[[], None],
+        self, number: int, nonces: tuple[str, ...], superseded: Callable[[], None]
     ) -> None:
         """Identify this start of the member. Called once, before ``start``.
 
-        Both callbacks change the journal. So they must rely only on what a member says on an
-        authenticated connection, never on a statement that somebody could repeat later. They must
+        The callback stops the member permanently. So it must rely only on what a member says on an
+        authenticated connection, never on a statement that somebody could repeat later. It must
         be called in the thread of the event loop, and never from inside ``send``.
 
         :param number: grows with each start from one journal. Clones can use the same number
         :param nonces: random names, 16 hexadecimal digits each, of the latest starts in the
             journal. The last one is of this start
-        :param superseded: call it if a newer incarnation of this member runs
-        :param cloned: call it if ``nonces`` has another nonce for the number of an older
-            incarnation, or if one still ran after this one had started. This journal may then lack
-            what that one acknowledged. A peer that knows of an older incarnation must report it
-            before any other message. One from before ``nonces`` shows nothing
+        :param superseded: call it if a newer incarnation of this member runs, if an older one
+            still ran after this one had started, or if ``nonces`` has another nonce for the number
+            of an older one. A peer that knows of an older incarnation must report it before any
+            other message. One from before ``nonces`` shows nothing
         """
         ...
 

@@ -164,7 +164,7 @@ class Node(Generic[Command, Result]):
             ``JournalDamaged``, ``WrongJournal`` and ``StorageFailed``
         :raises UnsupportedVersion: a later version wrote the journal
         :raises WrongApp: the journal belongs to another app
-        :raises Superseded: a newer incarnation of this member runs from a clone of this journal
+        :raises Superseded: another copy of this journal has been used
         :raises Stopped: this node was started before
         """
         if self._driver is not None:
@@ -188,9 +188,7 @@ class Node(Generic[Command, Result]):
             driver = self._driver = self._make_driver(restored)
             if isinstance(self._transport, FencingTransport) and refused is None:
                 number, nonces = restored.incarnation.start, restored.incarnation.nonces
-                self._transport.set_incarnation(
-                    number, nonces, driver.on_superseded, driver.on_clone_detected
-                )
+                self._transport.set_incarnation(number, nonces, driver.on_superseded)
             self._notifications.start(driver)
             # The transport may call back, and so set the timer, even if its start fails.
             stack.push_async_callback(self._halt_and_disconnect, driver)

@@ -74,7 +74,7 @@ class ExitCode(IntEnum):
     """This member was removed from the cluster."""
     NO_SUCH_KEY = 7
     SUPERSEDED = 8
-    """A clone of this member was started later and replaced it."""
+    """Another copy of the data directory has been used, so this member has stopped permanently."""
     LOCK_LOST = 9
     """The lock was lost, so the command was terminated."""
     DEGRADED = 10

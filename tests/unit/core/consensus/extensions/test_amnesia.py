@@ -8,7 +8,6 @@ import pytest
 from tests.unit.core.support import Member, append, leadership_of, sent
 from wraft.core.consensus.effects import Proposed, Write
 from wraft.core.consensus.extensions.amnesia import (
-    own_incarnation,
     set_goal,
 )
 from wraft.core.consensus.progress import PeerProgress
@@ -47,17 +46,6 @@ def test_a_recovered_member_ignores_further_messages() -> None:
     member = Member([1], incarnation=Incarnation(2, False, 1))
     member.follow("b", term=1)
     assert member.receive("b", Recovered(1, 2)).write is None
-
-
-def test_a_recovered_clone_has_voted_for_the_leader() -> None:
-    """The original may have voted for it, and must not vote for another candidate."""
-    for voted_for, vote in ((None, "b"), ("c", "c")):
-        incarnation = Incarnation(2, True, 1, cloned=True)
-        member = Member([1, 1], term=3, voted_for=voted_for, incarnation=incarnation)
-        member.follow("b")
-        member.receive("b", Recovered(3, 2))
-        assert own_incarnation(member.raft) == Incarnation(2, False, 1)
-        assert member.raft.voted_for == vote
 
 
 # --- the leader ---------------------------------------------------------------------------------

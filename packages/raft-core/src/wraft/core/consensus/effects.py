@@ -123,10 +123,6 @@ class StepDown(Struct, frozen=True):
     """
 
 
-class CloneDetected(Struct, frozen=True):
-    """This member's journal is, or may be, an older copy (``extensions.clones``)."""
-
-
 Input: TypeAlias = (
     Received
     | Proposed
@@ -141,7 +137,6 @@ Input: TypeAlias = (
     | Unreachable
     | Bootstrap
     | StepDown
-    | CloneDetected
 )
 
 # --- output -------------------------------------------------------------------------------------

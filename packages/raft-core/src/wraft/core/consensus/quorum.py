@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Collection, Mapping
 from enum import Enum
-from math import inf
 
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.progress import PeerProgress
@@ -23,16 +22,14 @@ def quorum_reached(
 ) -> float:
     """Return the value that a quorum has reached: for commits, check-quorum and reads.
 
-    Clones do not count (``extensions.clones``). So the result is ``-inf`` if a quorum needs one.
-
     :param own: the value of this leader
     :param of: returns the value of a peer
     """
-    progress, clones = leadership.progress, raft.amnesia.clones
+    progress = leadership.progress
     reached = {raft.node_id: own}
     for voter in raft.configuration.all_voters:
         if voter != raft.node_id:
-            reached[voter] = -inf if voter in clones else of(progress[voter])
+            reached[voter] = of(progress[voter])
     return quorum_value(raft.configuration, reached.__getitem__)
 
 

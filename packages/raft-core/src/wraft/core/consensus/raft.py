@@ -27,7 +27,6 @@ from wraft.core.consensus.effects import (
     ApplyFailed,
     Bootstrap,
     Checkpoint,
-    CloneDetected,
     HeaderReceived,
     Input,
     OperationRequested,
@@ -348,7 +347,6 @@ INPUT_HANDLERS: Final[dict[type, Callable[[Raft, Any], None]]] = {
     Unreachable: replication.on_unreachable,
     Bootstrap: bootstrap.on_bootstrap,
     StepDown: _on_step_down,
-    CloneDetected: lambda raft, _: clones.on_clone_detected(raft),
 }
 """The handler of each input, except those that ``Raft.step`` handles itself."""
 

@@ -39,7 +39,7 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
         or message.memory_epoch != progress.memory_epoch
         or raft.amnesia.recovering_members
     )
-    if recovering and not _is_of_latest_epoch(raft, leadership, sender, progress, message):
+    if recovering and not amnesia.check_epoch(raft, leadership, sender, progress, message):
         return
     progress.last_heard = raft.now
     if message.read_round:
@@ -58,21 +58,6 @@ def on_append_reply(raft: RaftState, sender: NodeId, message: AppendReply) -> No
             advance_commit(raft, leadership)
     if message.recovering:
         amnesia.finish_recovery(raft, sender, progress, message)
-
-
-def _is_of_latest_epoch(
-    raft: RaftState,
-    leadership: Leadership,
-    peer: NodeId,
-    progress: PeerProgress,
-    message: AppendReply,
-) -> bool:
-    was_clone = peer in raft.amnesia.clones
-    if not amnesia.check_epoch(raft, leadership, peer, progress, message):
-        return False
-    if was_clone and peer not in raft.amnesia.clones:
-        advance_commit(raft, leadership)  # Its entries count from now on.
-    return True
 
 
 def advance_commit(raft: RaftState, leadership: Leadership) -> None:

@@ -439,7 +439,7 @@ class Candidacy(Struct):
 class Amnesia(Struct):
     """What a member knows about lost records: its own, and those of its peers.
 
-    ``extensions.amnesia`` and ``extensions.clones`` have the rules.
+    ``extensions.amnesia`` has the rules.
     """
 
     memory_epoch: int = 0
@@ -450,23 +450,16 @@ class Amnesia(Struct):
     """One random value for each of its latest starts, the current one last."""
     newest_configuration: Index = 0
     """The entry of the newest configuration that it had before this start. It may be lost."""
-    cloned: bool = False
-    """Its journal is, or may be, an older copy. So it may also lack terms and votes."""
-    clone_detected: bool = False
-    """``cloned`` became true since this start."""
     recovered_alone: bool = False
     """It recovered at its start, without a leader, because it is the cluster's only member."""
     recovering_members: set[NodeId] = set()
     """Peers that recover. Only a leader or a candidate is notified of them."""
-    clones: set[NodeId] = set()
-    """Those of them whose journals are clones. Only a leader is notified of them."""
     memory_epochs: dict[NodeId, int] = {}
     """The highest memory epoch of each peer that ever recovered."""
 
     def forget_peers(self) -> None:
         """Drop which peers recover: another member leads, and they tell that one."""
         self.recovering_members.clear()
-        self.clones.clear()
 
 
 class Leadership(Struct, kw_only=True):

@@ -24,7 +24,6 @@ from wraft.core.consensus.configuration import (
 from wraft.core.consensus.effects import (
     Applied,
     Checkpoint,
-    CloneDetected,
     Input,
     OperationRequested,
     Output,
@@ -490,20 +489,17 @@ class Driver:
             self._pumped()
 
     def on_superseded(self) -> None:
-        """Record that a newer incarnation runs from a clone of this journal, and halt."""
+        """Halt, and never start from this journal again: another copy of it has been used."""
         if self.problem is not None:
             return
         raft = self.raft
-        # If the storage refuses this, the transport detects it again at the next start.
+        # If the storage refuses this, only a peer can stop the next start.
         incarnation = replace(own_incarnation(raft), superseded=True)
         self._journal.write_incarnation(raft.term, raft.voted_for, incarnation)
+        self._queue.on_superseded()
         error = Superseded()
         _log.error("member %s: %s", raft.node_id, error)
         self.halt(error)
-
-    def on_clone_detected(self) -> None:
-        """This member's journal is an older clone, or may be one."""
-        self.put(CloneDetected())
 
     # --- inputs --------------------------------------------------------------------------------
 
@@ -574,6 +570,8 @@ class Driver:
         self._pumping = True
         try:
             self._make_steps(tick=tick)
+        except Superseded:
+            self.on_superseded()
         except RaftError as error:
             _log.exception("member %s stops", self.raft.node_id)
             self.halt(error)

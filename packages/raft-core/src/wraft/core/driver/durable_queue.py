@@ -266,6 +266,17 @@ class DurableQueue:
         self._proposed = None
         self._under_way = {}
 
+    def on_superseded(self) -> None:
+        """The queue was copied with the journal, so the other copy may have proposed anything.
+
+        A new member can still take the commands over. With the earliest ``proposed_at``, each one
+        is recognized as a repetition, or ends as unknown if its session may have expired.
+        """
+        for item in self.commands.values():
+            if item.record.client != self._client:  # Otherwise it was added after the copy.
+                item.record = replace(item.record, proposed_at=0)
+                self._store(item)
+
     def on_answers(self, answers: Iterable[Answer]) -> None:
         """Handle the refusals of the leader. Results come from the state of this member."""
         for answer in answers if self._proposed is not None else ():

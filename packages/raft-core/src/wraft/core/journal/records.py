@@ -211,8 +211,7 @@ def _apply_loss(restored: Restored, journal: Journal) -> None:
         _apply_synced(restored, journal.last_synced)
     if journal.unclean_shutdown:
         before = restored.incarnation
-        # Also above the number of starts: peers would ignore a clone that takes an old epoch.
-        epoch = min(max(before.memory_epoch, before.start) + 1, MAX_COUNT)
+        epoch = min(before.memory_epoch + 1, MAX_COUNT)
         restored.incarnation = replace(before, memory_epoch=epoch, recovering=True)
 
 

@@ -2,9 +2,9 @@
 
 A journal can be copied, and both copies can run as the same member. Transports with fencing
 (``interfaces.FencingTransport``) detect this by the number of each start. Of two incarnations the
-one with the higher number is the newer, and the older stops for ever. The newer may lack what the
-older has acknowledged since the copy was made. It finds out by the nonces: random names of the
-latest starts, which the journal contains (``extensions.clones``).
+one with the higher number is the newer, and the older stops permanently. The newer stops, too, if
+it may lack what the older has acknowledged since the copy was made. It finds out by the nonces:
+random names of the latest starts, which the journal contains (``extensions.clones``).
 """
 
 import asyncio
@@ -57,7 +57,7 @@ async def open_journal(
     :raises JournalDamaged: a record is damaged or missing
     :raises WrongJournal: the journal belongs to another member
     :raises UnsupportedVersion: a later version wrote it
-    :raises Superseded: a newer incarnation of this member runs from a clone of this journal
+    :raises Superseded: another copy of this journal has been used
     :raises StorageFailed: the storage refused a record
     """
     restored = restore(await storage.load(), node_id)

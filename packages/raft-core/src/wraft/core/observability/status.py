@@ -91,8 +91,8 @@ class Status(Struct, frozen=True, kw_only=True):
     incompatible: dict[NodeId, str] = {}
     """Connected peers of another version. The text says which member to update."""
     recovering: bool = False
-    """This member may have lost records that it had acknowledged, after an unclean shutdown or
-    because its journal is a clone. It does not vote until a leader has sent it what is missing."""
+    """This member may have lost records that it had acknowledged, after an unclean shutdown.
+    It does not vote until a leader has sent it what is missing."""
     recovering_members: tuple[NodeId, ...] = ()
     """All recovering members that this one knows of. If the others have no majority and there is no
     leader, no leader can be elected: either more members return, or an operator recovers the

@@ -74,8 +74,7 @@ class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
 
     ``memory_epoch`` counts how often the sender's storage may have lost records that it had
     acknowledged. ``recovering``: no leader has confirmed yet that it has them again
-    (``extensions.amnesia``). ``cloned``: terms and votes may be lost as well
-    (``extensions.clones``).
+    (``extensions.amnesia``).
     """
 
     term: Term
@@ -86,7 +85,6 @@ class AppendReply(Struct, frozen=True, array_like=True, tag=4, gc=False):
     read_round: Count = 0
     memory_epoch: Count = 0
     recovering: bool = False
-    cloned: bool = False
 
 
 class InstallSnapshot(Struct, frozen=True, array_like=True, tag=7, gc=False):
@@ -113,7 +111,7 @@ class SnapshotReply(Struct, frozen=True, array_like=True, tag=8, gc=False):
 
     ``probe`` repeats the number of the probe; it is 0 in the reply to a chunk. Once the whole
     snapshot is durable the sender replies with AppendReply instead. ``read_round`` repeats that of
-    the message; ``memory_epoch``, ``recovering`` and ``cloned`` as in AppendReply.
+    the message; ``memory_epoch`` and ``recovering`` as in AppendReply.
     """
 
     term: Term
@@ -123,7 +121,6 @@ class SnapshotReply(Struct, frozen=True, array_like=True, tag=8, gc=False):
     read_round: Count = 0
     memory_epoch: Count = 0
     recovering: bool = False
-    cloned: bool = False
 
 
 class ReadIndex(Struct, frozen=True, array_like=True, tag=9, gc=False):

@@ -29,8 +29,7 @@ class Incarnation(Struct, frozen=True, array_like=True, gc=False):
     ``configuration_index`` is the entry of the configuration in force: a later start compares it to
     find out whether a newer one was lost. ``start`` numbers the member's starts, for transports
     that need it (``journal.startup``), and ``nonces`` are random names of the latest starts, this
-    one's last. ``superseded``: a newer incarnation runs from a clone of this journal. ``cloned``:
-    the member recovers because its journal is an older clone (``extensions.clones``).
+    one's last. ``superseded``: another copy of this journal has been used (``extensions.clones``).
     """
 
     memory_epoch: int = 0
@@ -39,7 +38,6 @@ class Incarnation(Struct, frozen=True, array_like=True, gc=False):
     start: int = 0
     superseded: bool = False
     nonces: tuple[str, ...] = ()
-    cloned: bool = False
 
 
 class Identity(Struct, frozen=True, array_like=True, tag=0, gc=False):

@@ -23,7 +23,7 @@ Run = Callable[[argparse.Namespace], int]
 EXIT_CODES: Final = (
     "Exit codes: 0 done; 1 refused or failed, nothing was changed; 2 wrong usage; 3 no member runs "
     "there; 4 outcome unknown; 5 no leader, nothing was changed; 6 this member was removed; 7 get: "
-    "no such key; 8 a newer clone of this member replaced it; 9 the lock was lost; 10 status: the "
+    "no such key; 8 a copy of this member has been used; 9 the lock was lost; 10 status: the "
     "cluster is degraded; 11 the token lacks a right; 20 another program has the lock. Otherwise "
     "`lock` has the exit code of its command."
 )

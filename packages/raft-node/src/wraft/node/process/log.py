@@ -199,7 +199,7 @@ def _transport_message(event: TransportEvent) -> str:  # noqa: C901, PLR0911, PL
         case KeeperChanged(keeper):
             return f"keeper {describe_keeper(keeper)} {keeper.problem or ''}".strip()
         case common_events.SupersededBy(number):
-            return f"a clone of this member was started later and replaces it (start {number})"
+            return f"a clone of this member was started later (start {number})"
         case common_events.OlderIncarnationSeen(number):
             return f"a clone of this member was running and has stopped (start {number})"
 

@@ -14,19 +14,18 @@ from typing import Any, Final
 
 import msgspec
 
-from wraft.core import Config, State, Status, name_of
+from wraft.core import Config, State, Status, Superseded, name_of
 from wraft.core.observability.events import Event, Halted
 from wraft.node.data_directory import DataDirectory, read_identity
 from wraft.node.errors import ExitCode
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network
 from wraft.node.member.state_loader import load_state
-from wraft.node.process.log import TransportEvent, log_event
+from wraft.node.process.log import log_event
 from wraft.node.process.request_handler import RequestHandler
 from wraft.node.process.writable import wait_until_writable
 from wraft.node.service.control_socket import ControlServer
 from wraft.node.stuck_entry import skip_advice
-from wraft.transport.common import SupersededBy
 
 REQUEST_GRACE: Final = 2.0
 """Seconds that requests have for their responses after the member has stopped."""
@@ -86,7 +85,7 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
         settings.state,
         settings.cluster_key,
         **msgspec.structs.asdict(settings.network),
-        on_event=shutdown.on_transport_event,
+        on_event=log_event,
         data_directory=settings.data_directory,
         name=settings.name,
         config=settings.config,
@@ -110,7 +109,7 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
                 shutdown.on_event(Halted(status.problem))
             shutdown.on_status(status)
             await shutdown.requested.wait()
-            if shutdown.exit_code is ExitCode.REMOVED:
+            if shutdown.exit_code in {ExitCode.REMOVED, ExitCode.SUPERSEDED}:
                 # After a forcing, it may have the only copy of acknowledged writes.
                 _log.error("move %s away to join again as a new member", settings.data_directory)
     finally:
@@ -152,7 +151,7 @@ _SIGNALS: Final = (signal.SIGTERM, signal.SIGINT)
 
 
 class Shutdown:
-    """Observes signals and a member. Its methods are observers of the node and the transport."""
+    """Observes signals and a member. Its methods are observers of the node."""
 
     def __init__(self) -> None:
         self.requested = asyncio.Event()
@@ -160,7 +159,6 @@ class Shutdown:
         self.exit_code = ExitCode.DONE
         self._storage_failed = False
         self._is_signalled = False
-        self._superseded = False
         self._stuck_entry = 0
 
     def handle_signals(self, patience: float = inf) -> None:
@@ -213,11 +211,6 @@ class Shutdown:
         if not (isinstance(event, Halted) and self.requested.is_set()):
             log_event(event)
 
-    def on_transport_event(self, event: TransportEvent) -> None:
-        """Log an event of the transport."""
-        self._superseded |= isinstance(event, SupersededBy)
-        log_event(event)
-
     def on_status(self, status: Status) -> None:
         """Request a shutdown if the node has stopped by itself. Log a stuck entry."""
         if status.stuck_entry and status.stuck_entry != self._stuck_entry:
@@ -225,7 +218,7 @@ class Shutdown:
             _log.error("%s", skip_advice(status.stuck_entry), extra={"fields": fields})
         self._stuck_entry = status.stuck_entry
         if status.problem is not None and not self.requested.is_set():
-            if self._superseded:
+            if status.problem == str(Superseded()):
                 self.exit_code = ExitCode.SUPERSEDED
             else:
                 is_out = status.removed or status.closed

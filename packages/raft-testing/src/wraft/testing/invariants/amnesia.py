@@ -8,7 +8,7 @@ durable in its log. By log matching it is enough to look at the last one.
 
 Entries that were committed later do not count: a leader that knows of the new epoch did not count
 them on this member. Nor do those of later leaders that it has not heard from. A clean restart
-continues the epoch. A member that is detected as a clone starts its epoch in that step.
+continues the epoch.
 
 A member may request pre-votes before its recovery is durable, since a pre-vote has no effect.
 Where keepers vote and it does not, it may campaign and lead. It recovers as a leader with its log
@@ -33,8 +33,8 @@ class RecoveringMembers(Invariant):
         self._committed = committed
         self._needed: dict[tuple[NodeId, int], Index] = {}
         """By member and memory epoch: the last entry that it needs to recover."""
-        self._recovering: dict[NodeId, tuple[int, bool]] = {}
-        """By recovering member: its memory epoch, and whether it is a clone."""
+        self._recovering: dict[NodeId, int] = {}
+        """By recovering member: its memory epoch."""
         self._durable: dict[NodeId, Durable] = {}
 
     def started(self, member: MemberView, durable: Durable) -> None:
@@ -42,7 +42,7 @@ class RecoveringMembers(Invariant):
         self._durable[node_id] = durable
         self._recovering.pop(node_id, None)
         if member.recovering:
-            self._recovering[node_id] = (member.amnesia.memory_epoch, member.amnesia.cloned)
+            self._recovering[node_id] = member.amnesia.memory_epoch
             self._needed.setdefault(
                 (node_id, member.amnesia.memory_epoch), self._last_committed(member)
             )
@@ -53,7 +53,7 @@ class RecoveringMembers(Invariant):
         if not member.recovering:
             if known is not None:
                 del self._recovering[node_id]
-                last = self._needed[node_id, known[0]]
+                last = self._needed[node_id, known]
                 if member.role is not Role.LEADER:  # Otherwise it is leader completeness.
                     self._check_recovered(member, self._durable[node_id], last)
             return
@@ -61,9 +61,6 @@ class RecoveringMembers(Invariant):
         may_lead = configuration.keepers and node_id not in configuration.all_voters
         if member.role is not Role.FOLLOWER and not may_lead:
             raise self.fail(f"{node_id} is recovering, and is {member.role}")
-        if known != (member.amnesia.memory_epoch, member.amnesia.cloned):
-            self._recovering[node_id] = (member.amnesia.memory_epoch, member.amnesia.cloned)
-            self._needed[node_id, member.amnesia.memory_epoch] = self._last_committed(member)
 
     def _last_committed(self, member: MemberView) -> Index:
         return self._committed.last_index(generation_of(member.term))
@@ -82,8 +79,8 @@ class RecoveringMembers(Invariant):
     def transmitted(self, durable: Durable, to: NodeId, message: Message) -> None:
         incarnation = durable.incarnation
         if isinstance(message, AppendReply | SnapshotReply):
-            sent = (message.memory_epoch, message.recovering, message.cloned)
-            stored = (incarnation.memory_epoch, incarnation.recovering, incarnation.cloned)
+            sent = (message.memory_epoch, message.recovering)
+            stored = (incarnation.memory_epoch, incarnation.recovering)
             if sent < stored or message.memory_epoch > incarnation.memory_epoch:
                 raise self.fail(f"{durable.node_id} sends {message}, its journal has {incarnation}")
         elif incarnation.recovering and (

@@ -39,9 +39,8 @@ class VoteStability(Invariant):
     sent has no effect. A candidate's own vote counts from the moment when it requests votes or
     leads. A member may send the same vote again. A pre-vote is no vote.
 
-    A clone may vote again in a term in which the original's vote has elected nobody
-    (``wraft.core.consensus.extensions.clones``). It must not recover in a lower term than that of a
-    leader which the original has helped to elect.
+    Where keepers vote, a clone may campaign before it is detected. So a vote of the original that
+    has elected nobody does not bind it.
     """
 
     name = "vote stability"
@@ -50,19 +49,14 @@ class VoteStability(Invariant):
         self._votes: dict[tuple[NodeId, Term], NodeId] = {}
         """By voter and term: the candidate that got the vote."""
         self._leaders: dict[Term, NodeId] = {}
-        self._clones: dict[NodeId, bool] = {}
-        """The members that run from a clone, and whether they know it."""
         self._memory: dict[NodeId, tuple[Term, NodeId | None]] = {}
         """By member: the term and vote in memory after its last step."""
 
     def started(self, member: MemberView, durable: Durable) -> None:
         self._memory[member.node_id] = (member.term, member.voted_for)
-        if member.node_id in self._clones:
-            self._clones[member.node_id] = member.amnesia.cloned
 
     def cloned(self, durable: Durable) -> None:
         node_id = durable.node_id
-        self._clones[node_id] = False
         for vote in [vote for vote in self._votes if vote[0] == node_id]:
             if self._leaders.get(vote[1]) != self._votes[vote]:
                 del self._votes[vote]
@@ -80,21 +74,6 @@ class VoteStability(Invariant):
         if member.role is Role.LEADER:
             self._leaders.setdefault(member.term, node_id)
             self._add_vote(node_id, member.term, node_id)
-        if node_id in self._clones:
-            self._follow_clone(member)
-
-    def _follow_clone(self, clone: MemberView) -> None:
-        node_id = clone.node_id
-        if clone.amnesia.cloned:
-            self._clones[node_id] = True
-        elif self._clones[node_id]:
-            del self._clones[node_id]
-            highest = max((term for voter, term in self._votes if voter == node_id), default=0)
-            if clone.term < highest:
-                raise self.fail(
-                    f"the clone {node_id} recovers in term {clone.term}, but the original has "
-                    f"helped to elect {self._votes[node_id, highest]} in term {highest}"
-                )
 
     def transmitted(self, durable: Durable, to: NodeId, message: Message) -> None:
         if isinstance(message, VoteReply):

@@ -6,7 +6,6 @@ A keeper must not repeat a vote even for the same id, since a clone may ask. The
 see the storage of a keeper as they see that of a member, so quorums include keepers.
 
 No simulated keeper is rolled back. So no member may report one, unless a forcing is between them.
-And fetching must not make a member look like a clone.
 """
 
 from wraft.core.consensus.effects import Output
@@ -28,8 +27,6 @@ class KeeperSafety(Invariant):
         """By keeper: its term after its last reply."""
         self._held: dict[NodeId, Index] = {}
         """By keeper: the last committed entry that it had then."""
-        self._clones: set[NodeId] = set()
-        """The members that ever ran from a clone."""
 
     def answered(self, durable: Durable, commit_index: Index, to: NodeId, reply: Message) -> None:
         keeper = durable.node_id
@@ -52,14 +49,9 @@ class KeeperSafety(Invariant):
             index += 1
         self._held[keeper] = index
 
-    def cloned(self, durable: Durable) -> None:
-        self._clones.add(durable.node_id)
-
     def stepped(self, member: MemberView, output: Output) -> None:
         if not self._terms:
             return
         for peer, reason in output.incompatible:
             if is_keeper(peer) and generation_of(self._terms[peer]) == generation_of(member.term):
                 raise self.fail(f"{member.node_id} says of {peer}: {reason}")
-        if member.amnesia.cloned and member.node_id not in self._clones:
-            raise self.fail(f"{member.node_id} takes itself for a clone, and is none")

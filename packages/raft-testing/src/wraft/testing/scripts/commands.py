@@ -11,7 +11,7 @@ from typing import Any, Final, Protocol, TypeAlias, get_args
 import msgspec
 
 from wraft.core.config import Config
-from wraft.core.consensus.effects import CloneDetected, Received
+from wraft.core.consensus.effects import Received
 from wraft.core.types import NodeId
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.messages import Message
@@ -332,20 +332,6 @@ def lose_records(script: ScriptContext, arguments: Arguments) -> Lines:
     return ()
 
 
-def rewind(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``rewind a 2``: replace its journal by a clone that is two records older."""
-    member, count = arguments
-    script.cluster.stopped_journal(member).rewind(int(count))
-    return ()
-
-
-def detect_clone(script: ScriptContext, arguments: Arguments) -> Lines:
-    """``detect_clone a``: its transport has found out that its journal is a clone."""
-    for member in arguments:
-        script.cluster.step(member, CloneDetected())
-    return ()
-
-
 def recover(script: ScriptContext, arguments: Arguments) -> Lines:
     """``recover c``: make a stopped member the only voter of a new generation."""
     (survivor,) = arguments
@@ -448,8 +434,6 @@ COMMANDS: Final[dict[str, Command]] = {
         crash,
         restart,
         lose_records,
-        rewind,
-        detect_clone,
         recover,
         state,
         configuration,

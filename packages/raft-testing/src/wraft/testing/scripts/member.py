@@ -221,12 +221,3 @@ class ScriptedJournal:
             else:
                 raise ValueError(f"member {self.node_id} has fewer records")
         self._unclean_shutdown = True
-
-    def rewind(self, count: int) -> None:
-        """Become an older clone, which lacks the newest records and reports nothing.
-
-        :raises ValueError: the journal has fewer records
-        """
-        self.lose_records(count)
-        self._unclean_shutdown = False
-        self._last_synced = None

@@ -1,6 +1,6 @@
-"""Detects members that run from a clone of their journal, and tells them.
+"""Detects members that run from a clone of their journal, and stops them.
 
-``wraft.core.consensus.extensions.clones`` has the rules for them.
+``wraft.core.consensus.extensions.clones`` says why.
 
 Members count their starts here, and the simulated transports compare these counts as
 ``docs/explanation/incarnations.md`` describes. A clone is detected in one of these ways:
@@ -9,10 +9,10 @@ Members count their starts here, and the simulated transports compare these coun
 - by a peer that knows a start which the clone's journal lacks;
 - by the leader, when the clone lacks entries that the original has acknowledged.
 
-Raft stays safe only if one of them comes in time. If none does, the simulator tells the clone
+Raft stays safe only if one of them comes in time. If none does, the simulator stops the clone
 before it receives a message that could make it vote, or follow a leader older than the original's.
-It tells a clone that is the only voter of its configuration at its start. Where only keepers vote,
-a clone may campaign and lead without being told.
+It stops a clone that is the only voter of its configuration at its start. Where only keepers vote,
+a clone may campaign and lead without being detected.
 """
 
 from collections.abc import Callable, Mapping
@@ -49,13 +49,6 @@ class CloneDetection:
         """The highest term that the original of each clone has reached."""
         self._known_nonces: dict[NodeId, dict[NodeId, tuple[int, str]]] = {}
         """By member and peer: the number and nonce of the peer's start when they last connected."""
-        self._detected: set[NodeId] = set()
-        """The clones that know it and have not recovered."""
-
-    @property
-    def undetected(self) -> set[NodeId]:
-        """The members that do not know that they run from a clone."""
-        return {name for name, member in self._members.items() if member.undetected_clone}
 
     def cloned(self, name: NodeId, term: Term, *, at_start: bool) -> None:
         """The storage of a stopped member is about to be replaced by an older image.
@@ -65,13 +58,12 @@ class CloneDetection:
         """
         self._terms[name] = max(self._terms.get(name, 0), term)
         self._members[name].undetected_clone = True
-        self._detected.discard(name)
         if at_start:
             self._at_start.add(name)
 
     def detect_all(self) -> None:
         """Detect every clone now, or as soon as it starts."""
-        undetected = self.undetected
+        undetected = {name for name, member in self._members.items() if member.undetected_clone}
         self._at_start |= undetected
         for name in sorted(undetected):
             self._detect_at_start(name)
@@ -82,25 +74,9 @@ class CloneDetection:
         """A member has started; its transport has no peers yet."""
         name = raft.node_id
         self._known_nonces[name] = {}
-        if name in self._detected and not raft.amnesia.cloned:
-            # It crashed before it had stored that it is a clone.
-            self._detected.discard(name)
-            self._members[name].undetected_clone = True
         if raft.configuration.all_voters == {name}:
             self._at_start.add(name)
         self._detect_at_start(name)
-
-    def stepped(self, raft: Raft) -> None:
-        """A member has taken a step."""
-        name = raft.node_id
-        if raft.amnesia.cloned:
-            if raft.amnesia.clone_detected and self._members[name].undetected_clone:
-                self._members[name].undetected_clone = False
-                self._record("clone detected by the leader", name)
-            self._detected.add(name)
-        elif name in self._detected:
-            self._detected.discard(name)
-            self._record("clone recovered", name)
 
     def connected(self, name: NodeId, peers: frozenset[NodeId]) -> None:
         """A member's transport has these peers. Both ends compare starts before anything else."""
@@ -139,7 +115,6 @@ class CloneDetection:
 
     def _detect(self, name: NodeId, how: str) -> None:
         driver = self._members[name].driver
-        if driver is not None:
+        if driver is not None and driver.problem is None:
             self._record(f"clone detected {how}", name)
-            self._members[name].undetected_clone = False
-            driver.on_clone_detected()
+            driver.on_superseded()

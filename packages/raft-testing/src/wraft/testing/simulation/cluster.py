@@ -21,7 +21,7 @@ from wraft.core.consensus.effects import (
     Received,
 )
 from wraft.core.consensus.raft import Raft
-from wraft.core.errors import JournalDamaged
+from wraft.core.errors import JournalDamaged, Superseded
 from wraft.core.journal.records import BOOTSTRAP_TERM, bootstrap_record, first_record
 from wraft.core.keeper import KeeperReply
 from wraft.core.state_machine.introspection import supported_version
@@ -197,7 +197,7 @@ class SimulatedCluster:
         """Add a member that has never started. Its journal has only its id."""
         profile, number = self.profile, len(self.members)
         name = ascii_lowercase[number] if returning is None else name_of(returning)
-        if profile.lose_storage_every:
+        if profile.lose_storage_every or profile.clone_every:
             name = f"{name}-{number:08x}"
         rng = self.events.rng(name)
         member = SimulatedMember(
@@ -429,7 +429,6 @@ class SimulatedCluster:
         loses_data = profile.lossy_storage or profile.clone_every or profile.lose_storage_every
         if loses_data or profile.has_keepers:
             self.intact_quorum.observe(raft)
-            self.clone_detection.stepped(raft)
         if self._trace is not None:
             self.trace("step", raft.node_id, _describe_member(raft), *map(_describe_input, inputs))
         self._count(raft, inputs, output)
@@ -469,18 +468,26 @@ class SimulatedCluster:
         member = self.members[name]
         driver = member.driver
         assert driver is not None
-        if driver.problem is not None and not member.may_stop(driver.problem):
+        if member.undetected_clone and driver.problem == str(Superseded()):
+            self._replace_clone(name)
+        elif driver.problem is not None and not member.may_stop(driver.problem):
             violation = InvariantViolated("running", f"{name}: {driver.problem}")
             self.violation = self.violation or violation
         if driver.raft.removed and self.history_of(name) is not self.histories[-1]:
-            self._retire(name)
+            self._retire(name, "old member learned of its removal")
         self._timers[name].update()
 
-    def _retire(self, name: NodeId) -> None:
-        """A member of an old generation has learned of its removal."""
+    def _replace_clone(self, name: NodeId) -> None:
+        """A clone has stopped. It returns as a new member with the same name."""
+        if name not in self.retired:
+            self._retire(name, "clone stopped")
+            delay = random_delay(self.events.rng(f"{name} returns"), self.profile.down_time)
+            self.add_new_member(delay, returning=name)
+
+    def _retire(self, name: NodeId, event: str) -> None:
         if name not in self.retired:
             self.retired.add(name)
-            self.record("old member learned of its removal", name)
+            self.record(event, name)
             self.schedule.after(0.0, self.crash, name)
 
     # --- what the network reports -----------------------------------------------------------------

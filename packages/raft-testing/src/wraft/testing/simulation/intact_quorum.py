@@ -1,9 +1,9 @@
 """Keeps a quorum of members that have lost nothing, so that a simulated cluster can go on.
 
-A member that lost records, or runs from a clone, does not vote before a leader has brought it up to
-date (``wraft.core.consensus.extensions.amnesia``). If a majority is in that state without a leader,
-an operator has to decide what happens. So the simulator lets a member lose records only if the
-others are a quorum, in every configuration that may be in force.
+A member that lost records does not vote before a leader has brought it up to date
+(``wraft.core.consensus.extensions.amnesia``), and a clone never votes again. If that leaves no
+majority, an operator has to decide what happens. So the simulator lets a member lose records only
+if the others are a quorum, in every configuration that may be in force.
 
 A leader can still change the configuration before it learns of the loss, and crash then. A history
 that ends in this way without a possible leader is not a failure; ``is_lost`` recognizes it.

@@ -256,7 +256,7 @@ class SimulatedMember:
         if self.storage.unclean_shutdown:
             incarnation = replace(
                 incarnation,
-                memory_epoch=max(incarnation.memory_epoch, incarnation.start) + 1,
+                memory_epoch=incarnation.memory_epoch + 1,
                 recovering=True,
             )
         if (

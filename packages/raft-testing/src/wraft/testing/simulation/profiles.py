@@ -166,10 +166,8 @@ class Profile(Struct, frozen=True, kw_only=True):
     image_every: float = 0.0
     """An image of a member's storage is taken."""
     clone_every: float = 0.0
-    """A member stops and restarts from such an image. With it, members count their starts."""
-    clone_beside_old_leader_every: float = 0.0
-    """A leader is isolated and notices it late. A member that already follows its successor
-    restarts from an older image, and reaches only the old leader."""
+    """A member stops and restarts from such an image. With it, ids have names, and members
+    count their starts."""
 
     # Keepers
     kept: float = 0.0
@@ -483,8 +481,8 @@ _PROFILES: Final = (
         config=replace(CONFIG, replacement_timeout=0.1),
     ),
     # Members restart from older images of their storage, under the conditions that
-    # ``docs/explanation/durability.md`` requires: the original has stopped, nobody counts its vote
-    # any more, the clone is detected before it could vote or follow a leader older than the
+    # ``docs/explanation/incarnations.md`` requires: the original has stopped, nobody counts its
+    # vote any more, the clone is detected before it could vote or follow a leader older than the
     # original's, and enough other members have lost nothing.
     Profile(
         name="clones",
@@ -493,8 +491,7 @@ _PROFILES: Final = (
         lossy_storage=0.3,
         torn_writes=0.0,
         image_every=0.1,
-        clone_every=1.0,
-        clone_beside_old_leader_every=0.4,
+        clone_every=0.6,
         notice_delay=0.1,
         crash_every=3.0,
         down_time=0.2,

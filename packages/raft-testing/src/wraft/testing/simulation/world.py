@@ -55,7 +55,7 @@ class SimulatedWorld:
         self.storage_faults = StorageFaults(cluster, self.writers)
         self.lost_storages = LostStorages(cluster)
         self.partitions = Partitions(cluster)
-        self.clones = Clones(cluster, self.partitions)
+        self.clones = Clones(cluster)
         self.corruptions = Corruptions(cluster)
         self.updates = Updates(cluster)
         self.keepers = Keepers(cluster, self.partitions, self.writers)
@@ -111,7 +111,7 @@ class SimulatedWorld:
 
     def _start_all(self) -> None:
         cluster = self.cluster
-        for name, member in cluster.members.items():
+        for name, member in list(cluster.members.items()):  # A clone that stops adds one.
             if not member.running and name not in cluster.retired:
                 cluster.crash(name)
                 cluster.start(name)
@@ -128,7 +128,11 @@ class SimulatedWorld:
     def _require_service_alone(self) -> None:
         """If keepers vote, any one member is enough, however far behind it is."""
         cluster = self.cluster
-        names = [name for name in cluster.members if cluster.intact_quorum.may_lead_alone(name)]
+        names = [
+            name
+            for name in cluster.members
+            if name not in cluster.retired and cluster.intact_quorum.may_lead_alone(name)
+        ]
         if not names:
             return
         name = cluster.events.rng("alone").choice(names)

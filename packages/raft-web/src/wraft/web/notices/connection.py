@@ -13,9 +13,7 @@ from wraft.core import is_keeper
 from wraft.transport.common import (
     ConnectionFailed,
     LossReason,
-    OlderIncarnationSeen,
     PeerConnected,
-    SupersededBy,
 )
 from wraft.transport.webrtc import IntroducerRefused, NotAuthenticated, PeerLeft, TransportEvent
 
@@ -86,19 +84,6 @@ def event_notice(event: TransportEvent) -> str:
         )
     if isinstance(event, ConnectionFailed) and event.reason is LossReason.INCOMPATIBLE:
         return INCOMPATIBLE
-    # The other notices are about a clone of this member.
-    if isinstance(event, SupersededBy):
-        return (
-            "This device has stopped, because a copy of it was started later in another place. "
-            "Perhaps this browser profile, or this machine, was copied. Nothing is lost. To go on "
-            "here as well, delete the copy in this browser and open the link again."
-        )
-    if isinstance(event, OlderIncarnationSeen):
-        return (
-            "A copy of this device was running in another place and has stopped there. Changes "
-            "that only it had are lost. Perhaps this browser profile, or this machine, was copied: "
-            "use only one copy."
-        )
     if isinstance(event, IntroducerRefused) and event.code == "replaced":
         return (
             "The meeting server has seen this device twice. If a copy of this browser profile, or "

@@ -44,7 +44,7 @@ _SCREENS: Final[tuple[tuple[type[Exception], str, str], ...]] = (
     (errors.WrongJournal, "This browser's copy belongs to another device.", _CLEAR),
     (
         errors.Superseded,
-        "This browser has an old copy of a device that was started later in another place.",
+        "This device was copied, and the other copy was used in another place.",
         'Save what you need. Delete this copy under "Your {noun}s", then open the link again.',
     ),
     (errors.WrongApp, "This {noun} belongs to another app.", "The details: {error}."),

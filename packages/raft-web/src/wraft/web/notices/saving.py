@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from wraft.core import Status
 
 _PLAIN_REASONS: Final = {
-    str(Superseded()): "a copy of it was started later in another place",
+    str(Superseded()): "a copy of it was used in another place",
 }
 """What to say instead of the core's texts."""
 

@@ -62,15 +62,11 @@ class FreezableTransport:
             self._peers_changed(peers)
 
     def set_incarnation(
-        self,
-        number: int,
-        nonces: tuple[str, ...],
-        superseded: Callable[[], None],
-        cloned: Callable[[], None],
+        self, number: int, nonces: tuple[str, ...], superseded: Callable[[], None]
     ) -> None:
         """See `wraft.core.FencingTransport`. A superseded member stops even while it is frozen."""
         if isinstance(self._transport, FencingTransport):
-            self._transport.set_incarnation(number, nonces, superseded, cloned)
+            self._transport.set_incarnation(number, nonces, superseded)
 
     def choose_peers(self, needed: frozenset[NodeId] | None, *, accept_others: bool) -> None:
         """See `wraft.core.SelectiveTransport`."""

@@ -27,8 +27,6 @@ from wraft.core.journal.forcing import force_new_cluster
 from wraft.storage.localstorage import free_space, lock_member
 from wraft.transport.common import (
     CombinedTransport,
-    OlderIncarnationSeen,
-    SupersededBy,
     new_member_id,
 )
 from wraft.web.administration.new_link import NewLink, offer_new_link
@@ -61,7 +59,7 @@ from wraft.web.storage.cluster_store import (
 from wraft.web.storage.data_file import encode_file
 
 if TYPE_CHECKING:
-    from wraft.transport.keeper import KeeperEvent, KeeperTransport
+    from wraft.transport.keeper import KeeperTransport
     from wraft.transport.keeper.platform import Platform
     from wraft.transport.webrtc import TransportEvent
     from wraft.transport.webrtc.browser.transport import BrowserTransport
@@ -158,7 +156,7 @@ class MemberRunner:
         urls = introducer_urls(settings.introducer, address)
         transport = self.transport = self._connect(urls, self.key, on_event=self._on_event)
         if settings.keepers and settings.may_keep:
-            self._keepers = self._keepers_of(self.key, on_event=self._on_keeper_event)
+            self._keepers = self._keepers_of(self.key, on_event=lambda _: self._redraw())
         priority = await voter_priority(self._window)
         self._make_member(member, transport, priority, bootstrap=bootstrap)
         async with self._node as node:
@@ -433,8 +431,10 @@ class MemberRunner:
     # --- called by the member and its parts -----------------------------------------------------
 
     def _on_status(self, status: Status) -> None:
-        if status.problem == str(Superseded()):  # Its journal never starts again.
-            self._keep_state("cloned")
+        # The journal of a clone never starts again. If its state cannot be kept, the user decides.
+        is_clone = status.problem == str(Superseded())
+        if is_clone and self._after_stop is None and self._keep_state("cloned"):
+            self._restart(AfterStop.REJOIN)
         # A snapshot that cannot be read has replaced the journal. Only the memory has the state.
         is_unreadable = status.state_problem is not None and not status.applied_index
         if is_unreadable and not self._was_unreadable:
@@ -455,11 +455,6 @@ class MemberRunner:
         self._connection.on_event(event)
         if warning := event_notice(event):
             self._services.messages.show(warning)
-        self._redraw()
-
-    def _on_keeper_event(self, event: KeeperEvent) -> None:
-        if isinstance(event, OlderIncarnationSeen | SupersededBy):
-            self._services.messages.show(event_notice(event))
         self._redraw()
 
     def _on_profile(self, profile: Profile) -> None:

@@ -31,7 +31,10 @@ Reason = Literal["replaced", "corrupt", "cloned", "unreadable"]
 _SENTENCES: Final[dict[str, str]] = {
     "replaced": "This device still has the version of this {noun} from before it joined again.",
     "corrupt": "This device had another version of this {noun} than the others. You can save it.",
-    "cloned": "This device still has the version of this {noun} from before it had to stop.",
+    "cloned": (
+        "A copy of this device was used in another place, so it has joined again. It still has its "
+        "earlier version of this {noun}."
+    ),
     "unreadable": "This device still has the last version of this {noun} that it could read.",
 }
 _NO_SPACE: Final = "This browser has no space to keep this version aside. Save it as a file."

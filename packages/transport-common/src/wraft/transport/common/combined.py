@@ -17,11 +17,7 @@ class PartTransport(Protocol):
     max_payload: int
 
     def set_incarnation(
-        self,
-        number: int,
-        nonces: tuple[str, ...],
-        superseded: Callable[[], None],
-        cloned: Callable[[], None],
+        self, number: int, nonces: tuple[str, ...], superseded: Callable[[], None]
     ) -> None:
         """Set the member's incarnation."""
 
@@ -73,11 +69,7 @@ class CombinedTransport:
         self._is_superseded = False
 
     def set_incarnation(
-        self,
-        number: int,
-        nonces: tuple[str, ...],
-        superseded: Callable[[], None],
-        cloned: Callable[[], None],
+        self, number: int, nonces: tuple[str, ...], superseded: Callable[[], None]
     ) -> None:
         """Set the member's incarnation, before `start`. See wraft.core's `FencingTransport`."""
 
@@ -87,7 +79,7 @@ class CombinedTransport:
                 superseded()
 
         for part in self.parts:
-            part.set_incarnation(number, nonces, superseded_once, cloned)
+            part.set_incarnation(number, nonces, superseded_once)
 
     def choose_peers(self, needed: frozenset[str] | None, *, accept_others: bool) -> None:
         """Connect to some peers only. See wraft.core's `SelectiveTransport`."""

@@ -134,10 +134,8 @@ class Callbacks(Generic[EventT_contra]):
     :param deliver: gets the sender and the payload of each message of a connected peer
     :param peers_changed: gets the connected peers after each change
     :param on_event: gets each event
-    :param superseded: called once, when a newer incarnation of the member runs; the transport
-        has stopped then
-    :param cloned: called when the member's storage turns out to be a clone that may lack what
-        another incarnation acknowledged
+    :param superseded: stops the member. It is called when a newer incarnation runs, after the
+        transport has stopped, and by `cloned`
     """
 
     def __init__(
@@ -147,14 +145,12 @@ class Callbacks(Generic[EventT_contra]):
         peers_changed: Callable[[frozenset[str]], None],
         on_event: Callable[[EventT_contra], None],
         superseded: Callable[[], None],
-        cloned: Callable[[], None],
     ) -> None:
         self.stopped = False
         self.deliver = deliver
         self.superseded = superseded
         self._peers_changed = peers_changed
         self._on_event = on_event
-        self._cloned = cloned
 
     def emit(self, event: EventT_contra) -> None:
         """Report an event."""
@@ -167,6 +163,6 @@ class Callbacks(Generic[EventT_contra]):
             self._peers_changed(connected)
 
     def cloned(self) -> None:
-        """Report that the member's storage is a clone."""
+        """Report that the member's storage may lack what another incarnation has acknowledged."""
         if not self.stopped:
-            self._cloned()
+            self.superseded()

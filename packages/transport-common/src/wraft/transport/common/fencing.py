@@ -3,11 +3,11 @@
 A member that is connected to a newer incarnation of a peer sends `Superseded` on the link to the
 older one and ignores all its further messages. Mostly the older incarnation does not exist any
 more: its page was reloaded, or its browser crashed. If it still runs, it answers `Yielded` and
-stops. That answer is forwarded to the newer incarnation, so that its user learns of the clone.
+stops. That answer is forwarded to the newer incarnation, so that it learns of the clone.
 
 A newer incarnation also learns of the older ones that its peers have seen (`Earlier`). If its own
 storage has recorded another start in the place of one, or if one still ran, then its storage is a
-clone and may lack entries that the other incarnation acknowledged.
+clone and may lack entries that the other incarnation acknowledged. So its member stops, too.
 
 Both change the member's journal. So all that gets here must come from an authenticated connection.
 """

@@ -43,25 +43,20 @@ class MemberTransport(Generic[MeshT, EventT]):
         self._on_event = on_event or _ignore
         self._mesh: MeshT | None = None
         self._history: IncarnationHistory | None = None
-        self._superseded = self._cloned = _do_nothing
+        self._superseded = _do_nothing
         self.max_payload = max_payload
         """Bytes of the largest message that `send` takes."""
 
     def set_incarnation(
-        self,
-        number: int,
-        nonces: tuple[str, ...],
-        superseded: Callable[[], None],
-        cloned: Callable[[], None],
+        self, number: int, nonces: tuple[str, ...], superseded: Callable[[], None]
     ) -> None:
         """Set the member's incarnation, before `start`. Without it a clone is not detected.
 
         :param number: higher than that of all earlier incarnations in this storage
         :param nonces: 16 random hexadecimal digits for each of the latest incarnations, this one
             last
-        :param superseded: called once, when a newer incarnation runs; the transport has stopped
-        :param cloned: called when another incarnation existed in the place of one in `nonces`,
-            or still ran: this storage may lack what that one acknowledged
+        :param superseded: called when a newer incarnation runs, an older one still ran, or another
+            one existed in the place of one in `nonces`. The member must stop permanently
         :raises ValueError: the number is below 1, or a nonce is malformed.
         """
         if number < 1:
@@ -69,7 +64,7 @@ class MemberTransport(Generic[MeshT, EventT]):
         if not nonces or not all(map(_NONCE.fullmatch, nonces)):
             raise ValueError(f"nonces is {nonces!r}, but must have 16 hexadecimal digits each")
         self._history = IncarnationHistory(number, nonces)
-        self._superseded, self._cloned = superseded, cloned
+        self._superseded = superseded
 
     def _prepare_start(
         self,
@@ -94,7 +89,6 @@ class MemberTransport(Generic[MeshT, EventT]):
             peers_changed=peers_changed,
             on_event=self._on_event,
             superseded=self._superseded,
-            cloned=self._cloned,
         )
 
     def send(self, peer: str, payload: bytes) -> bool:

@@ -34,12 +34,10 @@ def on_start(raft: RaftState, incarnation: Incarnation) -> None:
     raft.amnesia.memory_epoch = incarnation.memory_epoch
     raft.amnesia.start = incarnation.start
     raft.amnesia.nonces = incarnation.nonces
-    raft.amnesia.cloned = incarnation.cloned
     raft.amnesia.newest_configuration = incarnation.configuration_index
     is_latest = raft.configuration_index == incarnation.configuration_index
-    knows_all = is_latest and not incarnation.cloned
-    is_alone = knows_all and raft.configuration.members == {raft.node_id}
-    is_new = knows_all and raft.configuration_index == 0
+    is_alone = is_latest and raft.configuration.members == {raft.node_id}
+    is_new = is_latest and raft.configuration_index == 0
     raft.amnesia.recovered_alone = incarnation.recovering and is_alone
     raft.recovering = incarnation.recovering and not (is_alone or is_new)
     raft.pending_writes.configuration_index = raft.configuration_index
@@ -61,13 +59,12 @@ def own_incarnation(raft: RaftState) -> Incarnation:
         index,
         raft.amnesia.start,
         nonces=raft.amnesia.nonces,
-        cloned=raft.amnesia.cloned,
     )
 
 
-def reply_fields(raft: RaftState) -> tuple[int, bool, bool]:
+def reply_fields(raft: RaftState) -> tuple[int, bool]:
     """Return the last fields of each reply to a leader."""
-    return raft.amnesia.memory_epoch, raft.recovering, raft.amnesia.cloned
+    return raft.amnesia.memory_epoch, raft.recovering
 
 
 def recovery_warning(raft: RaftState) -> str:
@@ -81,16 +78,11 @@ def recovery_warning(raft: RaftState) -> str:
 
 
 def on_recovered(raft: RaftState, leader: NodeId, message: Recovered) -> None:
-    """Vote again: the leader says that this member lacks nothing in this memory epoch.
-
-    A clone may have voted for this leader before, so it counts as its vote in this term.
-    """
+    """Vote again: the leader says that this member lacks nothing in this memory epoch."""
     if raft.has_other_leader(leader):
         return
     if raft.recovering and message.memory_epoch == raft.amnesia.memory_epoch:
-        if raft.amnesia.cloned and raft.voted_for is None:
-            raft.voted_for = leader
-        raft.recovering = raft.amnesia.cloned = False
+        raft.recovering = False
         raft.pending_writes.hard_state = True
 
 
@@ -103,7 +95,6 @@ def note_recovering(raft: RaftState, peer: NodeId, *, recovering: bool) -> None:
         raft.amnesia.recovering_members.add(peer)
     else:
         raft.amnesia.recovering_members.discard(peer)
-        raft.amnesia.clones.discard(peer)
 
 
 def known_recovering(raft: RaftState) -> frozenset[NodeId]:
@@ -132,7 +123,7 @@ def was_alone(raft: RaftState) -> bool:
 def finish_own_recovery(raft: RaftState, leadership: Leadership) -> None:
     """A leader that keepers have elected lacks nothing once it has committed an entry."""
     if raft.recovering and raft.commit_index >= leadership.term_start:
-        raft.recovering = raft.amnesia.cloned = False
+        raft.recovering = False
         raft.pending_writes.hard_state = True
 
 
@@ -149,24 +140,16 @@ def check_epoch(
     progress: PeerProgress,
     message: AppendReply | SnapshotReply,
 ) -> bool:
-    """Note the memory epoch of a peer. Returns False if the reply is of an earlier one.
-
-    A recovered clone that is a clone again is a different one, even with the same epoch.
-    """
+    """Note the memory epoch of a peer. Returns False if the reply is of an earlier one."""
     if message.memory_epoch < progress.memory_epoch:
         clones.send_epoch(raft, peer, progress)
         return False
-    is_new_clone = message.cloned and peer not in raft.amnesia.clones
-    if message.memory_epoch > progress.memory_epoch or is_new_clone:
+    if message.memory_epoch > progress.memory_epoch:
         raft.amnesia.memory_epochs[peer] = message.memory_epoch
         last = max(raft.log.last_index, raft.log.first_index)
         progress.reset(min(progress.next_index, last))
         set_goal(raft, leadership, peer, progress)
-        if message.cloned:
-            clones.append_goal(raft, progress)
     note_recovering(raft, peer, recovering=message.recovering)
-    if message.cloned:
-        raft.amnesia.clones.add(peer)
     return True
 
 
@@ -175,9 +158,7 @@ def finish_recovery(
 ) -> None:
     """Send ``Recovered`` to a recovering peer if this reply shows that it has reached its goal.
 
-    An earlier reply does not count: another clone may have sent it in the same epoch. If the
-    message gets lost, the peer's next reply says again that it recovers.
+    If the message gets lost, the peer's next reply says again that it recovers.
     """
-    has_all = message.accepted and message.match_index >= progress.goal
-    if has_all and clones.is_goal_committed(raft, peer, progress):
+    if message.accepted and message.match_index >= progress.goal:
         raft.send((peer,), Recovered(raft.term, progress.memory_epoch))

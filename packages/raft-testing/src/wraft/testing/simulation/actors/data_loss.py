@@ -3,7 +3,6 @@
 from random import Random
 
 from wraft.core.consensus.log import Restored
-from wraft.core.consensus.raft import Raft
 from wraft.core.errors import OperationRefused
 from wraft.core.journal.records import restore
 from wraft.core.state_machine.state_machine import StateMachine
@@ -12,11 +11,9 @@ from wraft.core.wire.entries import COMMAND
 from wraft.testing.invariants.membership import check_forced_cluster
 from wraft.testing.offline_storage import OfflineStorage, recover
 from wraft.testing.simulation.actors.base import Actor
-from wraft.testing.simulation.actors.faults import Partitions, links_between
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.ledgers import Append, StainedLedger
 from wraft.testing.simulation.member import SimulatedMember
-from wraft.testing.simulation.network import Link
 from wraft.testing.simulation.random_events import random_delay
 from wraft.testing.simulation.storage import StorageImage
 
@@ -71,29 +68,18 @@ _MAX_IMAGES = 4
 class Clones(Actor):
     """Members restart from an older image of their storage.
 
-    ``wraft.core.consensus.extensions.clones`` has the rules for them.
-
-    An image can be used more than once, and can be taken from a clone. A member becomes no clone
-    while a candidate may still count the vote of the original, nor if too few others have lost
-    nothing.
+    They stop when they are detected, and return as new members. A member becomes no clone while a
+    candidate may still count the vote of the original, nor if too few others have lost nothing.
     """
 
-    def __init__(self, cluster: SimulatedCluster, partitions: Partitions) -> None:
+    def __init__(self, cluster: SimulatedCluster) -> None:
         super().__init__(cluster)
-        self._partitions = partitions
         self._images: dict[NodeId, list[StorageImage]] = {}
 
     def start(self) -> None:
         profile = self._profile
         self._repeat_at_member("image", profile.image_every, self.take_image)
         self._events.repeat("clone", profile.clone_every, self._restart_from_image)
-        self._events.repeat(
-            "clone-beside-old-leader",
-            profile.clone_beside_old_leader_every,
-            self._isolate_leader,
-        )
-
-    # --- images -----------------------------------------------------------------------------------
 
     def take_image(self, name: NodeId, rng: Random) -> None:
         """Copy the storage of a member."""
@@ -102,8 +88,6 @@ class Clones(Actor):
             del images[rng.randrange(_MAX_IMAGES)]
         images.append(self._cluster.members[name].storage.image())
         self._cluster.record("image", name)
-
-    # --- clones -----------------------------------------------------------------------------------
 
     def _restart_from_image(self, rng: Random) -> None:
         name = self.clone_random(rng)
@@ -121,30 +105,10 @@ class Clones(Actor):
         self._clone(name, rng.choice(self._images[name]), rng)
         return name
 
-    def clone_follower_of_successor(self, leader: Raft, rng: Random) -> NodeId | None:
-        """Do so with a member that knows a newer leader, and an image that does not."""
-        members, leaders = self._cluster.members, self._cluster.leaders
-        candidates = [
-            (name, image)
-            for name in self._images
-            if leader.role is Role.LEADER
-            and any(members[other].storage.durable.term > leader.term for other in leaders)
-            and members[name].storage.durable.term > leader.term
-            and self._may_clone(name)
-            for image in self._images[name]
-            if image.durable.term <= leader.term
-        ]
-        if not candidates:
-            return None
-        name, image = rng.choice(candidates)
-        self._clone(name, image, rng)
-        return name
-
     def _clone(self, name: NodeId, image: StorageImage, rng: Random) -> None:
         cluster, storage = self._cluster, self._cluster.members[name].storage
         cluster.record("clone", name)
         cluster.counts["clone of a leader"] += name in cluster.leaders
-        cluster.counts["clone of a clone"] += storage.durable.incarnation.cloned
         cluster.crash(name, clean=True)
         at_start = rng.random() < 0.25
         cluster.clone_detection.cloned(name, storage.durable.term, at_start=at_start)
@@ -154,6 +118,8 @@ class Clones(Actor):
 
     def _may_clone(self, name: NodeId) -> bool:
         members = self._cluster.members
+        if name in self._cluster.retired:
+            return False
         voted_for = members[name].storage.durable.voted_for
         return self._cluster.intact_quorum.remains_without(name) and not any(
             member.raft is not None
@@ -162,44 +128,6 @@ class Clones(Actor):
             for member in members.values()
             if member.node_id != name
         )
-
-    # --- a clone beside an old leader -------------------------------------------------------------
-
-    def _isolate_leader(self, rng: Random) -> None:
-        """Isolate a leader that notices it late, wait for its successor, and connect a clone to it.
-
-        The clone's image is older than the successor.
-        """
-        cluster = self._cluster
-        leaders = cluster.leaders
-        raft = cluster.members[rng.choice(leaders)].raft if leaders else None
-        if raft is None or self._partitions.blocked:
-            return
-        cluster.record("old leader isolated", raft.node_id)
-        cluster.slow_clock(raft.node_id, random_delay(rng, cluster.profile.slow_clock_length))
-        self._isolate(raft.node_id)
-        self._clone_when_succeeded(raft, rng, self._partitions.blocked, 40)
-
-    def _clone_when_succeeded(
-        self, leader: Raft, rng: Random, links: list[Link], attempts: int
-    ) -> None:
-        cluster = self._cluster
-        if not cluster.events.active or self._partitions.blocked is not links:
-            return
-        name = self.clone_follower_of_successor(leader, rng)
-        if name is None and attempts:
-            cluster.schedule.after(
-                0.05, self._clone_when_succeeded, leader, rng, links, attempts - 1
-            )
-            return
-        if name is not None:
-            cluster.record("clone beside an old leader", name)
-            self._isolate(leader.node_id, name)
-            cluster.restart_later(name, random_delay(rng, 0.01))
-        self._partitions.end_later(rng)
-
-    def _isolate(self, *names: NodeId) -> None:
-        self._partitions.replace(links_between(names, self._cluster.names))
 
 
 _MAX_NEW_CLUSTERS = 3
