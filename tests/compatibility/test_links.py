@@ -9,7 +9,6 @@ import msgspec
 from tests.compatibility.kept import kept
 from wraft.introducer import frames
 from wraft.transport.common import framing
-from wraft.transport.common import framing as chunks
 from wraft.transport.common.cluster_key import room_id
 from wraft.transport.common.link import Handshake
 from wraft.transport.webrtc.signalling.client import Action, IntroducerClient, SendText
@@ -51,8 +50,8 @@ def test_a_message_in_chunks() -> None:
     file = kept("link-frames.json")
     message = bytes.fromhex(file["message"])
     frames_ = [bytes.fromhex(chunk) for chunk in file["chunks"]]
-    assert list(chunks.split(70000, message, size=200)) == frames_
-    assembler = chunks.Assembler(len(message))
+    assert list(framing.split(message, size=200)) == frames_
+    assembler = framing.Assembler(len(message))
     pieces = [piece for piece in map(framing.decode, frames_) if isinstance(piece, framing.Chunk)]
     assert [assembler.add(piece) for piece in pieces] == [None, None, message]
 

@@ -13,30 +13,25 @@ from wraft.transport.common.framing import (
     Chunk,
     FrameError,
     decode,
-    digest_of,
     split,
 )
 
 
-def chunks_of(payload: bytes, *, message: int = 1, size: int = MAX_CHUNK) -> list[Chunk]:
-    chunks = [decode(frame) for frame in split(message, payload, size=size)]
+def chunks_of(payload: bytes, *, size: int = MAX_CHUNK) -> list[Chunk]:
+    chunks = [decode(frame) for frame in split(payload, size=size)]
     assert all(isinstance(chunk, Chunk) for chunk in chunks)
     return chunks  # type: ignore[return-value]
 
 
 def test_a_chunk_has_the_bytes_of_the_protocol() -> None:
-    (frame,) = split(9, b"abc")
-    assert frame == b"\x02" + struct.pack(">III", 9, 0, 3) + digest_of(b"abc") + b"abc"
+    (frame,) = split(b"abc")
+    assert frame == b"\x02" + struct.pack(">II", 0, 3) + b"abc"
 
 
 @given(st.lists(st.binary(min_size=1, max_size=100), max_size=5), st.integers(1, 120))
 def test_messages_are_put_together_again(payloads: list[bytes], size: int) -> None:
     assembler = Assembler(100)
-    done = [
-        assembler.add(chunk)
-        for number, payload in enumerate(payloads)
-        for chunk in chunks_of(payload, message=number, size=size)
-    ]
+    done = [assembler.add(chunk) for payload in payloads for chunk in chunks_of(payload, size=size)]
     assert [payload for payload in done if payload is not None] == payloads
 
 
@@ -56,13 +51,12 @@ FIRST, SECOND, THIRD = chunks_of(bytes(30), size=10)
     "chunks,problem",
     [
         ([FIRST, THIRD], "a chunk at offset 20 instead of 10"),
-        ([FIRST, SECOND, msgspec.structs.replace(THIRD, data=b"1" + bytes(9))], "digest"),
-        ([FIRST, chunks_of(bytes(30), message=2)[0]], "message 2 begins inside message 1"),
-        ([msgspec.structs.replace(FIRST, length=5)], "length or digest"),
+        ([FIRST, FIRST], "a chunk at offset 0 instead of 10"),
+        ([msgspec.structs.replace(FIRST, length=5)], "longer than its 5 bytes"),
         ([chunks_of(bytes(101), size=1)[0]], "101 bytes, but the limit is 100"),
-        ([Chunk(1, 0, 0, digest_of(b""), b"")], "offset 0"),
+        ([Chunk(0, 0, b"")], "offset 0"),
     ],
-    ids=["missing", "changed", "mixed", "longer than announced", "over the limit", "empty"],
+    ids=["missing", "mixed", "longer than announced", "over the limit", "empty"],
 )
 def test_invalid_chunks_are_rejected(chunks: list[Chunk], problem: str) -> None:
     assembler = Assembler(100)

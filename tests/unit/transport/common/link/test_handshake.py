@@ -108,7 +108,7 @@ def test_an_end_that_receives_nothing_ends_the_link_for_both() -> None:
     [
         [b"\x01too early"],
         [encode(Ready()), b"\x01too early"],
-        list(split(1, b"too early")),
+        list(split(b"too early")),
         [encode(Hello(PROTOCOL, TWO, 9)), encode(Hello(PROTOCOL, TWO, 8))],
         [encode(Hello(PROTOCOL, "another member", 9))],
         [b""],

@@ -111,8 +111,8 @@ def test_no_frame_raises(frame: bytes) -> None:
     [
         [b""],
         [bytes([CHUNK])],
-        list(reversed(list(split(1, LARGE)))),
-        [next(split(1, bytes(5 * 2**20)))],
+        list(reversed(list(split(LARGE)))),
+        [next(split(bytes(5 * 2**20)))],
         [encode(Hello(PROTOCOL, TWO, 9))],
     ],
     ids=["empty", "short", "reversed", "too large", "another hello"],

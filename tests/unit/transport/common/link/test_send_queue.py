@@ -62,11 +62,3 @@ def test_each_small_message_waits_for_its_own_time() -> None:
         queue.add(b"small")
         queue.pass_on()
     assert queue.received == [LARGE, b"small"] * 2
-
-
-def test_message_numbers_wrap_around() -> None:
-    queue = Queue(overtake_after=3600)
-    queue._message_number = 2**32 - 1
-    queue.add(LARGE)
-    queue.pass_on()
-    assert queue.received == [LARGE]

@@ -4,7 +4,6 @@ A frame is one binary message of the channel: a byte for its kind, then a body. 
 is cut into several frames. `link.py` decides which frame may come when.
 """
 
-import hashlib
 import struct
 from collections.abc import Iterator
 from typing import Annotated
@@ -27,7 +26,7 @@ CHUNK_BYTE = bytes([CHUNK])
 
 MAX_BYE = 300
 """Bytes of the reason in a `bye`."""
-CHUNK_HEADER = struct.Struct(">BIII16s")
+CHUNK_HEADER = struct.Struct(">BII")
 _NONCE = struct.Struct(">BI")
 
 
@@ -98,13 +97,9 @@ class Earlier(msgspec.Struct, frozen=True):
 class Chunk(msgspec.Struct, frozen=True):
     """A part of a large message."""
 
-    message: int
-    """A number that tells the message from the one before."""
     offset: int
     length: int
     """Bytes of the whole message."""
-    digest: bytes
-    """The digest of the whole message."""
     data: bytes
 
 
@@ -145,8 +140,8 @@ def decode(frame: bytes) -> Frame:
             nonce: int = _NONCE.unpack(frame)[1]
             return Ping(nonce) if kind == PING else Pong(nonce)
         if kind == CHUNK:
-            _, message, offset, length, digest = CHUNK_HEADER.unpack_from(frame)
-            return Chunk(message, offset, length, digest, frame[CHUNK_HEADER.size :])
+            _, offset, length = CHUNK_HEADER.unpack_from(frame)
+            return Chunk(offset, length, frame[CHUNK_HEADER.size :])
         if kind in _DECODERS:
             with_json: IncarnationFrame | Hello = _DECODERS[kind](frame[1:])
             return with_json
@@ -164,65 +159,42 @@ def decode(frame: bytes) -> Frame:
 
 MAX_CHUNK = MAX_FRAME - CHUNK_HEADER.size
 """Bytes of a message in one chunk."""
-_DIGEST_SIZE = 16
 
 
-def digest_of(payload: bytes) -> bytes:
-    """Return the digest that the chunks of a message carry."""
-    return hashlib.blake2b(payload, digest_size=_DIGEST_SIZE).digest()
-
-
-def split(message: int, payload: bytes, *, size: int = MAX_CHUNK) -> Iterator[bytes]:
-    """Cut a message into frames with at most `size` bytes of it, in order.
-
-    :param message: a number below 2**32 that tells the message from the one before.
-    """
-    digest = digest_of(payload)
+def split(payload: bytes, *, size: int = MAX_CHUNK) -> Iterator[bytes]:
+    """Cut a message into frames with at most `size` bytes of it, in order."""
     for offset in range(0, len(payload), size):
-        head = CHUNK_HEADER.pack(CHUNK, message, offset, len(payload), digest)
-        yield head + payload[offset : offset + size]
+        yield CHUNK_HEADER.pack(CHUNK, offset, len(payload)) + payload[offset : offset + size]
 
 
 class Assembler:
     """Puts the chunks of messages of at most `max_message` bytes together.
 
     The channel keeps the order, and a sender completes a message before it begins the next one. So
-    a chunk that does not continue where the last one ended is an error.
+    a chunk that does not continue where the last one ended is an error. Every channel is
+    authenticated (TLS, DTLS or AES-GCM), so the bytes need no checksum of their own.
     """
 
     def __init__(self, max_message: Count) -> None:
         self._max_message = max_message
-        self._first: Chunk | None = None
         # One growing array: a list would let tiny chunks take many times their size in memory.
         self._parts = bytearray()
 
     def add(self, chunk: Chunk) -> bytes | None:
         """Add the next chunk. Return the message if this was its last one.
 
-        :raises FrameError: the chunk does not continue the message, the message is too large, or it
-            does not match its digest.
+        :raises FrameError: the chunk does not continue the message, or the message is too large
         """
-        first = self._first
-        if first is None:
-            if chunk.length > self._max_message:
-                raise FrameError(
-                    f"a message of {chunk.length} bytes, but the limit is {self._max_message}"
-                )
-            first = self._first = chunk
-        elif (chunk.message, chunk.length, chunk.digest) != (
-            first.message,
-            first.length,
-            first.digest,
-        ):
-            raise FrameError(f"message {chunk.message} begins inside message {first.message}")
+        if chunk.length > self._max_message:
+            raise FrameError(
+                f"a message of {chunk.length} bytes, but the limit is {self._max_message}"
+            )
         if chunk.offset != len(self._parts) or not chunk.data:
             raise FrameError(f"a chunk at offset {chunk.offset} instead of {len(self._parts)}")
         self._parts += chunk.data
-        if len(self._parts) < first.length:
+        if len(self._parts) > chunk.length:
+            raise FrameError(f"a message that is longer than its {chunk.length} bytes")
+        if len(self._parts) < chunk.length:
             return None
-        payload = bytes(self._parts)
-        self._first = None
-        self._parts = bytearray()
-        if len(payload) != first.length or digest_of(payload) != first.digest:
-            raise FrameError(f"message {first.message} does not match its length or digest")
+        payload, self._parts = bytes(self._parts), bytearray()
         return payload

@@ -466,7 +466,6 @@ class SendQueue:
         """When each small message in `_waiting` was added."""
         self._chunks: Iterator[bytes] | None = None
         """The rest of the large message that is being sent."""
-        self._message_number = 0
 
     @property
     def is_empty(self) -> bool:
@@ -500,8 +499,7 @@ class SendQueue:
             if len(payload) <= MAX_WHOLE:
                 self._small_since.popleft()
                 return self._whole(payload)
-            self._message_number = (self._message_number + 1) % 2**32
-            self._chunks = split(self._message_number, payload)
+            self._chunks = split(payload)
 
     def clear(self) -> None:
         """Drop all messages."""
