@@ -4,8 +4,12 @@ import hmac
 
 import pytest
 
-from wraft.transport.common.cluster_key import InvalidInvitationError, hide_keys, parse_invitation
-from wraft.transport.common.view_key import ViewKey
+from wraft.transport.common.cluster_key import (
+    InvalidInvitationError,
+    ViewKey,
+    hide_keys,
+    parse_invitation,
+)
 from wraft.transport.keeper import view_key_of
 from wraft.transport.keeper.native import NativePlatform
 from wraft.transport.keeper.sealing import signer_of

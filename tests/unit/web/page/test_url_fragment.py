@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from wraft.transport.common.view_key import ViewKey
+from wraft.transport.common.cluster_key import ViewKey
 from wraft.web.page.urls import Fragment, format_fragment, parse_fragment, repair_link
 
 KEY = "0123456789abcdef0123456789abcdef"

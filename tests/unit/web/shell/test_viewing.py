@@ -10,7 +10,7 @@ from wraft.core import Refused, Viewer
 from wraft.core.consensus.configuration import Configuration
 from wraft.core.consensus.log import Snapshot
 from wraft.core.state_machine.state_machine import StateMachine
-from wraft.transport.common.view_key import ViewKey
+from wraft.transport.common.cluster_key import ViewKey
 from wraft.transport.keeper import SourceStatus
 from wraft.transport.keeper.native import NativePlatform
 from wraft.web.shell import viewing

@@ -7,7 +7,7 @@ import pytest
 from websockets.asyncio.server import Server, ServerConnection, serve
 
 from tests.waiting import eventually
-from wraft.transport.common.loopback import loopback_address
+from wraft.transport.common.dialing import loopback_address
 from wraft.transport.webrtc.native import websocket
 from wraft.transport.webrtc.native.websocket import NativeSocket
 

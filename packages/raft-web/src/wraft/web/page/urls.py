@@ -19,11 +19,11 @@ from urllib.parse import urljoin
 from wraft.transport.common.cluster_key import (
     LINK_QUERY,
     InvalidInvitationError,
+    ViewKey,
     is_key,
     parse_invitation,
     unescape,
 )
-from wraft.transport.common.view_key import ViewKey
 
 # --- the fragment ---------------------------------------------------------------------------------
 

@@ -19,8 +19,7 @@ from wraft.core import StorageInUse
 from wraft.storage.indexeddb import this_browser
 from wraft.storage.localstorage import MemberLock, local_area, lock_member
 from wraft.transport.common import LinkSettings
-from wraft.transport.common.cluster_key import new_key
-from wraft.transport.common.view_key import ViewKey
+from wraft.transport.common.cluster_key import ViewKey, new_key
 from wraft.transport.keeper.browser import BrowserKeeperTransport, BrowserPlatform
 from wraft.transport.webrtc import MeshSettings
 from wraft.transport.webrtc.browser.transport import BrowserTransport

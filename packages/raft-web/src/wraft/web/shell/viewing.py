@@ -19,7 +19,7 @@ from wraft.web.shell.opening_screen import STUCK_AFTER
 from wraft.web.shell.window_member import Countdowns
 
 if TYPE_CHECKING:
-    from wraft.transport.common.view_key import ViewKey
+    from wraft.transport.common.cluster_key import ViewKey
     from wraft.transport.keeper import Token
     from wraft.transport.keeper.platform import Platform
     from wraft.web.app import FullRoom, Page

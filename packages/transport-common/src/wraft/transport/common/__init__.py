@@ -6,8 +6,8 @@ The other modules are for those who write a transport. `link` turns any ordered,
 into a connection between two members. `fencing` stops the older of two incarnations of a member.
 """
 
-from wraft.transport.common.backoff import retry_delay
 from wraft.transport.common.combined import CombinedTransport, PartTransport
+from wraft.transport.common.dialing import retry_delay
 from wraft.transport.common.events import (
     AddressFailed,
     AddressReport,

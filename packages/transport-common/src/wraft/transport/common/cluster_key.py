@@ -1,6 +1,6 @@
-"""The cluster key of a cluster: makes it, derives names from it, and finds it in a pasted text.
+"""The keys in a cluster's links: makes them, derives names, and finds them in a pasted text.
 
-The key is the cluster's only secret: who knows it can be a member. The introducer and the stored
+The cluster key is its only secret: who knows it can be a member. The introducer and the stored
 data only know names that are derived from it and do not reveal it.
 
 The first digit says how durable the browser windows of the cluster are. So all members agree on it
@@ -9,14 +9,15 @@ without asking, and it never changes.
 
 from __future__ import annotations
 
+import base64
 import hashlib
 import re
 import secrets
 from enum import StrEnum
-from typing import Final
+from typing import Final, Self
 from urllib.parse import unquote
 
-from wraft.transport.common.view_key import VIEW_KEY_IN_TEXT
+from msgspec import Struct
 
 KEY_DIGITS: Final = 32
 """Hexadecimal digits of a cluster key: one bit for the durability, and 127 random ones."""
@@ -28,6 +29,17 @@ _KEY: Final = re.compile(rf"[0-9a-f]{{{KEY_DIGITS}}}", re.IGNORECASE)
 _KEY_IN_TEXT: Final = re.compile(
     rf"(?:(?<![0-9a-z])|(?<=%23)|(?<=%2523)){_KEY.pattern}(?![0-9a-z])", re.IGNORECASE
 )
+
+VIEW_SECRET_BYTES: Final = 16
+_PUBLIC_KEY_BYTES: Final = 32
+
+_VIEW_PREFIX: Final = "view"
+"""No separator follows it, so no part of a view key looks like a cluster key."""
+
+VIEW_KEY_IN_TEXT: Final = re.compile(rf"{_VIEW_PREFIX}[a-z2-7]{{26,}}", re.IGNORECASE | re.ASCII)
+"""Finds a view key, also one whose end was cut off: 26 characters have all of its secret."""
+
+_WHOLE_VIEW_KEY: Final = re.compile(rf"{_VIEW_PREFIX}([a-z2-7]{{80}})", re.IGNORECASE | re.ASCII)
 
 
 class Durability(StrEnum):
@@ -42,6 +54,46 @@ class Durability(StrEnum):
     BROWSER = "browser"
     """In local storage, which is faster. A browser that is killed can lose its last seconds; then
     the window says so, and recovers from the majority (`docs/explanation/durability.md`)."""
+
+
+class ViewKey(Struct, frozen=True):
+    """The key in a link to view: it reads a cluster's data, and cannot change it.
+
+    `wraft.transport.keeper.view_key_of` derives it from the cluster key, and there is no way back.
+    `str` gives its text: "view", and 80 characters of Base32 with a checksum.
+
+    :raises ValueError: a field has the wrong size
+    """
+
+    secret: bytes
+    """16 bytes, from which the keys for decryption are derived."""
+    public_key: bytes
+    """32 bytes of Ed25519. It verifies what members have signed."""
+
+    def __post_init__(self) -> None:
+        if (len(self.secret), len(self.public_key)) != (VIEW_SECRET_BYTES, _PUBLIC_KEY_BYTES):
+            raise ValueError("a view key has a secret of 16 bytes, and a public key of 32")
+
+    def __str__(self) -> str:
+        data = self.secret + self.public_key
+        checksum = hashlib.sha256(data).digest()[:2]
+        return _VIEW_PREFIX + base64.b32encode(data + checksum).decode().lower()
+
+    def __repr__(self) -> str:
+        return "ViewKey(...)"  # The secret must not get into a log.
+
+    @classmethod
+    def parse(cls, text: str) -> Self:
+        """Find the view key in a text, such as a link.
+
+        :raises ValueError: it has none, or a damaged one
+        """
+        if found := _WHOLE_VIEW_KEY.search(text):
+            data = base64.b32decode(found[1], casefold=True)
+            key = cls(data[:VIEW_SECRET_BYTES], data[VIEW_SECRET_BYTES:-2])
+            if str(key) == found[0].lower():
+                return key
+        raise ValueError("This is no complete link to view: check that you copied all of it.")
 
 
 class InvalidInvitationError(ValueError):

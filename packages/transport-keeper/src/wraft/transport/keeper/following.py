@@ -26,7 +26,7 @@ from wraft.core.wire.codec import decode_any_message, decode_header
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import FetchReply, InstallSnapshot
 from wraft.transport.common import retry_delay
-from wraft.transport.common.view_key import ViewKey
+from wraft.transport.common.cluster_key import ViewKey
 from wraft.transport.keeper import frames
 from wraft.transport.keeper.connection import Token, check_addresses, get_token, room_url
 from wraft.transport.keeper.platform import Platform, Socket, Unsupported

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import WebSocketException
 
-from wraft.transport.common.loopback import loopback_address
+from wraft.transport.common.dialing import loopback_address
 from wraft.transport.keeper.frames import MAX_FRAME_BYTES
 from wraft.transport.keeper.platform import Item
 from wraft.transport.keeper.transport import KeeperTransport

@@ -21,8 +21,7 @@ from wraft.core.keeper import KeeperReply, KeeperRequest
 from wraft.core.types import Term, generation_of
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import AppendEntries, FetchReply, InstallSnapshot
-from wraft.transport.common.cluster_key import key_bytes
-from wraft.transport.common.view_key import SECRET_BYTES, ViewKey
+from wraft.transport.common.cluster_key import VIEW_SECRET_BYTES, ViewKey, key_bytes
 from wraft.transport.keeper.frames import SEAL_BYTES
 from wraft.transport.keeper.platform import Platform, Signer
 
@@ -55,7 +54,7 @@ async def view_key_of(cluster_key: str, platform: Platform) -> ViewKey:
     """
     signer = await signer_of(cluster_key, platform)
     secret = await platform.derive(key_bytes(cluster_key), b"wraft view secret 1")
-    return ViewKey(secret[:SECRET_BYTES], signer.public_key)
+    return ViewKey(secret[:VIEW_SECRET_BYTES], signer.public_key)
 
 
 class LogKey:

@@ -17,7 +17,7 @@ from wraft.node.doctor.finding import StepFailed
 from wraft.node.member.introducer_problems import explain_refusal
 from wraft.transport.common import new_member_id
 from wraft.transport.common.cluster_key import Durability, new_key
-from wraft.transport.common.loopback import loopback_address
+from wraft.transport.common.dialing import loopback_address
 from wraft.transport.webrtc import IceServer
 from wraft.transport.webrtc.native.transport import open_broker_socket
 from wraft.transport.webrtc.signalling import (

@@ -15,7 +15,7 @@ from aiomqtt.exceptions import MqttConnectError
 from cryptography.exceptions import InvalidTag
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from wraft.transport.common.loopback import loopback_address
+from wraft.transport.common.dialing import loopback_address
 from wraft.transport.webrtc.mqtt.broker_socket import BrokerRefusal, Received
 from wraft.transport.webrtc.mqtt.room import Publish
 from wraft.transport.webrtc.signalling.addresses import BrokerAddress

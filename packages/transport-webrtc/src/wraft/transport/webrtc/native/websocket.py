@@ -9,7 +9,7 @@ from typing import Any
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed, WebSocketException
 
-from wraft.transport.common.loopback import loopback_address
+from wraft.transport.common.dialing import loopback_address
 from wraft.transport.webrtc.signalling.frames import SocketOwner
 
 _CLOSE_TIMEOUT = 1.0
