@@ -14,8 +14,7 @@ import jwt
 from tests.headless.processes import wraft
 from tests.waiting import eventually
 from wraft import introducer
-from wraft.node.member.introducer_problems import for_operator
-from wraft.node.member.network import Network, parts_of
+from wraft.node.member.network import Network, for_operator, parts_of
 from wraft.transport.webrtc import IntroducerState
 from wraft.transport.webrtc.native.transport import NativeTransport
 

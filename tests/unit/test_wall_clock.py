@@ -18,7 +18,7 @@ ALLOWED = {
     "node/cli/token.py": "shows when a token ends",
     "node/doctor/addresses.py": "when a certificate expires",
     "node/member/member.py": "passes it to its node",
-    "node/testing/cluster.py": "puts it forward for the timers of a test",
+    "node/testing.py": "puts it forward for the timers of a test",
     "node/process/log.py": "the time in log lines",
     "web/administration/new_link.py": "the time of a bookmark",
     "web/shell/member_runner.py": "the time of a bookmark",

@@ -15,7 +15,7 @@ from wraft.coordination import Cluster, Coordination
 from wraft.core import Config
 from wraft.core.memory import MemoryStorage
 from wraft.node import ALL_RIGHTS, Client, Member
-from wraft.node.testing.partitions import PartitionedTransport, Partitions
+from wraft.node.testing import PartitionedTransport, Partitions
 from wraft.transport.tcp import TcpTransport
 
 pytestmark = [pytest.mark.slow, pytest.mark.real_clock]

@@ -17,7 +17,6 @@ from tests.unit.coordination.test_linearizability import (
 from tests.unit.node.client.memory_links import MemoryConnector
 from wraft.coordination import Cluster
 from wraft.node import Client
-from wraft.node.client import reconnection
 from wraft.testing.linearizability import CounterModel, Recorder, Result, check
 
 PROGRAMS = 6
@@ -31,7 +30,7 @@ async def break_links(connectors: list[MemoryConnector], rng: Random) -> None:
 
 
 async def test_the_calls_of_clients_are_linearizable(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(reconnection, "_MAX_DELAY", 0.05)
+    monkeypatch.setattr("wraft.node.client.client._MAX_DELAY", 0.05)
     recorder: Recorder[int, int] = Recorder()
     rng = Random(1)
     async with three() as members:

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from wraft.core.memory import MemoryNetwork
-from wraft.node.testing.partitions import PartitionedTransport, Partitions
+from wraft.node.testing import PartitionedTransport, Partitions
 
 
 class Member:

@@ -2,11 +2,120 @@
 
 Commands and queries are msgspec Structs. The member decodes them as `Command` and `AnyQuery`, and
 passes them to a `NodeConnection`. `Access` checks them for a client with limited rights.
+
+`Access` refuses what has no rule here. The rules need no state, so a client can apply them as well,
+and all members agree. Only the owner of a lease depends on the state: see `AsCaller`.
 """
 
-from wraft.coordination.access import Access
+from __future__ import annotations
+
+from collections.abc import Callable
+from operator import attrgetter
+from typing import Any, Final, cast
+
 from wraft.coordination.client.connection import NodeConnection
-from wraft.coordination.state.commands import Command
+from wraft.coordination.errors import PermissionDenied
+from wraft.coordination.state import commands, queries
+from wraft.coordination.state.commands import AsCaller, Command, Grant, Transaction, leases_of
 from wraft.coordination.state.queries import AnyQuery, GetEntry, GetRevision, Query
 
 __all__ = ["Access", "AnyQuery", "Command", "GetEntry", "GetRevision", "NodeConnection", "Query"]
+
+
+# The key, prefix, lock or queue that each kind names. All names that begin with a prefix are
+# allowed if the prefix itself is, so one rule serves both.
+
+_WRITES: Final[dict[type, Callable[[Any], str]]] = {
+    commands.Put: attrgetter("key"),
+    commands.Delete: attrgetter("key"),
+    commands.DeletePrefix: attrgetter("prefix"),
+    commands.Add: attrgetter("key"),
+    commands.Acquire: attrgetter("name"),
+    commands.Release: attrgetter("name"),
+    commands.Push: attrgetter("queue"),
+    commands.Take: attrgetter("queue"),
+    commands.Finish: attrgetter("queue"),
+}
+_READS: Final[dict[type, Callable[[Any], str]]] = {
+    commands.Check: attrgetter("key"),
+    commands.Holds: attrgetter("lock"),
+    queries.GetEntry: attrgetter("key"),
+    queries.GetEntries: attrgetter("prefix"),
+    queries.GetChanges: attrgetter("prefix"),
+    queries.GetHolders: attrgetter("name"),
+    queries.GetToken: attrgetter("name"),
+    queries.GetItem: attrgetter("queue"),
+}
+_OF_LEASES: Final = (Grant, commands.Renew, commands.Revoke)
+
+
+class Access:
+    """The rights of one caller. Each `check` raises `PermissionDenied` if they do not suffice.
+
+    :param caller: the id to which its leases belong
+    :param read: the prefixes that it may read
+    :param write: those that it may write, and read
+    """
+
+    def __init__(self, caller: str, read: tuple[str, ...], write: tuple[str, ...]) -> None:
+        self._caller = caller
+        self._read = read + write
+        self._write = write
+
+    def prepare(self, command: Command) -> Command:
+        """Check a command in the client, and return what to propose in its place."""
+        self._check_names(command)  # It refuses `Expire` and `AsCaller`.
+        if _needs_caller(command):
+            return AsCaller(self._caller, cast("commands.ClientCommand", command))
+        return command
+
+    def check_command(self, command: Command) -> None:
+        """Check a command as it would get into the log."""
+        if isinstance(command, AsCaller):
+            if command.caller != self._caller:
+                raise PermissionDenied("this token may not act for another one")
+            command = command.command
+        elif _needs_caller(command):
+            raise PermissionDenied("this token may use only leases of its own")
+        self._check_names(command)
+
+    def _check_names(self, command: Command) -> None:
+        if type(command) in _WRITES:
+            self._check_name(command)
+            return
+        if isinstance(command, Transaction):
+            for operation in command.operations:
+                self._check_name(operation)
+        elif type(command) not in _OF_LEASES:
+            raise _no_rule(command)
+        if not self._write:  # Even a transaction of conditions makes a revision.
+            raise PermissionDenied("this token may write nothing: it needs --write")
+
+    def check_query(self, query: object) -> None:
+        """Check a query."""
+        if type(query) is not queries.GetRevision:
+            self._check_name(query)
+        elif not self._read:
+            raise PermissionDenied("this token may read nothing: it needs --read")
+
+    def check_read(self, name: str) -> None:
+        """Check the right to read all that begins with this name."""
+        if not name.startswith(self._read):
+            raise PermissionDenied(f"this token may not read {name[:100]!r}: it needs --read")
+
+    def _check_name(self, asked: object) -> None:
+        if (name_of := _WRITES.get(type(asked))) is not None:
+            if not (name := name_of(asked)).startswith(self._write):
+                raise PermissionDenied(f"this token may not write {name[:100]!r}: it needs --write")
+        elif (name_of := _READS.get(type(asked))) is not None:
+            self.check_read(name_of(asked))
+        else:
+            raise _no_rule(asked)
+
+
+def _needs_caller(command: object) -> bool:
+    return isinstance(command, Grant) or bool(leases_of(command))
+
+
+def _no_rule(asked: object) -> PermissionDenied:
+    return PermissionDenied(f"{type(asked).__name__} needs a token with all rights")

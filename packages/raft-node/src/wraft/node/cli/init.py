@@ -8,8 +8,8 @@ from typing import Final
 
 from wraft.node.cli.options import add_request_options, find_member, write_json, write_line
 from wraft.node.cli.subcommand import subcommand
+from wraft.node.client.client import Connector
 from wraft.node.client.command_connection import call_member
-from wraft.node.client.reconnection import Connector
 from wraft.node.errors import ExitCode, RequestFailed
 from wraft.node.service.requests import Init
 

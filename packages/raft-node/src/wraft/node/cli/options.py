@@ -12,8 +12,7 @@ from typing import Any, Final, TextIO
 
 import msgspec
 
-from wraft.node.client.client import Client, connector
-from wraft.node.client.reconnection import Connector
+from wraft.node.client.client import Client, Connector, connector
 from wraft.node.errors import NodeError
 from wraft.node.service.control_socket import LocalConnector
 from wraft.transport.common.client_token import ClientToken

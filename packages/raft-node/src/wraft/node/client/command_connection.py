@@ -7,7 +7,7 @@ from contextlib import suppress
 from typing import Final, Self, TypeVar
 
 from wraft.core import MsgpackDecoder
-from wraft.node.client.reconnection import Connector
+from wraft.node.client.client import Connector
 from wraft.node.errors import DataDirectoryRefused, ExitCode, RequestFailed
 from wraft.node.service.control_socket import MAX_REQUEST_BYTES, NotRunning
 from wraft.node.service.messages import (

@@ -22,8 +22,12 @@ from wraft.core import (
     Transport,
     is_keeper,
 )
-from wraft.node.member.introducer_problems import for_operator
-from wraft.node.member.network import IntroducerTransport, TransportWithStats, parts_of
+from wraft.node.member.network import (
+    IntroducerTransport,
+    TransportWithStats,
+    for_operator,
+    parts_of,
+)
 from wraft.transport.common import PeerState
 from wraft.transport.keeper import KeeperTransport
 from wraft.transport.webrtc import IntroducerState

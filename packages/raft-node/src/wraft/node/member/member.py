@@ -146,8 +146,16 @@ class Member(Generic[Command, Result]):
             check_methods("metrics", metrics, ("measure", "observe"))
         _check_storage(data_directory, storage, node_id)
         self._keys = parse_keys(cluster_key)
-        webrtc = (introducer, ice_servers, introducer_token_file)
-        network = Network(listen, join, advertise, certificates, *webrtc, keeper)
+        network = Network(
+            listen=listen,
+            join=join,
+            advertise=advertise,
+            certificates=certificates,
+            introducer=introducer,
+            ice_servers=ice_servers,
+            introducer_token_file=introducer_token_file,
+            keeper=keeper,
+        )
         self.command_type: Any = types_of_apply(state)[0]
         """The type of the commands that the state's `apply` takes."""
         self.state_reference = reference_of(state)

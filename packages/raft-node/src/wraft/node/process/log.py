@@ -12,8 +12,7 @@ import msgspec
 from wraft.core import NodeId
 from wraft.core.checks import printable
 from wraft.core.observability import events
-from wraft.node.member.introducer_problems import explain_refusal, for_operator
-from wraft.node.member.network import describe_keeper
+from wraft.node.member.network import describe_keeper, explain_refusal, for_operator
 from wraft.transport import common as common_events
 from wraft.transport import webrtc as transport_events
 from wraft.transport.keeper import KeeperChanged, KeeperEvent, is_keeper_address

@@ -16,9 +16,8 @@ from wraft.core import OperationRefused, OutcomeUnknown, RaftError, Stopped
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.data_directory import JOURNAL
 from wraft.node.errors import NodeError
-from wraft.node.member.introducer_problems import for_operator
 from wraft.node.member.member import Member
-from wraft.node.member.network import probe_addresses
+from wraft.node.member.network import for_operator, probe_addresses
 from wraft.node.service.requests import (
     ChangeMembers,
     CreateToken,

@@ -14,7 +14,7 @@ from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketException
 
 from wraft.node.doctor.finding import StepFailed
-from wraft.node.member.introducer_problems import explain_refusal
+from wraft.node.member.network import explain_refusal
 from wraft.transport.common import new_member_id
 from wraft.transport.common.cluster_key import Durability, new_key
 from wraft.transport.common.dialing import loopback_address
