@@ -19,8 +19,8 @@ from tools.harness.ports import free_ports
 from wraft.cli import main
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import ExitCode, RequestFailed
+from wraft.node.member.requests import GetStatus, Init
 from wraft.node.service.control_socket import LocalConnector
-from wraft.node.service.requests import GetStatus, Init, Report
 
 TIMEOUT = 90.0
 """Seconds after which a test fails. Long enough for a busy machine."""
@@ -90,12 +90,12 @@ def init(directory: Path, *, alone: bool) -> None:
 
     def runs() -> bool:
         with suppress(RequestFailed):
-            return bool(call_member(member, GetStatus(), Report))
+            return bool(call_member(member, GetStatus()))
         return False
 
     def found() -> None:
         wait_until(runs)
-        call_member(member, Init(TIMEOUT, alone), str)
+        call_member(member, Init(TIMEOUT, alone))
 
     with ThreadPoolExecutor(1) as thread:  # The test may have an event loop.
         thread.submit(found).result()

@@ -37,6 +37,6 @@ def test_a_cluster_needs_the_broker_only_to_meet(broker: Mosquitto, cluster: Clu
     broker.start()
     c.run("wait")
     assert c.run("get", "colour") == "red\n"
-    wait_until(lambda: a.report["introducer"] == "joined")
+    wait_until(lambda: a.report["introducers"][0]["state"] == "joined")
     assert a.stop() == ExitCode.DONE
     assert "Traceback" not in a.log + b.log + c.log

@@ -39,7 +39,9 @@ def test_the_status_shows_all_members(cluster: Cluster) -> None:
     wait_until(lambda: member.status["fault_tolerance"] == 1)
     report = member.report
     assert sorted(report["status"]["voters"]) == ids
-    assert report["introducer"] == ("joined" if cluster.introducer else None)
+    assert [one["state"] for one in report["introducers"]] == (
+        ["joined"] if cluster.introducer else []
+    )
     assert {*ids} <= {member.node_id, *report["links"]}
     assert report["storage_bytes"] > 0
     table = member.call("status").out

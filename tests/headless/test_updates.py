@@ -12,8 +12,8 @@ import pytest
 from tests.headless.processes import Cluster, MemberProcess
 from tests.waiting import wait_until
 from wraft.node.client.command_connection import call_member
+from wraft.node.member.requests import Propose
 from wraft.node.service.control_socket import LocalConnector
-from wraft.node.service.requests import Propose
 
 TUTORIAL = Path(__file__).parents[2] / "docs/how_to/updates.md"
 SELL = b'{"type": "sell", "item": "Tea"}'
@@ -33,7 +33,7 @@ class Client(threading.Thread):
         while not self._stopped.is_set():
             member = self.members[len(self.sold) % len(self.members)]
             try:
-                result = call_member(LocalConnector(member.directory), Propose(SELL, 30.0), bytes)
+                result = call_member(LocalConnector(member.directory), Propose(SELL, 30.0))
                 self.sold.append(int(result))
             except Exception as error:  # noqa: BLE001 - the test fails for any of them
                 self.errors.append(error)

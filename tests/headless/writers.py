@@ -15,8 +15,8 @@ from tests.waiting import wait_until
 from wraft.coordination import Put
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import RequestFailed
+from wraft.node.member.requests import Propose
 from wraft.node.service.control_socket import LocalConnector
-from wraft.node.service.requests import Propose
 
 _THREADS = 4
 _ENOUGH = 20
@@ -54,7 +54,7 @@ class Writers:
             member = self._members[number % len(self._members)]
             try:
                 command = msgspec.json.encode(Put(f"{name}{number}", "x" * 100))
-                call_member(LocalConnector(member.directory), Propose(command, 2.0), bytes)
+                call_member(LocalConnector(member.directory), Propose(command, 2.0))
                 self.acknowledged.append(f"{name}{number}")
             except RequestFailed:
                 time.sleep(0.01)  # The member is down, or has no leader: the next one may have.

@@ -165,7 +165,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "wraft snapshot returns before the snapshot is durable",
         "test_a_snapshot_waits_for_the_disk_and_sigterm_does_not",
-        "node/process/request_handler.py",
+        "node/member/requests.py",
         ".durable_snapshot_index < wanted",
         ".snapshot_index < wanted",
     ),

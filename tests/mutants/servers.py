@@ -86,7 +86,7 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "only the first command of a batch is checked",
         "test_a_token_writes_only_within_its_prefixes",
-        "node/service/guard.py",
+        "node/service/rights.py",
         "for command in commands:",
         "for command in commands[:1]:",
     ),
@@ -128,30 +128,30 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a batch may name the session of another token",
         "test_a_token_cannot_use_the_session_of_another",
-        "node/service/guard.py",
+        "node/service/rights.py",
         "batch.client != port.name or ",
         "",
     ),
     Mutant(
-        "a token chooses its name in context.sender",
+        "context.sender takes a token for the member",
         "test_a_state_of_ones_own_needs_propose_and_knows_the_token",
-        "node/service/guard.py",
-        "client=session_name(",
-        "client=request.client or session_name(",
+        "node/member/requests.py",
+        'session_name(caller.id, "") if caller.id else None',
+        "None",
     ),
     Mutant(
         "a token with all rights gets the cluster key",
         "test_only_an_admin_administers_and_no_token_gets_at_the_cluster_key",
-        "node/service/client_server.py",
-        "if self.caller.id or self._is_limited:",
-        "if self._is_limited:",
+        "node/member/requests.py",
+        "if caller.id or not caller.rights.is_all:",
+        "if not caller.rights.is_all:",
     ),
     Mutant(
         "any prefix allows reading the whole state",
         "test_requests_are_no_way_around_the_prefixes",
-        "node/service/guard.py",
+        "node/service/rights.py",
         'check_read("")',
-        'check_read(next(iter(self._rights.read), ""))',
+        'check_read(next(iter(self.caller.rights.read), ""))',
     ),
     Mutant(
         "only Expire is refused for lack of a rule",
@@ -163,9 +163,9 @@ MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "an admin may send a request without a rule",
         "test_what_has_no_rule_is_refused",
-        "node/service/guard.py",
-        'else:\n            raise PermissionDenied(f"{name} has',
-        'elif not self._rights.admin:\n            raise PermissionDenied(f"{name} has',
+        "node/member/requests.py",
+        "for_admins: ClassVar[bool] = False",
+        "for_admins: ClassVar[bool] = True",
     ),
     # Access to servers
     Mutant(

@@ -10,8 +10,8 @@ from wraft.core.consensus.log import Snapshot
 from wraft.core.state_machine.sessions import SessionCommands
 from wraft.core.wire.messages import AnyMessage, Header, StateVersions
 from wraft.introducer.frames import ClientFrame
+from wraft.node.member.requests import AnyRequest
 from wraft.node.service.messages import FromClient, FromMember
-from wraft.node.service.requests import Request
 from wraft.transport.common import framing
 from wraft.transport.tcp import control_frames
 from wraft.transport.webrtc.mqtt import room
@@ -20,7 +20,7 @@ from wraft.web.presence.people import Announcement
 
 FOREIGN: dict[str, tuple[Any, ...]] = {
     "members": (AnyMessage, Header, StateVersions, SessionCommands, Snapshot, Announcement),
-    "clients": (FromClient, FromMember, Request),
+    "clients": (FromClient, FromMember, AnyRequest),
     "links": (*framing._KINDS, control_frames.Identity, control_frames.PeerInfo),
     "introducers": (ClientFrame, frames.ServerFrame, room.Message),
     "signals": (signals.Body,),

@@ -28,10 +28,9 @@ from wraft.core import Status
 from wraft.core.state_machine.keyvalue import CompareAndSet, KeyValue, Put
 from wraft.node.client.command_connection import CommandConnection
 from wraft.node.errors import ExitCode, RequestFailed
+from wraft.node.member import requests
 from wraft.node.member.state_loader import reference_of
-from wraft.node.service import requests
 from wraft.node.service.control_socket import LocalConnector
-from wraft.node.service.requests import Report
 from wraft.transport.common.cluster_key import new_key
 
 T = TypeVar("T")
@@ -171,10 +170,10 @@ class Headless(Member):
     async def everything(self) -> Answer:
         return await self._call(requests.GetState(OPERATION_SECONDS))
 
-    async def _call(self, request: requests.Request, key: str | None = None) -> Answer:
+    async def _call(self, request: requests.Request[Any], key: str | None = None) -> Answer:
         """Send a request. With a key, the answer is its value in the returned state."""
         try:
-            result = await self._request(request, object)
+            result = await self._request(request)
         except RequestFailed as error:
             unknown = error.code == ExitCode.OUTCOME_UNKNOWN or error.error == "NoAnswer"
             return Answer("unknown" if unknown else "refused", why=f"{error.error}: {error}")
@@ -186,21 +185,21 @@ class Headless(Member):
         return Answer("done", value if isinstance(value, str) else None)
 
     async def status(self) -> Status:
-        return (await self._read(requests.GetStatus(), Report)).status
+        return (await self._read(requests.GetStatus())).status
 
     async def items(self) -> dict[str, str]:
         request = requests.GetState(READ_SECONDS, local=True)
-        state = await self._read(request, bytes)
+        state = await self._read(request)
         return msgspec.json.decode(state, type=dict[str, dict[str, str]])["items"]
 
-    async def _read(self, request: requests.Request, kind: type[T]) -> T:
+    async def _read(self, request: requests.Request[T]) -> T:
         try:
             async with asyncio.timeout(READ_SECONDS):
-                return await self._request(request, kind)
+                return await self._request(request)
         except (TimeoutError, RequestFailed) as error:
             raise Unavailable(f"{self.name} does not answer: {error}") from error
 
-    async def _request(self, request: requests.Request, kind: type[T]) -> T:
+    async def _request(self, request: requests.Request[T]) -> T:
         """Send a request to the control socket.
 
         :raises Unavailable: the process does not listen, so the request was not started
@@ -208,7 +207,7 @@ class Headless(Member):
         """
         try:
             async with CommandConnection(LocalConnector(self._folder)) as member:
-                return await member.call(request, kind)
+                return await member.call(request)
         except RequestFailed as error:
             if error.error == "NotRunning":
                 raise Unavailable(f"{self.name} does not run: {error}") from error

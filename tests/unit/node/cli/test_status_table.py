@@ -8,8 +8,9 @@ from tests.unit.statuses import make_status
 from wraft.core import PeerStatus
 from wraft.core.observability.fault_tolerance import describe_fault_tolerance
 from wraft.node.cli.status_table import report_table
-from wraft.node.service.requests import Report
+from wraft.node.member.requests import Report
 from wraft.transport.common import PeerState, PeerStats
+from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 
 def printed(changes: dict[str, Any] | None = None, **fields: Any) -> str:
@@ -20,8 +21,6 @@ def printed(changes: dict[str, Any] | None = None, **fields: Any) -> str:
         "state": "m:S",
         "pid": 7,
         "uptime": 3725.0,
-        "introducer": "joined",
-        "introducer_problem": None,
         "links": {"b": PeerStats(PeerState.CONNECTED, 0, 0.0123)},
         "storage_bytes": 2048,
     }
@@ -66,8 +65,7 @@ def test_changes_and_problems_are_shown() -> None:
             "generation": 1,
             "incompatible": {"c": "it has version 9"},
         },
-        introducer="lost",
-        introducer_problem="It cannot be reached.",
+        introducers=(IntroducerStatus("ws://i/v1", IntroducerState.LOST, "It cannot be reached."),),
     )
     for part in (
         "up to 5",
@@ -75,11 +73,10 @@ def test_changes_and_problems_are_shown() -> None:
         "the disk is full",
         "to b",
         "changing",
-        "not connected: it is needed only to find members",
         "It cannot be reached.",
         "c: it has version 9",
     ):
         assert part in text
     assert row(text, "d")[1] == "leaving"
     assert row(text, "e")[1] == "learner"
-    assert "introducer" not in printed(introducer=None)
+    assert "introducer" not in printed()

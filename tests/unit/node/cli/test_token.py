@@ -44,7 +44,7 @@ def test_a_wrong_secret_is_named_and_not_shown(arguments: str, problem: str) -> 
 
 
 @pytest.mark.parametrize(
-    "arguments, kind", [("status", ClientToken), ("status --key-file key", str), ("init", str)]
+    "arguments, kind", [("status", ClientToken), ("status --key-file key", tuple), ("init", tuple)]
 )
 def test_with_both_variables_the_token_is_used_where_it_can_be(
     arguments: str, kind: type, monkeypatch: pytest.MonkeyPatch

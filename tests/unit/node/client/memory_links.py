@@ -9,9 +9,13 @@ from typing import Any
 
 from wraft.core import Node
 from wraft.node.service.client_server import ClientServer
-from wraft.node.service.rights import ALL_RIGHTS, Caller
+from wraft.node.service.rights import ALL_RIGHTS, Caller, Guard
 
 OPERATOR = Caller("", "a test", ALL_RIGHTS)
+
+
+async def _take_no_request(_request: bytes, _guard: Guard) -> None:
+    raise AssertionError("only commands send requests")
 
 
 class MemoryLink:
@@ -54,7 +58,7 @@ class MemoryConnector:
         self.connections = 0
         self._servers = []
         for node in nodes:
-            self._servers.append(ClientServer())
+            self._servers.append(ClientServer(_take_no_request))
             self._servers[-1].start(node, ())
         self._rng = rng
         self._link: MemoryLink | None = None

@@ -10,14 +10,14 @@ from tests.unit.node.client.members import KEY, cluster
 from wraft.node.client.client import connector
 from wraft.node.client.command_connection import CommandConnection
 from wraft.node.errors import ExitCode, RequestFailed
-from wraft.node.service.requests import GetStatus, Request
+from wraft.node.member.requests import GetStatus
 
 pytestmark = pytest.mark.real_clock
 
 
 async def ask(address: str) -> None:
     async with CommandConnection(connector(address, KEY, None)) as member:
-        await member.call(GetStatus(), object)
+        await member.call(GetStatus())
 
 
 async def test_a_member_in_a_program_takes_no_requests() -> None:
@@ -30,7 +30,7 @@ async def test_without_a_response_the_member_is_not_running() -> None:
     async with cluster() as members:
         received = asyncio.Event()
 
-        async def never_respond(_request: Request, _by: str) -> None:
+        async def never_respond(_request: bytes, _guard: object) -> None:
             received.set()
             await asyncio.Event().wait()
 

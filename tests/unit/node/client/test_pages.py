@@ -15,9 +15,9 @@ from wraft.coordination import Cluster, Put
 from wraft.node import Client
 from wraft.node.client.client import PendingQueries, connector
 from wraft.node.client.command_connection import CommandConnection
+from wraft.node.member.requests import GetState
 from wraft.node.service import client_server
 from wraft.node.service.messages import Page
-from wraft.node.service.requests import GetState
 
 TEXT = "\N{EURO SIGN}" * 50_000
 """150 KB."""
@@ -45,14 +45,14 @@ async def test_entries_watches_and_mirrors_take_more_than_a_message_holds() -> N
 async def test_a_command_gets_a_large_result_over_the_network() -> None:
     result = TEXT.encode() * 40
 
-    async def handle(_request: object, _by: str) -> bytes:
+    async def handle(_request: bytes, _guard: object) -> bytes:
         return result
 
     async with cluster() as members:
         members.members[0].client_server.handle = handle
         async with CommandConnection(connector(members.addresses[0], KEY, None)) as connection:
             for _ in range(2):
-                assert await connection.call(GetState(10), bytes) == result
+                assert await connection.call(GetState(10)) == result
 
 
 @pytest.mark.parametrize("then", ["nothing", "break", "cancel"])

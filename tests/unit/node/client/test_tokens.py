@@ -22,8 +22,8 @@ from wraft.node import ALL_RIGHTS, Client, ClientRefused, Member, Rights, testin
 from wraft.node.client.client import connector
 from wraft.node.client.command_connection import CommandConnection
 from wraft.node.errors import RequestFailed
+from wraft.node.member.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node.service import client_server, tokens
-from wraft.node.service.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node.service.tokens import Tokens
 from wraft.transport.common import LinkSettings
 from wraft.transport.common.client_token import ClientToken
@@ -139,14 +139,14 @@ async def test_a_member_that_is_cut_off_stops_serving_also_after_a_restart(
     address = servers.addresses[number]
     member = connector(address, ClientToken(token), None)
     async with staying_at(address, token) as ends, CommandConnection(member) as command:
-        await command.call(ListTokens(60), object)
+        await command.call(ListTokens(60))
         servers.partition([number], {0, 1, 2} - {number})
         monkeypatch.setattr(client_server, "_CHECK_TIMEOUT", 0.2)
         for _ in range(2):  # Each client makes the member check, which must not renew its trust.
             now += 5
             await assert_refuses_new_clients()
         with pytest.raises(RequestFailed, match=r"check|the connection has ended"):
-            await command.call(ListTokens(0.1), object)
+            await command.call(ListTokens(0.1))
         await servers.wait_for(lambda: ends, "the end of the link")
         assert "cannot check a token" in ends[0]
     await servers.kill(number)
@@ -179,11 +179,11 @@ async def test_a_member_that_was_frozen_takes_no_request_before_it_checks_the_to
     async with cluster() as members:
         member = connector(members.addresses[0], ClientToken(members.token), None)
         async with CommandConnection(member) as command:
-            await command.call(ListTokens(60), object)
+            await command.call(ListTokens(60))
             later = monotonic() + client_server.TOKEN_LEASE
             monkeypatch.setattr(client_server, "monotonic", lambda: later)
             with pytest.raises(RequestFailed, match="check"):
-                await command.call(ListTokens(60), object)
+                await command.call(ListTokens(60))
 
 
 async def test_a_token_that_revokes_itself_gets_the_response_and_nothing_more(
@@ -193,9 +193,9 @@ async def test_a_token_that_revokes_itself_gets_the_response_and_nothing_more(
     async with cluster() as members:
         token = ClientToken(members.token)
         async with CommandConnection(connector(members.addresses[0], token, None)) as command:
-            await command.call(RevokeToken(60, token.id), object)
+            await command.call(RevokeToken(60, token.id))
             with pytest.raises(RequestFailed, match="was revoked"):
-                await command.call(CreateToken(60, ALL_RIGHTS), str)
+                await command.call(CreateToken(60, ALL_RIGHTS))
         assert len(await members.members[0].tokens.list()) == 1
 
 
@@ -220,7 +220,7 @@ async def test_a_token_makes_no_token_after_it_was_revoked(monkeypatch: pytest.M
         before_next_change(member, lambda: member.tokens.revoke(token.id), monkeypatch)
         async with CommandConnection(connector(members.addresses[0], token, None)) as command:
             with pytest.raises(RequestFailed, match="was revoked"):
-                await command.call(CreateToken(60, ALL_RIGHTS), str)
+                await command.call(CreateToken(60, ALL_RIGHTS))
         assert len(await member.tokens.list()) == 1
 
 

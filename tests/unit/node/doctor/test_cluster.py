@@ -7,7 +7,7 @@ import pytest
 from tests.unit.statuses import make_status
 from wraft.core.driver.peer_headers import OtherCluster
 from wraft.node.doctor.diagnosis import check_cluster, check_versions
-from wraft.node.service.requests import Report
+from wraft.node.member.requests import Report
 
 
 def report(**changes: Any) -> Report:
@@ -18,8 +18,6 @@ def report(**changes: Any) -> Report:
         state="",
         pid=1,
         uptime=1.0,
-        introducer=None,
-        introducer_problem=None,
         links={},
         storage_bytes=0,
     )

@@ -17,6 +17,15 @@ from wraft.node import Client, NotConnected
 from wraft.node.client.command_connection import CommandConnection, call_member
 from wraft.node.data_directory import Identity
 from wraft.node.errors import DataDirectoryRefused, ExitCode, RequestFailed
+from wraft.node.member.requests import (
+    GetState,
+    GetStatus,
+    Propose,
+    Request,
+    TakeSnapshot,
+    Transfer,
+    decode_request,
+)
 from wraft.node.service.client_server import ClientServer, Handle
 from wraft.node.service.control_socket import (
     MAX_REQUEST_BYTES,
@@ -25,14 +34,6 @@ from wraft.node.service.control_socket import (
     socket_address,
 )
 from wraft.node.service.messages import Hello, encode
-from wraft.node.service.requests import (
-    GetState,
-    GetStatus,
-    Propose,
-    Request,
-    TakeSnapshot,
-    Transfer,
-)
 
 pytestmark = pytest.mark.real_clock
 
@@ -48,12 +49,14 @@ class Handler:
         self.blocked = asyncio.Event()
         self.go_on = asyncio.Event()
 
-    async def __call__(self, request: Request, _by: str) -> bytes:
+    async def __call__(self, data: bytes, _guard: object) -> bytes | int:
+        request = decode_request(data)
         if isinstance(request, Transfer):
             raise NoLeader("there is no leader")
         if isinstance(request, TakeSnapshot):
             self.blocked.set()
             await self.go_on.wait()
+            return 7
         return msgspec.json.encode(request)
 
 
@@ -70,10 +73,10 @@ async def server(tmp_path: Path, handler: Handler) -> AsyncIterator[ControlServe
     await started.close(0)
 
 
-async def call(directory: Path, *requests: Any) -> list[bytes]:
+async def call(directory: Path, *requests: Any) -> list[Any]:
     """Send requests over one connection."""
     async with CommandConnection(LocalConnector(directory)) as member:
-        return [await member.call(request, bytes) for request in requests]
+        return [await member.call(request) for request in requests]
 
 
 async def test_one_connection_carries_several_requests(
@@ -82,8 +85,8 @@ async def test_one_connection_carries_several_requests(
     assert stat.S_IMODE((tmp_path / "control.sock").stat().st_mode) == 0o600
     requests = GetState(1, local=True), Propose(b"[1]", 1)
     assert await call(tmp_path, *requests) == [
-        b'{"type":"state","timeout":1.0,"local":true}',
-        b'{"type":"propose","command":"WzFd","timeout":1.0}',
+        b'{"type":"GetState","timeout":1.0,"local":true}',
+        b'{"type":"Propose","command":"WzFd","timeout":1.0}',
     ]
 
 
@@ -101,7 +104,7 @@ async def test_a_client_that_disconnects_does_not_disturb_others(
     with socket.socket(socket.AF_UNIX) as client:
         client.connect(str(tmp_path / "control.sock"))
         client.sendall(b'{"type":"sta')
-    assert await call(tmp_path, GetStatus()) == [b'{"type":"status"}']
+    assert await call(tmp_path, GetState(1)) == [b'{"type":"GetState","timeout":1.0,"local":false}']
 
 
 async def test_the_socket_of_a_dead_process_is_replaced(tmp_path: Path, handler: Handler) -> None:
@@ -109,7 +112,7 @@ async def test_the_socket_of_a_dead_process_is_replaced(tmp_path: Path, handler:
         dead.bind(str(tmp_path / "control.sock"))
     server = make_server(tmp_path, handler)
     await server.start()
-    assert await call(tmp_path, GetStatus()) == [b'{"type":"status"}']
+    assert await call(tmp_path, GetState(1)) == [b'{"type":"GetState","timeout":1.0,"local":false}']
     await server.close(0)
     assert not (tmp_path / "control.sock").exists()
 
@@ -125,7 +128,7 @@ async def test_an_open_request_is_completed_before_the_server_closes(
     assert caught.value.code == ExitCode.NOT_RUNNING
     handler.go_on.set()
     await server.close(60)
-    assert await open_request == [b'{"type":"snapshot","timeout":1.0}']
+    assert await open_request == [7]
 
 
 @pytest.mark.parametrize(
@@ -137,11 +140,11 @@ async def test_an_open_request_is_completed_before_the_server_closes(
     ],
 )
 async def test_without_a_response_only_the_outcome_of_a_change_is_unknown(
-    tmp_path: Path, request_: Request, code: ExitCode
+    tmp_path: Path, request_: Request[Any], code: ExitCode
 ) -> None:
     received = asyncio.Event()
 
-    async def never_respond(_request: Request, _by: str) -> bytes:
+    async def never_respond(_request: bytes, _guard: object) -> bytes:
         received.set()
         await asyncio.Event().wait()
         raise AssertionError
@@ -158,15 +161,15 @@ async def test_without_a_response_only_the_outcome_of_a_change_is_unknown(
 
 def test_the_client_tells_a_stopped_member_from_a_missing_one(tmp_path: Path) -> None:
     with pytest.raises(RequestFailed, match="has no member") as caught:
-        call_member(LocalConnector(tmp_path), GetStatus(), object)
+        call_member(LocalConnector(tmp_path), GetStatus())
     assert caught.value.code == ExitCode.NOT_RUNNING
     identity = Identity(node_id="a", cluster_name="s", state="m:S")
     (tmp_path / "member.json").write_bytes(msgspec.json.encode(identity))
     with pytest.raises(RequestFailed, match="is not running: `wraft run --data"):
-        call_member(LocalConnector(tmp_path), GetStatus(), object)
+        call_member(LocalConnector(tmp_path), GetStatus())
 
 
-@pytest.mark.parametrize("request_", ["no map", {"type": "unknown"}, {"type": "state"}])
+@pytest.mark.parametrize("request_", ["no map", {"type": "unknown"}, {"type": "GetState"}])
 async def test_an_invalid_request_is_refused(
     tmp_path: Path, server: ControlServer, request_: object
 ) -> None:
@@ -201,10 +204,10 @@ async def test_a_message_that_the_member_cannot_take_ends_the_link(
 
 async def test_a_member_that_stops_closes_idle_links(tmp_path: Path, server: ControlServer) -> None:
     async with CommandConnection(LocalConnector(tmp_path)) as member:
-        await member.call(GetStatus(), bytes)
+        await member.call(GetState(1))
         await server.close(3600)
         with pytest.raises(RequestFailed, match="connection"):
-            await member.call(GetStatus(), bytes)
+            await member.call(GetState(1))
 
 
 async def test_a_damaged_data_directory_is_an_error_at_once(tmp_path: Path) -> None:

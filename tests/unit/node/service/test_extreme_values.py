@@ -8,8 +8,8 @@ import asyncio
 import selectors
 from collections.abc import Awaitable, Callable, Iterator
 from contextlib import AsyncExitStack
+from functools import partial
 from math import inf, nan
-from pathlib import Path
 from random import Random
 from types import SimpleNamespace
 from typing import Any, NamedTuple, get_args
@@ -26,9 +26,8 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage, MemoryTransport
 from wraft.core.state_machine.sessions import SessionCommands
 from wraft.core.wire import messages as raft_messages
 from wraft.core.wire.codec import MESSAGE_VERSION
-from wraft.node.process.request_handler import RequestHandler
+from wraft.node.member import requests
 from wraft.node.service import messages as client_messages
-from wraft.node.service import requests
 from wraft.node.service.client_server import ClientServer
 from wraft.node.service.rights import ALL_RIGHTS, Caller
 
@@ -148,11 +147,10 @@ class Cluster:
                 clock=asyncio.get_running_loop().time,
             )
             await self.stack.enter_async_context(node)
-            server = ClientServer()
             owner: Any = SimpleNamespace(
-                node=node, command_type=commands.Command, keeper_transport=None
+                node=node, command_type=commands.Command, state_reference="", keeper_transport=None
             )
-            server.handle = RequestHandler(owner, Path()).handle
+            server = ClientServer(partial(requests.carry_out, owner))
             server.start(node, ())
             self.members.append(Member(node, transport, server))
         await self.check("the start")

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from functools import partial
 from itertools import count
-from pathlib import Path
 from random import Random
 from types import SimpleNamespace
 from typing import Any, get_args
@@ -26,14 +26,24 @@ from wraft.core.clients import FAILED, SessionCommands
 from wraft.core.state_machine.introspection import types_of_apply
 from wraft.node import Client, PermissionDenied
 from wraft.node.errors import ExitCode
-from wraft.node.process.request_handler import RequestHandler
+from wraft.node.member import requests as r
 from wraft.node.service import messages as m
-from wraft.node.service import requests as r
 from wraft.node.service.client_server import ClientServer
-from wraft.node.service.guard import Guard
-from wraft.node.service.rights import ALL_RIGHTS, Caller, Rights
+from wraft.node.service.rights import ALL_RIGHTS, Caller, Guard, Rights
 
 WORKER = Rights(read=("config/",), write=("jobs/",))
+FOR_ADMINS = (
+    r.GetStatus,
+    r.ProbeAddresses,
+    r.ChangeMembers,
+    r.Keep,
+    r.Transfer,
+    r.TakeSnapshot,
+    r.CreateToken,
+    r.ListTokens,
+    r.RevokeToken,
+)
+NO_MEMBER: Any = None
 _numbers = count(1000, 1000)
 
 
@@ -67,10 +77,9 @@ class Attacker:
         token: str = "eve",
         hello: m.Hello | None = None,
     ) -> None:
-        server = ClientServer()
         command_type = types_of_apply(node.state)[0]
         owner: Any = SimpleNamespace(node=node, transport=None, command_type=command_type)
-        server.handle = RequestHandler(owner, Path()).handle
+        server = ClientServer(partial(r.carry_out, owner))
         server.start(node, ())
         self.received: asyncio.Queue[Any] = asyncio.Queue()
         self.served = server.serve(self, Caller(token, "a test", rights))
@@ -164,19 +173,24 @@ def test_each_kind_of_command_query_and_request_has_a_rule_and_is_tried() -> Non
     assert tried | of_leases == set(get_args(c.Command))
     assert set(get_args(c.Operation)) == {c.Put, c.Delete, c.Check, c.Holds}
     assert {*map(type, reads("")), q.GetRevision} == set(get_args(q.AnyQuery))
-    ruled = [*r.FOR_ADMINS, r.Init, r.Propose, r.GetState]
-    assert sorted(ruled, key=repr) == sorted(get_args(r.Request), key=repr)
+    assert {*FOR_ADMINS, r.Init, r.Propose, r.GetState} == set(get_args(r.AnyRequest))
 
 
 def test_what_has_no_rule_is_refused() -> None:
     new: Any = SimpleNamespace(key="a")
     access = Access("eve", ("",), ("",))
     guard = Guard(Caller("eve", "a test", ALL_RIGHTS), Coordination())
-    for check in (access.check_command, access.check_query, guard.admit_request):
+    for check in (access.check_command, access.check_query):
         with pytest.raises(PermissionDenied):
             check(new)
     with pytest.raises(PermissionDenied):
         access.check_command(c.Transaction((new,)))
+
+    class NewRequest(r.Request[None], frozen=True):
+        pass
+
+    with pytest.raises(PermissionDenied):
+        NewRequest().authorize(NO_MEMBER, guard)
 
 
 # --- prefixes -------------------------------------------------------------------------------------
@@ -314,12 +328,14 @@ async def test_only_an_admin_administers_and_no_token_gets_at_the_cluster_key() 
     def is_admitted(kind: Any, rights: Rights) -> bool:
         fields = {field.name: None for field in msgspec.structs.fields(kind) if field.required}
         try:
-            Guard(Caller("eve", "a test", rights), Coordination()).admit_request(kind(**fields))
+            kind(**fields).authorize(
+                NO_MEMBER, Guard(Caller("eve", "a test", rights), Coordination())
+            )
         except PermissionDenied:
             return False
         return True
 
-    for kind in r.FOR_ADMINS:
+    for kind in FOR_ADMINS:
         assert is_admitted(kind, Rights(admin=True))
         assert not is_admitted(kind, msgspec.structs.replace(ALL_RIGHTS, admin=False))
     assert not is_admitted(r.Init, ALL_RIGHTS)
@@ -342,7 +358,7 @@ async def test_requests_are_no_way_around_the_prefixes() -> None:
 
 async def test_a_state_of_ones_own_needs_propose_and_knows_the_token() -> None:
     async with member(Shop()) as node:
-        buy = r.Propose(b'{"type": "buy"}', 60, client="ann/")
+        buy = r.Propose(b'{"type": "buy"}', 60)
         without = Attacker(node, msgspec.structs.replace(ALL_RIGHTS, propose=False))
         for request in (buy, r.GetState(60)):
             assert not await without.may_call(request)

@@ -260,3 +260,8 @@ def default_name(data_directory: Path) -> str:
     path = os.path.abspath(data_directory)  # noqa: PTH100  `resolve` depends on what exists
     digest = hashlib.sha256(os.fsencode(path)).hexdigest()
     return f"{host.strip('-')[:_HOST_LENGTH] or 'member'}-{digest[:4]}"
+
+
+def journal_bytes(directory: Path) -> int:
+    """Return the size of the journal's files."""
+    return sum(file.stat().st_size for file in directory.glob(f"{JOURNAL}*") if file.is_file())

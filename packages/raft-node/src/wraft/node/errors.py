@@ -14,6 +14,7 @@ Every message says what to do. Errors of a running member are in `wraft.core.err
 from __future__ import annotations
 
 from enum import IntEnum
+from typing import Final
 
 from wraft.coordination import PermissionDenied as PermissionDenied  # noqa: PLC0414 - exported
 from wraft.core import errors
@@ -52,6 +53,10 @@ class RequestFailed(NodeError):
         """An `ExitCode`."""
         self.error = error
         """The name of the exception's class in the member."""
+
+
+WAITS_FOR_DISK: Final = "WaitsForDisk"
+"""The `RequestFailed.error` of a process whose member stopped because the disk refused a write."""
 
 
 # --- exit codes -----------------------------------------------------------------------------------

@@ -11,7 +11,7 @@ from wraft.node.cli.subcommand import subcommand
 from wraft.node.client.client import Connector
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import ExitCode, RequestFailed
-from wraft.node.service.requests import Init
+from wraft.node.member.requests import Init
 
 _POLL_INTERVAL: Final = 0.1
 
@@ -49,7 +49,7 @@ def _found(member: Connector, seconds: float, *, alone: bool) -> str:
     end = time.monotonic() + seconds
     while True:
         try:
-            return call_member(member, Init(seconds, alone), str)
+            return call_member(member, Init(seconds, alone))
         except RequestFailed as error:
             seconds = end - time.monotonic() - _POLL_INTERVAL
             if error.code != ExitCode.NOT_RUNNING or seconds <= 0:

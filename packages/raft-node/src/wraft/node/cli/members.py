@@ -17,11 +17,10 @@ from wraft.node.cli.options import (
 from wraft.node.cli.subcommand import subcommand
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import ExitCode
-from wraft.node.service.requests import (
+from wraft.node.member.requests import (
     ChangeMembers,
     GetStatus,
     Keep,
-    Report,
     TakeSnapshot,
     Transfer,
 )
@@ -71,9 +70,9 @@ def members(options: argparse.Namespace) -> ExitCode:
     """List the members, or change them."""
     member = find_member(options)
     if options.change == "list":
-        return _list(call_member(member, GetStatus(), Report).status, as_json=options.json)
+        return _list(call_member(member, GetStatus()).status, as_json=options.json)
     if options.change == "keep":
-        voters = call_member(member, Keep(options.timeout, options.off, options.replace), list[str])
+        voters = call_member(member, Keep(options.timeout, options.off, options.replace))
         if options.json:
             write_json({"voters": voters})
         elif options.off:
@@ -81,7 +80,7 @@ def members(options: argparse.Namespace) -> ExitCode:
         else:
             write_line("Done. The keepers vote, and any member can write alone.")
         return ExitCode.DONE
-    index = call_member(member, _request(options), int)
+    index = call_member(member, _request(options))
     if options.json:
         write_json({"configuration_index": index})
     else:
@@ -139,7 +138,7 @@ def add_transfer_arguments(parser: argparse.ArgumentParser) -> None:
 @subcommand("transfer", add_transfer_arguments)
 def transfer(options: argparse.Namespace) -> ExitCode:
     """Make another voter the leader."""
-    leader = call_member(find_member(options), Transfer(options.timeout, options.to), str)
+    leader = call_member(find_member(options), Transfer(options.timeout, options.to))
     if options.json:
         write_json({"leader": leader})
     else:
@@ -150,7 +149,7 @@ def transfer(options: argparse.Namespace) -> ExitCode:
 @subcommand("snapshot", partial(add_request_options, timeout=CHANGE_TIMEOUT))
 def snapshot(options: argparse.Namespace) -> ExitCode:
     """Replace the member's journal by a snapshot."""
-    index = call_member(find_member(options), TakeSnapshot(options.timeout), int)
+    index = call_member(find_member(options), TakeSnapshot(options.timeout))
     if options.json:
         write_json({"snapshot_index": index})
     else:

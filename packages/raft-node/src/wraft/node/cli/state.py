@@ -17,7 +17,7 @@ from wraft.node.cli.options import (
 from wraft.node.cli.subcommand import subcommand
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import ExitCode
-from wraft.node.service.requests import GetState, Propose
+from wraft.node.member.requests import GetState, Propose
 from wraft.transport.common.decoding import JsonDecoder
 
 
@@ -46,7 +46,7 @@ def propose(options: argparse.Namespace) -> ExitCode:
         command = bytes(JsonDecoder(msgspec.Raw).decode(text))
     except msgspec.DecodeError as error:
         raise InvalidArgument(f"the command is not valid JSON: {error}") from error
-    result = call_member(find_member(options), Propose(command, options.timeout), bytes)
+    result = call_member(find_member(options), Propose(command, options.timeout))
     write_json(result)
     return ExitCode.DONE
 
@@ -54,6 +54,6 @@ def propose(options: argparse.Namespace) -> ExitCode:
 @subcommand("state", add_state_arguments)
 def state(options: argparse.Namespace) -> ExitCode:
     """Print the replicated state."""
-    replicated = call_member(find_member(options), GetState(options.timeout, options.local), bytes)
+    replicated = call_member(find_member(options), GetState(options.timeout, options.local))
     write_json(replicated, indent=0 if options.json else 2)
     return ExitCode.DONE

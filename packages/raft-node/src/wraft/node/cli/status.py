@@ -21,8 +21,8 @@ from wraft.node.cli.options import (
 from wraft.node.cli.subcommand import subcommand
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import ExitCode, RequestFailed
+from wraft.node.member.requests import GetStatus, Report
 from wraft.node.service.control_socket import LocalConnector
-from wraft.node.service.requests import GetStatus, Report
 from wraft.node.stuck_entry import describe_unfinished, skip_advice, unfinished_entry
 
 _POLL_INTERVAL: Final = 0.1
@@ -45,7 +45,7 @@ def status(options: argparse.Namespace) -> ExitCode:
     member = find_member(options)
     if isinstance(member, LocalConnector):
         _require_answering(data_directory(options))
-    report = call_member(member, GetStatus(), Report)
+    report = call_member(member, GetStatus())
     if options.json:
         write_json(report)
     else:
@@ -105,7 +105,7 @@ def _check(options: argparse.Namespace, seconds: float) -> RequestFailed | None:
     """
     try:
         seconds = max(seconds, _SHORTEST_CHECK)
-        report = call_member(find_member(options), GetStatus(), Report, seconds=seconds)
+        report = call_member(find_member(options), GetStatus(), seconds=seconds)
     except RequestFailed as error:
         return error
     if report.status.problem is not None:

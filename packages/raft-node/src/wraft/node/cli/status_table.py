@@ -15,18 +15,11 @@ from wraft.node.cli.members import roles
 from wraft.node.doctor.diagnosis import advice_without_majority, check_size, check_states
 from wraft.node.doctor.keepers import advice_for_missing
 from wraft.node.member.network import describe_keeper
-from wraft.node.service.requests import Report
+from wraft.node.member.requests import Report
 from wraft.node.stuck_entry import skip_advice
 from wraft.transport.webrtc import IntroducerState, IntroducerStatus
 
 _COLOURS: Final = {Level.SAFE: "green", Level.FRAGILE: "yellow", Level.HALTED: "red"}
-
-INTRODUCER_STATES: Final = {
-    "connecting": "connecting",
-    "joined": "connected",
-    "lost": "not connected: it is needed only to find members that are not connected yet",
-    "refused": "refuses this member",
-}
 
 
 def print_report(report: Report) -> None:
@@ -83,13 +76,7 @@ def _facts(report: Report) -> list[tuple[str, str]]:
         ("quota", str(status.quota)),
         ("storage", _size(report.storage_bytes)),
     ]
-    if report.introducer is not None:
-        state = INTRODUCER_STATES.get(report.introducer, report.introducer)
-        facts.append(("introducer", state))
-    if len(report.introducers) > 1:
-        facts.extend(("", _introducer(one)) for one in report.introducers)
-    elif report.introducer_problem:
-        facts.append(("", report.introducer_problem))
+    facts.extend(("introducer", _introducer(one)) for one in report.introducers)
     facts.extend(("keeper", describe_keeper(one)) for one in report.keepers)
     if status.problem is not None:
         facts.append(("problem", status.problem))

@@ -21,8 +21,9 @@ from wraft.node.cli.options import (
 from wraft.node.cli.subcommand import subcommand
 from wraft.node.client.command_connection import call_member
 from wraft.node.errors import ExitCode
-from wraft.node.service.requests import CreateToken, ListTokens, RevokeToken, TokenInfo
+from wraft.node.member.requests import CreateToken, ListTokens, RevokeToken
 from wraft.node.service.rights import Rights
+from wraft.node.service.tokens import TokenInfo
 from wraft.transport.common.client_token import ClientToken
 
 _UNITS: Final = {"s": 1, "m": 60, "h": 3600, "d": 86_400}
@@ -84,13 +85,13 @@ def run(options: argparse.Namespace) -> ExitCode:
     if options.action == "create":
         _create(options)
     elif options.action == "list":
-        tokens = call_member(find_member(options), ListTokens(options.timeout), list[TokenInfo])
+        tokens = call_member(find_member(options), ListTokens(options.timeout))
         if options.json:
             write_json({"tokens": tokens})
         else:
             _print_table(tokens)
     else:
-        ids = call_member(find_member(options), RevokeToken(options.timeout, options.id), list[str])
+        ids = call_member(find_member(options), RevokeToken(options.timeout, options.id))
         if options.json:
             write_json({"revoked": ids})
         else:
@@ -105,11 +106,11 @@ def _create(options: argparse.Namespace) -> None:
     member = find_member(options)
     request = CreateToken(options.timeout, rights, options.name, options.expires)
     if options.out is None:
-        token = call_member(member, request, str)
+        token = call_member(member, request)
         result, line = {"token": token}, token
     else:
         with secret_file(options.out) as file:  # first, so that no token is made in vain
-            token = call_member(member, request, str)
+            token = call_member(member, request)
             file.write(f"{token}\n")
         result, line = {}, f"Created the token {ClientToken(token).id}."
     if options.json:
@@ -118,7 +119,7 @@ def _create(options: argparse.Namespace) -> None:
         write_line(line)
 
 
-def _print_table(tokens: list[TokenInfo]) -> None:
+def _print_table(tokens: tuple[TokenInfo, ...]) -> None:
     rows = [("ID", "NAME", "STATE", "ENDS (UTC)", "RIGHTS")]
     rows += [(one.id, one.name, one.state, _date(one.ends), _options(one.rights)) for one in tokens]
     # Whoever has made a token must not hide it here, by moving the cursor of a terminal.

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from contextlib import suppress
-from typing import Final, Self, TypeVar
+from typing import Any, Final, Self, TypeVar
 
 from wraft.core import MsgpackDecoder
 from wraft.node.client.client import Connector
 from wraft.node.errors import DataDirectoryRefused, ExitCode, RequestFailed
+from wraft.node.member.requests import Request
 from wraft.node.service.control_socket import MAX_REQUEST_BYTES, NotRunning
 from wraft.node.service.messages import (
     Answered,
@@ -19,7 +20,6 @@ from wraft.node.service.messages import (
     decode_from_member,
     encode,
 )
-from wraft.node.service.requests import GetState, GetStatus, ListTokens, Request
 
 T = TypeVar("T")
 
@@ -28,9 +28,7 @@ _EXTRA_TIMEOUT: Final = 10.0
 _SILENT: Final = "no response in time, the member is frozen or overloaded"
 
 
-def call_member(
-    connector: Connector, request: Request, kind: type[T], *, seconds: float | None = None
-) -> T:
+def call_member(connector: Connector, request: Request[T], *, seconds: float | None = None) -> T:
     """Connect, send one request, and return its result. Raises what `CommandConnection` raises.
 
     :param seconds: how long all of that may take at most
@@ -39,7 +37,7 @@ def call_member(
     async def call() -> T:
         with suppress(TimeoutError):
             async with asyncio.timeout(seconds), CommandConnection(connector) as member:
-                return await member.call(request, kind)
+                return await member.call(request)
         raise _no_response(request, _SILENT)
 
     return asyncio.run(call())
@@ -73,8 +71,8 @@ class CommandConnection:
         self._link.close("the command has ended")
         await asyncio.sleep(0)  # The event loop closes the socket.
 
-    async def call(self, request: Request, kind: type[T]) -> T:
-        """Send a request and return its result, converted to `kind`. One at a time.
+    async def call(self, request: Request[T]) -> T:
+        """Send a request and return its result. One at a time.
 
         :raises RequestFailed: the request failed, or the connection broke before the response
         """
@@ -89,12 +87,12 @@ class CommandConnection:
                 while isinstance(data := await self._received.get(), bytes):
                     match decode_from_member(data):
                         case Answered(_, answer):
-                            return MsgpackDecoder(kind).decode(answer)
+                            return _decode_result(request, answer)
                         case Page(_, part, is_last):
                             self._link.send(encode(NextPage()))
                             pages += part
                             if is_last:
-                                return MsgpackDecoder(kind).decode(bytes(pages))
+                                return _decode_result(request, bytes(pages))
                             limit.reschedule(asyncio.get_running_loop().time() + _EXTRA_TIMEOUT)
                         case Refused(_, error, text, exit_code):
                             raise RequestFailed(exit_code, error, text)
@@ -105,8 +103,13 @@ class CommandConnection:
         self._received.put_nowait(ConnectionError(reason))
 
 
-def _no_response(request: Request, reason: str) -> RequestFailed:
-    if isinstance(request, GetStatus | GetState | ListTokens):
+def _decode_result(request: Request[T], data: bytes) -> T:
+    result: T = MsgpackDecoder(request.result_type()).decode(data)
+    return result
+
+
+def _no_response(request: Request[Any], reason: str) -> RequestFailed:
+    if request.is_read_only:
         return RequestFailed(ExitCode.NOT_RUNNING, "NoAnswer", reason)
     message = f"{reason}: the command may have been applied, or not"
     return RequestFailed(ExitCode.OUTCOME_UNKNOWN, "NoAnswer", message)

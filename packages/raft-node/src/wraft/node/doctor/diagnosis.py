@@ -21,10 +21,10 @@ from wraft.node.doctor.finding import Finding
 from wraft.node.doctor.introducer import check_introducers, examine_introducers
 from wraft.node.doctor.keepers import advice_for_missing, check_keepers, examine_keepers
 from wraft.node.doctor.machine import check_disk_speed, check_free_space, check_open_files
-from wraft.node.errors import RequestFailed
+from wraft.node.errors import WAITS_FOR_DISK, RequestFailed
 from wraft.node.member.network import DEFAULT_LISTEN, Network, probe_addresses
+from wraft.node.member.requests import GetStatus, ProbeAddresses, Report
 from wraft.node.service.control_socket import LocalConnector, socket_address
-from wraft.node.service.requests import WAITS_FOR_DISK, GetStatus, ProbeAddresses, Report
 from wraft.node.stuck_entry import skip_advice
 from wraft.transport.common import AddressReport
 
@@ -36,7 +36,7 @@ def examine_running(directory: Path) -> Iterator[Finding]:
     """
     member = LocalConnector(directory)
     try:
-        report = call_member(member, GetStatus(), Report)
+        report = call_member(member, GetStatus())
     except RequestFailed as error:
         if error.error != WAITS_FOR_DISK:
             raise
@@ -46,7 +46,7 @@ def examine_running(directory: Path) -> Iterator[Finding]:
     yield Finding("member", f"{report.status.node_id} runs as process {report.pid}.")
     yield from _examine_cluster(report)
     yield from examine_machine(directory, report.pid)
-    reports = call_member(member, ProbeAddresses(), list[AddressReport])
+    reports = call_member(member, ProbeAddresses())
     yield from _examine_addresses(reports, own=report.status.node_id)
 
 

@@ -13,7 +13,7 @@ from queue import Empty, SimpleQueue
 from statistics import median
 from typing import Final
 
-from wraft.node.data_directory import JOURNAL
+from wraft.node.data_directory import journal_bytes
 from wraft.node.doctor.finding import Finding
 
 SLOW_WRITE: Final = 0.05
@@ -65,7 +65,7 @@ def _time_writes(directory: Path) -> Finding:
 def check_free_space(directory: Path) -> Finding:
     """Compare the free space with the size of the journal."""
     free = shutil.disk_usage(_existing(directory)).free
-    needed = MIN_FREE + 2 * sum(file.stat().st_size for file in directory.glob(f"{JOURNAL}*"))
+    needed = MIN_FREE + 2 * journal_bytes(directory)
     text = f"{free / 1e9:.1f} GB are free."
     if free >= needed:
         return Finding("disk", text)

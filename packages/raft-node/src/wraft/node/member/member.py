@@ -12,6 +12,7 @@ import os
 import time
 from collections.abc import Callable, Sequence
 from contextlib import AsyncExitStack, ExitStack
+from functools import partial
 from pathlib import Path
 from types import TracebackType
 from typing import TYPE_CHECKING, Any, Final, Generic, Self
@@ -43,9 +44,9 @@ from wraft.node.member.network import (
     keeper_part,
     parts_of,
 )
+from wraft.node.member.requests import carry_out
 from wraft.node.member.state_loader import reference_of
-from wraft.node.service.client_server import ClientServer, refuse_request
-from wraft.node.service.requests import CreateToken, Init, ListTokens, Request, RevokeToken
+from wraft.node.service.client_server import ClientServer
 from wraft.node.service.tokens import Tokens
 from wraft.node.stuck_entry import watch_applying
 from wraft.storage.sqlite import SqliteStorage
@@ -161,17 +162,18 @@ class Member(Generic[Command, Result]):
         self.state_reference = reference_of(state)
         """The class of the state, "module:Class"."""
         self.transport = _transport(network, transport, self._keys, data_directory, on_event)
-        self.client_server = ClientServer(self._handle)
+        self.client_server = ClientServer(partial(carry_out, self, in_program=True))
         """Serves programs that are not members."""
         self._state, self._storage = state, storage
-        self._data_directory = None if data_directory is None else Path(data_directory)
-        self._new_id = _new_id(node_id, name, self._data_directory)
+        self.data_directory = None if data_directory is None else Path(data_directory)
+        self._new_id = _new_id(node_id, name, self.data_directory)
         if data_directory is None and storage is None:
             # As a process it would become the only voter among windows, and never come back.
             config = replace(config or Config(), voter_priority=0)
         self._wall_clock = wall_clock
         self._config, self._metrics, self._checks = config, metrics, checks
         self._exit = AsyncExitStack()
+        self.started = time.monotonic()
 
     async def __aenter__(self) -> Self:
         """Lock the data directory, load the journal, and start the node.
@@ -188,8 +190,8 @@ class Member(Generic[Command, Result]):
                 key_names=tuple(map(cluster_name, self._keys)),
                 state=self.state_reference,
             )
-            if self._data_directory is not None:
-                directory = DataDirectory.open(self._data_directory, create=True)
+            if self.data_directory is not None:
+                directory = DataDirectory.open(self.data_directory, create=True)
                 stack.callback(directory.close)
                 identity = directory.match_identity(identity)
                 directory.save_identity(identity)
@@ -269,13 +271,6 @@ class Member(Generic[Command, Result]):
         check_flag("alone", alone)
         check_number("timeout", timeout)
         return await found_cluster(self.node, self.transport, alone=alone, by=by, seconds=timeout)
-
-    async def _handle(self, request: Request, by: str) -> object:
-        if isinstance(request, Init):
-            return await self.init(alone=request.alone, by=by, timeout=request.timeout)
-        if isinstance(request, CreateToken | ListTokens | RevokeToken):
-            return await self.tokens.handle(request, by)
-        return await refuse_request(request, by)
 
     @property
     def cluster_name(self) -> str:

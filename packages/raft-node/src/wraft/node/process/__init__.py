@@ -1,1 +1,1 @@
-"""A member as a process, for `wraft run`: signals, the log and the requests of commands."""
+"""A member as a process, for `wraft run`: its signals, restarts and log."""

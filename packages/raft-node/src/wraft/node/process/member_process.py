@@ -8,6 +8,7 @@ import os
 import resource
 import signal
 from contextlib import AsyncExitStack, suppress
+from functools import partial
 from math import inf
 from pathlib import Path
 from typing import Any, Final
@@ -20,9 +21,9 @@ from wraft.node.data_directory import DataDirectory, read_identity
 from wraft.node.errors import ExitCode
 from wraft.node.member.member import Member
 from wraft.node.member.network import Network
+from wraft.node.member.requests import carry_out
 from wraft.node.member.state_loader import load_state
 from wraft.node.process.log import log_event
-from wraft.node.process.request_handler import RequestHandler
 from wraft.node.process.writable import wait_until_writable
 from wraft.node.service.control_socket import ControlServer
 from wraft.node.stuck_entry import skip_advice
@@ -91,7 +92,7 @@ async def _run_until_shutdown(settings: Settings, shutdown: Shutdown) -> None:
         config=settings.config,
         metrics=metrics,
     )
-    member.client_server.handle = RequestHandler(member, settings.data_directory).handle
+    member.client_server.handle = partial(carry_out, member)
     control = ControlServer(settings.data_directory, member.client_server)
     try:
         async with member, AsyncExitStack() as stack:

@@ -9,10 +9,10 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from wraft.node.errors import DataDirectoryRefused, ExitCode, RequestFailed
+from wraft.node.errors import WAITS_FOR_DISK, DataDirectoryRefused, ExitCode, RequestFailed
 from wraft.node.service.client_server import ClientServer
 from wraft.node.service.control_socket import ControlServer
-from wraft.node.service.requests import WAITS_FOR_DISK, Request
+from wraft.node.service.rights import Guard
 
 INTERVAL: Final = 5.0
 """Seconds between two attempts."""
@@ -38,7 +38,7 @@ async def wait_until_writable(directory: Path) -> None:
         await control.close(grace=0)
 
 
-async def _refuse(_request: Request, _by: str) -> object:
+async def _refuse(_request: bytes, _guard: Guard) -> object:
     raise RequestFailed(
         ExitCode.NOT_RUNNING,
         WAITS_FOR_DISK,

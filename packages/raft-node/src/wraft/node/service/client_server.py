@@ -22,8 +22,7 @@ from wraft.core.clients import (
     RequestId,
     decode_session_commands,
 )
-from wraft.node.errors import ExitCode, NodeError, RequestFailed, exit_code_of, name_of_error
-from wraft.node.service.guard import Guard
+from wraft.node.errors import NodeError, exit_code_of, name_of_error
 from wraft.node.service.messages import (
     PAGE_BYTES,
     Answered,
@@ -46,8 +45,7 @@ from wraft.node.service.messages import (
     decode_from_client,
     encode,
 )
-from wraft.node.service.requests import Request
-from wraft.node.service.rights import ALL_RIGHTS, Caller, Rights, session_name
+from wraft.node.service.rights import ALL_RIGHTS, Caller, Guard, Rights, session_name
 from wraft.node.service.tokens import Tokens
 from wraft.transport.common.client_token import Admission, Verdict
 
@@ -57,7 +55,6 @@ _MAX_DENIED: Final = 4096
 _MAX_REASON: Final = 200
 """A refused batch gets so many outcomes of so many characters, however large it is."""
 _SECONDS_UNTIL_SENT_AGAIN: Final = 0.05
-_decode_request = MsgpackDecoder(Request).decode
 _decode_query = MsgpackDecoder(AnyQuery).decode
 
 TOKEN_LEASE: Final = 10.0
@@ -70,8 +67,8 @@ _CHECK_TIMEOUT: Final = 5.0
 _RESPONSE_GRACE: Final = 2.0
 """Seconds for the response to a command whose token has ended. It may have revoked its own."""
 
-Handle: TypeAlias = Callable[[Request, str], Awaitable[object]]
-"""Carries out the request of a command, and returns its result. It also gets `Caller.by`."""
+Handle: TypeAlias = Callable[[bytes, Guard], Awaitable[object]]
+"""Checks and carries out the encoded request of a command, and returns its result."""
 
 
 class RemoteLink(Link, Protocol):
@@ -94,16 +91,10 @@ class ServingTransport(Protocol):
         """Call `serve` with each client that connects. `admit` looks up the id of a token."""
 
 
-async def refuse_request(_request: Request, _by: str) -> object:
-    """What a member in a program answers to a command."""
-    text = "this member runs in a program, which takes only the commands init and token"
-    raise RequestFailed(ExitCode.FAILED, "Refused", text)
-
-
 class ClientServer:
     """Serves all clients of a member, in the event loop of its node."""
 
-    def __init__(self, handle: Handle = refuse_request) -> None:
+    def __init__(self, handle: Handle) -> None:
         self.handle = handle
         self._node: Node[Any, Any] | None = None
         self._served: set[ServedClient] = set()
@@ -374,11 +365,7 @@ class ServedClient:
 
     async def _respond(self, number: int, data: bytes) -> None:
         try:
-            request = _read_request(data)
-            if self.caller.id or self._is_limited:
-                request = self._guard.admit_request(request)
-            result = await self._handle_request(request, self.caller.by)
-            await self._send_answer(number, result)
+            await self._send_answer(number, await self._handle_request(data, self._guard))
         except (RaftError, NodeError, TypeError, ValueError) as error:
             await self._send_when_possible(_refuse(number, error))
         if self._is_closing:
@@ -437,12 +424,3 @@ class ServedClient:
 
 def _refuse(number: int, error: Exception) -> Refused:
     return Refused(number, name_of_error(error), str(error), exit_code_of(error))
-
-
-def _read_request(data: bytes) -> Request:
-    try:
-        request: Request = _decode_request(data)
-    except msgspec.DecodeError as error:
-        text = f"the member does not know this request, perhaps it has another version: {error}"
-        raise RequestFailed(ExitCode.FAILED, "UnknownRequest", text) from error
-    return request

@@ -50,7 +50,7 @@ class Forget(msgspec.Struct, frozen=True, array_like=True, tag=4):
 
 
 class Call(msgspec.Struct, frozen=True, array_like=True, tag=5):
-    """One of `requests`, from a command. It needs no `Hello`, and is answered like an `Ask`."""
+    """A `Request` of a command. It needs no `Hello`, and is answered like an `Ask`."""
 
     number: Count
     request: bytes

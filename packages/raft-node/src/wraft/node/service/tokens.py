@@ -14,7 +14,6 @@ from msgspec.structs import replace
 
 from wraft.core import InvalidConfig, MsgpackDecoder, Node, OperationRefused, OutcomeUnknown
 from wraft.core.checks import check_number, check_type
-from wraft.node.service.requests import CreateToken, ListTokens, RevokeToken, TokenInfo
 from wraft.node.service.rights import Rights
 from wraft.transport.common.client_token import Admission, ClientToken, Verdict, Verifier, new_token
 
@@ -30,6 +29,20 @@ _PAUSE: Final = 0.1
 """Seconds at most before the next try, if another change came first."""
 
 _random = SystemRandom()
+
+
+class TokenInfo(msgspec.Struct, frozen=True, kw_only=True):
+    """A token without its secret."""
+
+    id: str
+    name: str
+    rights: Rights
+    created: float
+    """Unix time."""
+    ends: float | None
+    """The Unix time at which it expires, or was revoked. None: never."""
+    state: str
+    """One of "valid", "expired" and "revoked"."""
 
 
 class _Record(msgspec.Struct, frozen=True, array_like=True):
@@ -71,6 +84,7 @@ class Tokens:
         *,
         name: str = "",
         expires: float | None = None,
+        creator: str = "",
         by: str = "",
         timeout: float | None = None,  # noqa: ASYNC109 - it ends in an error, not a cancellation
     ) -> str:
@@ -78,28 +92,26 @@ class Tokens:
 
         :param name: for people, in `list` and in the log
         :param expires: after so many seconds. None: never
+        :param creator: the id of the token that asks, which must still be valid
         :raises InvalidConfig: an argument is invalid, or there is no right at all
         :raises OperationRefused: the tokens would take more than 64 KiB, which is about 400 of them
         """
-        return await self._create(CreateToken(_limit(timeout), rights, name, expires), by)
-
-    async def _create(self, request: CreateToken, by: str) -> str:
-        """Write only if nothing has changed since the checks: a revocation may come at any time."""
         from wraft.transport.tcp import verifier_of  # noqa: PLC0415  loads slowly
 
-        _check(request.rights, request.name, request.expires)
-        text, end = new_token(), monotonic() + request.timeout
+        _check(rights, name, expires)
+        text, end = new_token(), monotonic() + _limit(timeout)
         token = ClientToken(text)
         async with self._creating:
+            # Write only if nothing has changed since the checks: a revocation may come at any time.
             while True:
                 seconds = max(end - monotonic(), _PAUSE)
                 await self.catch_up(seconds)
-                verdict = self.validity(request.creator)[0]
-                if request.creator and verdict is not Verdict.ACCEPTED:
-                    raise OperationRefused(verdict.explain(request.creator))
+                verdict = self.validity(creator)[0]
+                if creator and verdict is not Verdict.ACCEPTED:
+                    raise OperationRefused(verdict.explain(creator))
                 now, admin = self._node.now(), self._node.admin
-                ends = inf if request.expires is None else now + request.expires
-                record = _Record(verifier_of(token), request.name, request.rights, now, ends)
+                ends = inf if expires is None else now + expires
+                record = _Record(verifier_of(token), name, rights, now, ends)
                 values, index = self._adding(token.id, record), admin.metadata_index
                 try:
                     await admin.set_metadata(values, expected_index=index, by=by, timeout=seconds)
@@ -185,19 +197,6 @@ class Tokens:
         await self._node.admin.set_metadata(values, by=by, timeout=seconds)
 
     # --- for the server of clients ----------------------------------------------------------------
-
-    async def handle(self, request: CreateToken | ListTokens | RevokeToken, by: str) -> object:
-        """Carry out the request of a command, and return its result."""
-        match request:
-            case CreateToken():
-                return await self._create(request, by)
-            case ListTokens(timeout):
-                return await self.list(timeout=timeout)
-            case RevokeToken(timeout, token_id):
-                if token_id is None:
-                    return await self.revoke_all(by=by, timeout=timeout)
-                await self.revoke(token_id, by=by, timeout=timeout)
-                return (token_id,)
 
     async def catch_up(self, seconds: float | None) -> None:
         """Wait until this member knows each change that was committed before this call."""

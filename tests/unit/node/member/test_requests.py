@@ -17,8 +17,7 @@ from wraft.core.memory import MemoryNetwork, MemoryStorage
 from wraft.core.state_machine.keyvalue import KeyValue
 from wraft.node.errors import ExitCode, NodeError, RequestFailed, exit_code_of, name_of_error
 from wraft.node.member.member import Member
-from wraft.node.process.request_handler import RequestHandler
-from wraft.node.service.requests import (
+from wraft.node.member.requests import (
     ChangeMembers,
     GetState,
     GetStatus,
@@ -27,9 +26,11 @@ from wraft.node.service.requests import (
     TakeSnapshot,
     Transfer,
 )
+from wraft.node.service.rights import ALL_RIGHTS, Caller
 from wraft.testing.conformance.waiting import until
 
 KEY = "0123456789abcdef0123456789abcdef"
+OPERATOR = Caller("", "a test", ALL_RIGHTS)
 FAST = Config(heartbeat_interval=0.01, election_timeout=0.1)
 
 
@@ -49,20 +50,20 @@ async def make_member(
 
 
 @pytest.fixture
-async def handler(tmp_path: Path) -> AsyncIterator[RequestHandler]:
-    """The handler of a key/value store with one member."""
+async def member() -> AsyncIterator[Member[Any, Any]]:
+    """The only member of a key/value store."""
     async with make_member(KeyValue()) as member:
-        yield RequestHandler(member, tmp_path)
+        yield member
 
 
-async def result(handler: RequestHandler, request: Request) -> Any:
-    response = await handler.handle(request, "a test")
+async def result(member: Member[Any, Any], request: Request[Any]) -> Any:
+    response = await request.run(member, OPERATOR)
     return json.loads(response) if isinstance(response, bytes) else response
 
 
-async def failure(handler: RequestHandler, request: Request) -> RequestFailed:
+async def failure(member: Member[Any, Any], request: Request[Any]) -> RequestFailed:
     with pytest.raises((RaftError, NodeError)) as caught:
-        await handler.handle(request, "a test")
+        await request.run(member, OPERATOR)
     error = caught.value
     return RequestFailed(exit_code_of(error), name_of_error(error), str(error))
 
@@ -74,12 +75,12 @@ def propose(command: Any, seconds: float = 10) -> Propose:
 PUT = {"type": "put", "key": "k", "value": "v"}
 
 
-async def test_a_json_command_returns_the_result_of_apply(handler: RequestHandler) -> None:
-    assert await result(handler, propose(PUT)) is None
-    assert await result(handler, propose(PUT)) == "v"
-    assert await result(handler, GetState(10)) == {"items": {"k": "v"}}
-    assert await result(handler, GetState(10, local=True)) == {"items": {"k": "v"}}
-    failed = await failure(handler, propose({"type": "unknown"}))
+async def test_a_json_command_returns_the_result_of_apply(member: Member[Any, Any]) -> None:
+    assert await result(member, propose(PUT)) is None
+    assert await result(member, propose(PUT)) == "v"
+    assert await result(member, GetState(10)) == {"items": {"k": "v"}}
+    assert await result(member, GetState(10, local=True)) == {"items": {"k": "v"}}
+    failed = await failure(member, propose({"type": "unknown"}))
     assert failed.code == ExitCode.FAILED
     assert "not a command of wraft.core.state_machine.keyvalue:KeyValue: " in str(failed)
 
@@ -89,11 +90,12 @@ async def test_the_report_describes_the_member_and_its_process(tmp_path: Path) -
     (tmp_path / "journal.sqlite-wal").write_bytes(b"x" * 20)
     (tmp_path / "member.json").write_bytes(b"x" * 3)
     async with make_member(KeyValue()) as member:
-        report = await result(RequestHandler(member, tmp_path), GetStatus())
+        member.data_directory = tmp_path
+        report = await result(member, GetStatus())
     assert report.status.node_id == member.node_id
     assert report.cluster_name == member.cluster_name
     assert report.storage_bytes == 120
-    assert report.introducer is None
+    assert report.introducers == ()
     assert report.links == {}
 
 
@@ -107,12 +109,11 @@ class Ledger(msgspec.Struct):
         return self.total
 
 
-async def test_an_error_in_apply_is_the_answer(tmp_path: Path) -> None:
+async def test_an_error_in_apply_is_the_answer() -> None:
     async with make_member(Ledger()) as member:
-        handler = RequestHandler(member, tmp_path)
-        assert await result(handler, propose(5)) == 5
-        assert await result(handler, GetState(10)) == {"total": 5}
-        failed = await failure(handler, propose(-1))
+        assert await result(member, propose(5)) == 5
+        assert await result(member, GetState(10)) == {"total": 5}
+        failed = await failure(member, propose(-1))
         assert (failed.code, failed.error) == (ExitCode.FAILED, "CommandFailed")
         assert str(failed) == "ValueError: must not be negative"
 
@@ -134,76 +135,68 @@ class NotJson:
         pass
 
 
-async def test_a_result_that_json_cannot_represent_does_not_look_like_a_failed_command(
-    tmp_path: Path,
-) -> None:
+async def test_a_result_that_json_cannot_represent_does_not_look_like_a_failed_command() -> None:
     state = NotJson()
     async with make_member(state) as member:
-        handler = RequestHandler(member, tmp_path)
-        failed = await failure(handler, propose(5))
+        failed = await failure(member, propose(5))
         assert state.applied == 5
         assert failed.code == ExitCode.OUTCOME_UNKNOWN
         assert "the command was applied, but its result cannot be converted" in str(failed)
-        failed = await failure(handler, GetState(10))
+        failed = await failure(member, GetState(10))
         assert "a state of NotJson cannot be converted to JSON" in str(failed)
 
 
-async def test_without_a_leader_only_local_reads_work(tmp_path: Path) -> None:
+async def test_without_a_leader_only_local_reads_work() -> None:
     async with make_member(KeyValue(), bootstrap=False) as member:
-        handler = RequestHandler(member, tmp_path)
         for request in GetState(0.01), propose(PUT, 0.01):
-            assert (await failure(handler, request)).code == ExitCode.NO_LEADER
-        assert await result(handler, GetState(0.01, local=True)) == {"items": {}}
+            assert (await failure(member, request)).code == ExitCode.NO_LEADER
+        assert await result(member, GetState(0.01, local=True)) == {"items": {}}
 
 
-async def test_the_outcome_is_unknown_if_the_member_stops_during_a_command(tmp_path: Path) -> None:
+async def test_the_outcome_is_unknown_if_the_member_stops_during_a_command() -> None:
     put = propose(PUT, 60)
     async with make_member(KeyValue(), bootstrap=False) as member:
-        handler = RequestHandler(member, tmp_path)
-        response = asyncio.create_task(failure(handler, put))
+        response = asyncio.create_task(failure(member, put))
         await asyncio.sleep(0)
     failed = await response
     assert failed.code == ExitCode.OUTCOME_UNKNOWN
-    late = await failure(handler, put)
+    late = await failure(member, put)
     assert (late.code, late.error) == (ExitCode.FAILED, "Stopped")
 
 
-async def test_members_and_the_leader_can_be_changed(tmp_path: Path) -> None:
+async def test_members_and_the_leader_can_be_changed() -> None:
     network = MemoryNetwork()
     async with (
         make_member(KeyValue(), network) as a,
         make_member(KeyValue(), network, bootstrap=False) as b,
         make_member(KeyValue(), network, bootstrap=False) as c,
     ):
-        handler = RequestHandler(b, tmp_path)
         await until(
             lambda: len(b.node.status().voters) == 3 and b.node.status().settled, "voters", 60
         )
-        assert await result(handler, Transfer(10, c.node_id)) == c.node_id
-        assert await result(handler, ChangeMembers(30, demote=(a.node_id,))) > 0
+        assert await result(b, Transfer(10, c.node_id)) == c.node_id
+        assert await result(b, ChangeMembers(30, demote=(a.node_id,))) > 0
         assert a.node_id in c.node.status().learners
         for _ in range(2):  # removing a member again is not an error
-            await result(handler, ChangeMembers(30, remove=(a.node_id,)))
+            await result(b, ChangeMembers(30, remove=(a.node_id,)))
             assert c.node.status().tombstones == (a.node_id,)
-        failed = await failure(handler, ChangeMembers(30, remove=("0" * 16,)))
+        failed = await failure(b, ChangeMembers(30, remove=("0" * 16,)))
         assert failed.error == "OperationRefused"
         assert "there is no member 0000000000000000" in str(failed)
 
 
-async def test_a_snapshot_is_stored_before_the_response(tmp_path: Path) -> None:
+async def test_a_snapshot_is_stored_before_the_response() -> None:
     storage = MemoryStorage()
     async with make_member(KeyValue(), storage=storage) as member:
-        handler = RequestHandler(member, tmp_path)
-        await result(handler, propose(PUT))
-        index = await result(handler, TakeSnapshot(10))
+        await result(member, propose(PUT))
+        index = await result(member, TakeSnapshot(10))
         assert index == member.node.status().applied_index
         assert storage.stored_checkpoint is not None
-        assert await result(handler, TakeSnapshot(10)) == index
+        assert await result(member, TakeSnapshot(10)) == index
 
 
-async def test_a_snapshot_that_fails_is_reported(tmp_path: Path) -> None:
+async def test_a_snapshot_that_fails_is_reported() -> None:
     async with make_member(NotJson()) as member:
-        handler = RequestHandler(member, tmp_path)
-        await failure(handler, propose(1))
-        assert "see the member's log" in str(await failure(handler, TakeSnapshot(0.01)))
-    assert (await failure(handler, TakeSnapshot(10))).error == "Stopped"
+        await failure(member, propose(1))
+        assert "see the member's log" in str(await failure(member, TakeSnapshot(0.01)))
+    assert (await failure(member, TakeSnapshot(10))).error == "Stopped"
