@@ -15,7 +15,7 @@ import msgspec
 from tests.chaos.app.src.chaos.answers import QUEUED
 from tests.chaos.history import KEPT, Entry, for_checker
 from wraft.core.types import Role
-from wraft.testing.linearizability import KeyValueModel, Result, Verdict, check
+from wraft.testing.linearizability import KeyValueModel, Result, check
 
 
 class Sample(msgspec.Struct, frozen=True):
@@ -72,8 +72,6 @@ class Results(msgspec.Struct, frozen=True):
     """The results of all checks."""
 
     checks: tuple[CheckResult, ...]
-    verdict: Verdict
-    """What the linearizability checker found."""
 
     @property
     def passed(self) -> bool:
@@ -102,7 +100,6 @@ def check_run(
             _equal_states(finals),
             _all_healthy(finals),
         ),
-        verdict,
     )
 
 

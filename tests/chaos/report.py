@@ -12,7 +12,6 @@ import msgspec
 
 from tests.chaos.outcome import Outcome
 from tests.chaos.timeline import describe, draw
-from wraft.testing.linearizability import Result, picture_of
 
 STYLE = Path(__file__).with_name("report.css")
 LEGEND = (
@@ -41,10 +40,6 @@ def write(outcome: Outcome, folder: Path) -> Path:
         "samples": outcome.samples,
     }
     (folder / "run.json").write_bytes(msgspec.json.encode(data))
-    failure = folder / "failure.html"
-    failure.unlink(missing_ok=True)
-    if outcome.results.verdict.result is Result.NOT_LINEARIZABLE:
-        failure.write_text(picture_of(outcome.results.verdict), encoding="utf-8")
     return page
 
 
@@ -123,13 +118,10 @@ def _results(outcome: Outcome) -> str:
             f'<li{kind}><span class="mark">{mark}</span><b>{escape(each.name)}.</b> '
             f"{escape(each.message)}</li>"
         )
-    link = ""
-    if outcome.results.verdict.result is Result.NOT_LINEARIZABLE:
-        link = '<p><a href="failure.html">The history that is not linearizable</a></p>'
     kind = "verdict" if outcome.results.passed else "verdict bad"
     return (
         f'<section class="{kind}"><strong>{_summary(outcome).capitalize()}</strong>'
-        f"<ul>{''.join(lines)}</ul>{link}</section>"
+        f"<ul>{''.join(lines)}</ul></section>"
     )
 
 

@@ -1,5 +1,3 @@
-from pathlib import Path
-
 import pytest
 
 from tests.simulation.known_bugs import inserted
@@ -53,9 +51,7 @@ def test_a_campaign_needs_positive_numbers(
     assert f"argument {option}: {value} is not a positive integer" in capsys.readouterr().err
 
 
-def test_a_history_that_is_not_linearizable_can_be_drawn(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
+def test_a_history_that_is_not_linearizable_fails(monkeypatch: pytest.MonkeyPatch) -> None:
     def add_stale_read(cluster: SimulatedCluster) -> None:
         linearizability = cluster.histories[-1].linearizability
         linearizability.called("stale read", "a", 0)
@@ -65,7 +61,4 @@ def test_a_history_that_is_not_linearizable_can_be_drawn(
     monkeypatch.setattr(world, "check_states", add_stale_read)
     with pytest.raises(SimulationFailed, match="linearizability"):
         simulate(1, steps=60)
-    picture = tmp_path / "picture.html"
-    assert main(["1", "--steps", "60", "--picture", str(picture)]) == 1
-    assert "Seed 1" in picture.read_text()
-    assert "<svg" in picture.read_text()
+    assert main(["1", "--steps", "60"]) == 1

@@ -27,9 +27,8 @@ def test_the_code_runs(code: str, tmp_path: Path) -> None:
         timeout=120,
     )
     assert result.returncode == 0, result.stderr
-    if "picture_of" in code:
+    if "Recorder" in code:
         assert "no place for bob: Get(key='x') -> '1'" in result.stdout
-        assert "<svg" in (tmp_path / "violation.html").read_text()
 
 
 def test_the_script_has_the_documented_results() -> None:

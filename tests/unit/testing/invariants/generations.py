@@ -7,7 +7,7 @@ from wraft.core.consensus.configuration import Configuration, encode_configurati
 from wraft.core.types import next_generation
 from wraft.core.wire.entries import CONFIGURATION
 from wraft.core.wire.records import Step
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable
 
 NEW = next_generation(1)
 """The first term of the second generation."""

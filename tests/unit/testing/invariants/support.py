@@ -13,7 +13,7 @@ from wraft.core.consensus.state import Amnesia, Leadership
 from wraft.core.types import Role
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.records import Step
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable
 
 ABC = Configuration.of("abc")
 

@@ -14,7 +14,7 @@ from wraft.core.consensus.configuration import Configuration, encode_configurati
 from wraft.core.consensus.log import Log, Snapshot
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable
 from wraft.testing.invariants.quorums import Quorums
 
 of = Configuration.of

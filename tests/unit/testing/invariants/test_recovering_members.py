@@ -11,8 +11,8 @@ from wraft.core.types import Role
 from wraft.core.wire.messages import AppendReply, Message, RequestVote, VoteReply
 from wraft.core.wire.records import Incarnation, Step
 from wraft.testing.invariants import InvariantViolated
-from wraft.testing.invariants.amnesia import RecoveringMembers
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable
+from wraft.testing.invariants.extensions import RecoveringMembers
 from wraft.testing.invariants.logs import LeaderCompleteness
 
 

@@ -3,14 +3,11 @@ from hypothesis import strategies as st
 
 from wraft.core.state_machine.keyvalue import CompareAndSet, Delete, KeyValue, KeyValueCommand, Put
 from wraft.testing.linearizability import (
-    Append,
     CounterModel,
     Get,
     KeyValueModel,
-    ListModel,
     Model,
     Operation,
-    ReadAll,
     Result,
     StateModel,
     check,
@@ -37,15 +34,6 @@ def test_the_models_of_keyvalue_behave_like_it(sequence: list[KeyValueCommand]) 
         after = own.step(encoded, command, expected)
         assert after is not None
         encoded = after
-
-
-def test_a_list_shows_a_duplicated_write() -> None:
-    assert ListModel().apply(("a",), Append("b")) == (("a", "b"), 2)
-    history: list[Operation[Append | ReadAll, int | tuple[str, ...]]] = [
-        Operation("a", "list", Append("x"), 1, 0, 1),
-        Operation("b", "list", ReadAll(), ("x", "x"), 2, 3),
-    ]
-    assert check(ListModel(), history).result is Result.NOT_LINEARIZABLE
 
 
 class StaleReads:

@@ -1,7 +1,6 @@
 from wraft.testing.simulation.network import Network
 from wraft.testing.simulation.profiles import Profile
-from wraft.testing.simulation.random_events import RandomEvents
-from wraft.testing.simulation.schedule import Schedule
+from wraft.testing.simulation.schedule import RandomEvents, Schedule
 
 
 class Fixture:

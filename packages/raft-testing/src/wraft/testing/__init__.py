@@ -6,7 +6,7 @@
 - ``simulate``: runs one random history of a simulated cluster with faults, and checks the
   invariants of Raft after every step. ``python -m wraft.testing`` does so from a command line.
 - ``scripts``: scenarios as text files, with the expected results.
-- ``linearizability``: checks histories of client operations, and draws those that fail.
+- ``linearizability``: checks histories of client operations.
 
 ``docs/how_to/testing.md`` describes them. This package may import all of ``wraft.core``.
 """
@@ -15,7 +15,7 @@ from wraft.testing.conformance.state import check_state
 from wraft.testing.invariants import Invariant, Invariants, InvariantViolated
 from wraft.testing.replica import Replica
 from wraft.testing.simulation.profiles import PROFILES, Profile, profile_of
-from wraft.testing.simulation.run import SimulationFailed, simulate
+from wraft.testing.simulation.world import SimulationFailed, simulate
 
 __all__ = [
     "PROFILES",

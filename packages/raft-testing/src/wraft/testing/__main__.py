@@ -8,12 +8,10 @@ import argparse
 import logging
 import sys
 from collections.abc import Sequence
-from pathlib import Path
 
 from wraft.testing import campaign
-from wraft.testing.linearizability import picture_of
 from wraft.testing.simulation.profiles import PROFILES, profile_of
-from wraft.testing.simulation.run import STEPS, SimulationFailed, simulate
+from wraft.testing.simulation.world import STEPS, SimulationFailed, simulate
 
 
 def main(arguments: Sequence[str]) -> int:
@@ -38,9 +36,6 @@ def repeat(arguments: Sequence[str]) -> int:
         help="the random events that may occur, separated by commas, or 'nothing' (default: all)",
     )
     parser.add_argument("--trace", action="store_true", help="print every event")
-    parser.add_argument(
-        "--picture", type=Path, help="if the history is not linearizable, draw it in this HTML file"
-    )
     options = parser.parse_args(arguments)
     logging.getLogger("wraft.core").addHandler(logging.NullHandler())
     profile = PROFILES[options.profile] if options.profile else profile_of(options.seed)
@@ -51,9 +46,6 @@ def repeat(arguments: Sequence[str]) -> int:
         )
     except SimulationFailed as failure:
         print(failure)
-        verdict = failure.world.linearizability.verdict
-        if options.picture and verdict is not None and verdict.stuck is not None:
-            options.picture.write_text(picture_of(verdict, title=f"Seed {options.seed}"))
         return 1
     cluster = world.cluster
     print(

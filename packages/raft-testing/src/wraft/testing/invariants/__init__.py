@@ -9,17 +9,16 @@ from collections.abc import Sequence
 from wraft.core.consensus.effects import Output
 from wraft.core.types import Index, NodeId
 from wraft.core.wire.messages import Message
-from wraft.testing.invariants.amnesia import RecoveringMembers
 from wraft.testing.invariants.base import (
+    Durable,
     DurableStates,
     Invariant,
     InvariantViolated,
     Members,
     MemberView,
 )
-from wraft.testing.invariants.durable import Durable
 from wraft.testing.invariants.elections import ElectionSafety, LeadershipTransfer, VoteStability
-from wraft.testing.invariants.keepers import KeeperSafety
+from wraft.testing.invariants.extensions import KeeperSafety, RecoveringMembers
 from wraft.testing.invariants.logs import (
     LeaderAppendOnly,
     LeaderCompleteness,

@@ -1,32 +1,134 @@
-"""What an invariant is, and what it can see of a member.
+"""What an invariant is, and what it can see of a member: its memory and its durable state.
 
 An invariant sees every event of a history and raises ``InvariantViolated`` when one breaks it.
 """
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from typing import ClassVar, Protocol
 
 from wraft.core.config import Config
-from wraft.core.consensus.configuration import Configuration
+from wraft.core.consensus.configuration import Configuration, decode_configuration
 from wraft.core.consensus.effects import Output
+from wraft.core.consensus.log import Log, Snapshot, decode_snapshot
 from wraft.core.consensus.state import Amnesia, Leadership
 from wraft.core.types import Index, NodeId, Role, Term
-from wraft.core.wire.entries import Entry
+from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import Message
-from wraft.testing.invariants.durable import Durable
+from wraft.core.wire.records import CheckpointRecord, Incarnation, Step, decode_record
 
 
-class LogView(Protocol):
-    """A log in memory, read only."""
+class Durable:
+    """The sum of a member's durable records: what a crash leaves of it.
+
+    The simulated storage updates it. It reads only the fields of the records and shares no code
+    with ``journal.records.restore``, so it can show bugs there.
+    """
+
+    def __init__(self, node_id: NodeId) -> None:
+        self.node_id = node_id
+        self.term: Term = 0
+        self.voted_for: NodeId | None = None
+        self.snapshot: Snapshot | None = None
+        self.base_index: Index = 0
+        self.base_term: Term = 0
+        self.entries: list[Entry] = []
+        """The entries after ``base_index``."""
+        self.incarnation = Incarnation()
+        self.last_index_ever: Index = 0
+        """The highest last index, including entries that were lost later."""
+        self._lost: set[tuple[Index, Term]] = set()
+        self._lost_base: Index = 0
 
     @property
-    def first_index(self) -> Index: ...
-    @property
-    def last_index(self) -> Index: ...
-    @property
-    def last_term(self) -> Term: ...
-    def term_at(self, index: Index, /) -> Term | None: ...
-    def entry(self, index: Index, /) -> Entry: ...
+    def last_index(self) -> Index:
+        return self.base_index + len(self.entries)
+
+    def term_at(self, index: Index) -> Term | None:
+        """Return the term of an entry; None if it is missing or compacted."""
+        offset = index - self.base_index
+        if 0 < offset <= len(self.entries):
+            return self.entries[offset - 1].term
+        return self.base_term if offset == 0 else None
+
+    def holds(self, index: Index, term: Term | None) -> bool:
+        """Whether it has this entry, or a snapshot that covers it."""
+        return index < self.base_index or self.term_at(index) == term
+
+    def held(self, index: Index, term: Term | None) -> bool:
+        """Whether it has this entry, or had it before it lost records."""
+        return self.holds(index, term) or (index, term) in self._lost or index <= self._lost_base
+
+    def configurations(self) -> list[tuple[Index, Configuration]]:
+        """Return the configurations in the journal, with their indexes."""
+        known: list[tuple[Index, Configuration]] = []
+        if self.snapshot is not None:
+            known.append((self.snapshot.configuration_index, self.snapshot.configuration))
+        known.extend(
+            (entry.index, decode_configuration(entry.data))
+            for entry in self.entries
+            if entry.kind == CONFIGURATION and (not known or entry.index > known[0][0])
+        )
+        return known
+
+    def add(self, step: Step) -> None:
+        """A record has become durable."""
+        self.term = step.term
+        self.voted_for = step.voted_for
+        if step.truncate_from:
+            del self.entries[step.truncate_from - self.base_index - 1 :]
+        self.entries.extend(step.entries)
+        self.incarnation = step.incarnation or self.incarnation
+        self.last_index_ever = max(self.last_index_ever, self.last_index)
+
+    def replace(self, record: CheckpointRecord) -> None:
+        """A checkpoint has become durable and replaces all records before it."""
+        self.term = record.term
+        self.voted_for = record.voted_for
+        self.snapshot = decode_snapshot(record.snapshot)
+        self.base_index = record.base_index
+        self.base_term = record.base_term
+        self.entries = list(record.entries)
+        self.incarnation = record.incarnation or self.incarnation
+        self.last_index_ever = max(self.last_index_ever, self.last_index)
+
+    def lose(self, checkpoint: bytes | None, records: Iterable[bytes]) -> None:
+        """A crash has left only this checkpoint and these records, and the newest synced record.
+
+        That one has the term, the vote and the incarnation.
+        """
+        self._remember_entries()
+        synced = (self.term, self.voted_for, self.incarnation)
+        self.snapshot = None
+        self.base_index = self.base_term = 0
+        self.entries = []
+        if checkpoint is not None:
+            record = decode_record(checkpoint)
+            assert isinstance(record, CheckpointRecord)
+            self.replace(record)
+        for data in records:
+            step = decode_record(data)
+            if isinstance(step, Step):
+                self.add(step)
+        self.term, self.voted_for, self.incarnation = synced
+
+    def image(self) -> "Durable":
+        """Copy the state, for ``restore``."""
+        image = Durable(self.node_id)
+        image.restore(self)
+        return image
+
+    def restore(self, image: "Durable") -> None:
+        """Replace the state by an older image. Terms and votes are lost, too."""
+        self._remember_entries()
+        self.term, self.voted_for, self.incarnation = image.term, image.voted_for, image.incarnation
+        self.snapshot = image.snapshot
+        self.base_index, self.base_term = image.base_index, image.base_term
+        self.entries = list(image.entries)
+
+    def _remember_entries(self) -> None:
+        self.last_index_ever = max(self.last_index_ever, self.last_index)
+        self._lost.update((entry.index, entry.term) for entry in self.entries)
+        self._lost_base = max(self._lost_base, self.base_index)
 
 
 class MemberView(Protocol):
@@ -47,7 +149,7 @@ class MemberView(Protocol):
     @property
     def durable_index(self) -> Index: ...
     @property
-    def log(self) -> LogView: ...
+    def log(self) -> Log: ...
     @property
     def configuration(self) -> Configuration: ...
     @property

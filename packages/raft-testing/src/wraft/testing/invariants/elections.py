@@ -3,8 +3,7 @@
 from wraft.core.consensus.effects import Output
 from wraft.core.types import NodeId, Role, Term
 from wraft.core.wire.messages import Message, RequestVote, TimeoutNow, VoteReply
-from wraft.testing.invariants.base import DurableStates, Invariant, Members, MemberView
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable, DurableStates, Invariant, Members, MemberView
 
 
 class ElectionSafety(Invariant):

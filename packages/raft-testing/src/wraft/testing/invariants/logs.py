@@ -7,8 +7,7 @@ from wraft.core.consensus.log import Snapshot
 from wraft.core.types import Index, NodeId, Role, Term, generation_of
 from wraft.core.wire.entries import Entry
 from wraft.core.wire.messages import AppendReply, Message, SnapshotReply
-from wraft.testing.invariants.base import Invariant, Members, MemberView
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable, Invariant, Members, MemberView
 
 
 class LeaderAppendOnly(Invariant):

@@ -8,8 +8,7 @@ from wraft.core.consensus.log import Restored
 from wraft.core.types import Index, NodeId, Role, Term, generation_of
 from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import AppendReply, VoteReply
-from wraft.testing.invariants.base import Invariant, InvariantViolated, MemberView
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable, Invariant, InvariantViolated, MemberView
 
 
 class ConfigurationSafety(Invariant):

@@ -13,8 +13,7 @@ from wraft.core.wire.messages import (
     VoteReply,
     WithoutTerm,
 )
-from wraft.testing.invariants.base import Invariant, MemberView
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable, Invariant, MemberView
 
 
 class DurableBeforeSend(Invariant):

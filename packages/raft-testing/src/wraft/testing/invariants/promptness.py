@@ -16,8 +16,7 @@ from collections.abc import Collection
 from wraft.core.consensus.effects import Output
 from wraft.core.consensus.progress import REPLICATE, PeerProgress
 from wraft.core.types import Index, NodeId, Role, Term
-from wraft.testing.invariants.base import Invariant, MemberView
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable, Invariant, MemberView
 from wraft.testing.invariants.quorums import has_quorum
 
 _EPSILON = 1e-9

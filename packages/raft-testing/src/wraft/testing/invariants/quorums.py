@@ -20,8 +20,7 @@ from wraft.core.consensus.configuration import Configuration, decode_configurati
 from wraft.core.consensus.effects import Checkpoint, Output, Write
 from wraft.core.types import Index, NodeId, Role, Term
 from wraft.core.wire.entries import CONFIGURATION
-from wraft.testing.invariants.base import DurableStates, Invariant, MemberView
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable, DurableStates, Invariant, MemberView
 
 
 def has_quorum(configuration: Configuration, members: Collection[NodeId]) -> bool:

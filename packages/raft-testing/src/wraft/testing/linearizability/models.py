@@ -97,32 +97,6 @@ class CounterModel(SequentialModel[int, int, int]):
         return state + wanted, state + wanted
 
 
-class Append(Struct, frozen=True, tag="append"):
-    """Add an item at the end. Returns its position, from 1."""
-
-    item: str
-
-
-class ReadAll(Struct, frozen=True, tag="read"):
-    """Read the list. Returns all items in order."""
-
-
-Items: TypeAlias = tuple[str, ...]
-
-
-class ListModel(SequentialModel[Items, Append | ReadAll, int | Items]):
-    """A list that grows. It shows lost, duplicated and reordered writes best."""
-
-    @property
-    def initial(self) -> Items:
-        return ()
-
-    def apply(self, state: Items, wanted: Append | ReadAll, /) -> tuple[Items, int | Items]:
-        if isinstance(wanted, Append):
-            return (*state, wanted.item), len(state) + 1
-        return state, state
-
-
 class StateModel(SequentialModel[bytes, Input, Output]):
     """Your own ``State`` as its specification, with one key for all operations.
 

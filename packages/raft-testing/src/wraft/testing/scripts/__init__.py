@@ -17,7 +17,6 @@ Time and messages move only by commands: see ``COMMANDS``. This package may impo
 ``offline_storage`` and all of ``wraft.core`` except ``node`` and ``driver``.
 """
 
-from wraft.testing.scripts.commands import COMMANDS
-from wraft.testing.scripts.runner import ScriptFailed, check, run
+from wraft.testing.scripts.commands import COMMANDS, ScriptFailed, check, run
 
 __all__ = ["COMMANDS", "ScriptFailed", "check", "run"]

@@ -1,22 +1,125 @@
-"""The commands of scripts, one function each.
+"""The language of scripts: its commands, one function each, and how a script runs.
 
 The docstring of a command starts with an example. A command returns the lines to write below it.
 """
 
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from difflib import unified_diff
+from inspect import getdoc
 from math import inf
-from typing import Any, Final, Protocol, TypeAlias, get_args
+from pathlib import Path
+from typing import Any, Final, TypeAlias, get_args
 
 import msgspec
 
 from wraft.core.config import Config
 from wraft.core.consensus.effects import Received
-from wraft.core.types import NodeId
+from wraft.core.errors import RaftError
+from wraft.core.types import NodeId, RequestId, Term
 from wraft.core.wire.entries import COMMAND, Entry
 from wraft.core.wire.messages import Message
 from wraft.testing.scripts import notation
-from wraft.testing.scripts.context import ScriptContext
+from wraft.testing.scripts.cluster import ScriptedCluster
+
+
+class ScriptContext:
+    """What the commands of one script share. The first command that needs the cluster makes it."""
+
+    def __init__(self) -> None:
+        self.members: list[NodeId] = []
+        self.voters: list[NodeId] | None = None
+        self.learners: list[NodeId] = []
+        self.logs: dict[NodeId, list[Term]] = {}
+        self.terms: dict[NodeId, Term] = {}
+        self.config: dict[str, str] = {}
+        self._cluster: ScriptedCluster | None = None
+        self._written: dict[NodeId, tuple[str, str]] = {}
+        """By member: its state and configuration as they were written last."""
+        self._count = 0
+        self._open: dict[tuple[NodeId, RequestId | str], str] = {}
+        """The names of the requests without a result."""
+
+    @property
+    def cluster(self) -> ScriptedCluster:
+        """The cluster.
+
+        :raises ValueError: there are no members, or a setting is invalid
+        """
+        if self._cluster is None:
+            if not self.members:
+                raise ValueError("name the members first: members a b c")
+            voters = self.voters
+            if voters is None:
+                voters = [name for name in self.members if name not in self.learners]
+            self._cluster = ScriptedCluster(
+                self.members,
+                voters=voters,
+                learners=self.learners,
+                logs=self.logs,
+                terms=self.terms,
+                config=msgspec.convert(self.config, Config, strict=False),
+            )
+            self._written = {member: self.describe(member) for member in self.members}
+        return self._cluster
+
+    def require_setup(self) -> None:
+        """Check that the cluster does not exist yet.
+
+        :raises ValueError: it exists
+        """
+        if self._cluster is not None:
+            raise ValueError("this command must come before all others")
+
+    def add_request(self, member: NodeId, request: RequestId | str, kind: str) -> str:
+        """Name a request. Its result appears under that name as soon as there is one."""
+        self._count += 1
+        self._open[member, request] = f"{kind} {self._count}"
+        return f"{kind} {self._count} at {member}"
+
+    def drop_requests(self, members: Iterable[NodeId]) -> None:
+        """Forget the requests at crashed members: they get no result."""
+        for member, request in list(self._open):
+            if member in members:
+                del self._open[member, request]
+
+    def describe(self, member: NodeId) -> tuple[str, str]:
+        """Return a member's state and configuration as text."""
+        if not self.cluster.is_running(member):
+            return "is stopped", ""
+        raft = self.cluster.raft(member)
+        return notation.member(raft), notation.configuration(raft.configuration)
+
+    def changes(self) -> Iterator[str]:
+        """Describe the members that have changed since the last command, and the new results."""
+        if self._cluster is None:
+            return
+        for member, (state, configuration) in self._written.items():
+            now = self.describe(member)
+            if now[0] != state:
+                yield f"{member} {now[0]}"
+            if now[1] != configuration and now[1] and configuration:
+                yield f"{member} uses {now[1]}"
+            self._written[member] = now
+        for (member, request), name in list(self._open.items()):
+            result = self._result(self._cluster, member, request)
+            if result is not None:
+                del self._open[member, request]
+                yield f"{name}: {result}"
+
+    @staticmethod
+    def _result(cluster: ScriptedCluster, member: NodeId, request: RequestId | str) -> str | None:
+        if isinstance(request, str):
+            reply = cluster.reply(member, request)
+            return None if reply is None else notation.reply(reply)
+        answer = cluster.answer(member, request)
+        if answer is not None:
+            return notation.answer(answer)
+        seen = cluster.seen(member, request)
+        return None if seen is None else notation.seen(seen)
+
+
+# --- commands -------------------------------------------------------------------------------------
 
 Arguments: TypeAlias = Sequence[str]
 """The words after the name of a command."""
@@ -25,18 +128,9 @@ Lines: TypeAlias = Iterable[str]
 """The result of a command."""
 
 
-class Command(Protocol):
-    """A function that carries out a command."""
-
-    __name__: str
-
-    def __call__(self, script: ScriptContext, arguments: Arguments, /) -> Lines:
-        """Carry out the command.
-
-        :raises ValueError: the arguments are invalid
-        :raises LookupError: a member does not exist, or is stopped
-        """
-        ...
+Command: TypeAlias = Callable[[ScriptContext, Arguments], Lines]
+"""Raises ``ValueError`` for invalid arguments, and ``LookupError`` for a member that does not exist
+or is stopped."""
 
 
 def _require_no_arguments(arguments: Arguments) -> None:
@@ -445,3 +539,73 @@ COMMANDS: Final[dict[str, Command]] = {
     )
 }
 """All commands by name."""
+
+
+# --- running a script -----------------------------------------------------------------------------
+
+INDENT = "  "
+
+
+class ScriptFailed(AssertionError):
+    """A script has an invalid command, or other results than its file."""
+
+
+def run(text: str) -> str:
+    """Run the commands of a script, and return the script with their results.
+
+    Results that ``text`` already has are ignored.
+
+    :raises ScriptFailed: a command is invalid; the message names its line
+    """
+    context = ScriptContext()
+    lines = []
+    for number, line in enumerate(text.splitlines(), 1):
+        if line.startswith(INDENT):
+            continue
+        lines.append(line.rstrip())
+        if not line.strip() or line.startswith("#"):
+            continue
+        try:
+            lines += [INDENT + each for each in _run_command(context, line)]
+        except (ValueError, LookupError) as error:
+            usage = getdoc(COMMANDS.get(line.split()[0])) or ""
+            raise ScriptFailed(f"line {number}, {line!r}: {error}. {usage}".rstrip()) from error
+    return "\n".join(lines) + "\n"
+
+
+def _run_command(context: ScriptContext, line: str) -> Iterator[str]:
+    """Run one command. An error of the algorithm is a result like any other."""
+    name, *arguments = line.split()
+    command = COMMANDS.get(name)
+    if command is None:
+        raise ValueError(f"there is no command {name!r}, but {', '.join(COMMANDS)}")
+    try:
+        yield from command(context, arguments)
+    except RaftError as error:
+        yield f"! {type(error).__name__}: {error}"
+    yield from context.changes()
+
+
+def check(path: Path, *, rewrite: bool = False) -> None:
+    """Compare the results in a script's file with those of its commands.
+
+    :param rewrite: write the results to the file instead
+    :raises ScriptFailed: they differ, or a command is invalid
+    """
+    before = path.read_text(encoding="utf-8")
+    try:
+        after = run(before)
+    except ScriptFailed as error:
+        raise ScriptFailed(f"{path.name}, {error}") from error.__cause__
+    if before == after:
+        return
+    if rewrite:
+        path.write_text(after, encoding="utf-8")
+        return
+    difference = unified_diff(
+        before.splitlines(), after.splitlines(), "expected", "actual", lineterm=""
+    )
+    raise ScriptFailed(
+        f"{path.name} has other results than expected. If they are correct, run this test with "
+        "--rewrite, and read what changes.\n" + "\n".join(difference)
+    )

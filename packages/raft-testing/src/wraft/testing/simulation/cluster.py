@@ -31,11 +31,8 @@ from wraft.core.wire.entries import CONFIGURATION, Entry
 from wraft.core.wire.messages import AppendEntries, DigestVerdict, DriverMessage, FetchReply, Header
 from wraft.core.wire.records import Step, encode_record
 from wraft.testing.invariants import Invariants, InvariantViolated
-from wraft.testing.invariants.base import MemberView
+from wraft.testing.invariants.base import Durable, MemberView
 from wraft.testing.invariants.clients import ClientHistory
-from wraft.testing.invariants.durable import Durable
-from wraft.testing.simulation.clone_detection import CloneDetection
-from wraft.testing.simulation.intact_quorum import IntactQuorum
 from wraft.testing.simulation.keeper import SimulatedKeeper
 from wraft.testing.simulation.ledgers import (
     PROGRAMS,
@@ -45,11 +42,11 @@ from wraft.testing.simulation.ledgers import (
     TimedLedger,
     TimerInvariant,
 )
+from wraft.testing.simulation.losses import CloneDetection, IntactQuorum
 from wraft.testing.simulation.member import MemberClock, MemberTimer, SimulatedMember
 from wraft.testing.simulation.network import Network
 from wraft.testing.simulation.profiles import NARROW_LIMITS, SLOW_CLOCK, Profile
-from wraft.testing.simulation.random_events import RandomEvents, random_delay
-from wraft.testing.simulation.schedule import Schedule
+from wraft.testing.simulation.schedule import RandomEvents, Schedule, random_delay
 from wraft.testing.simulation.storage import SimulatedStorage
 
 _CLUSTER: Final = "c"

@@ -8,11 +8,10 @@ from wraft.core.keeper import Keeper, KeeperReply, KeeperRequest, MemoryKeeperSt
 from wraft.core.types import NodeId
 from wraft.core.wire.codec import decode_header, decode_message, encode_header, encode_message
 from wraft.core.wire.messages import Header, Removal, VoteReply
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable
 from wraft.testing.simulation.network import Reply
 from wraft.testing.simulation.profiles import Profile
-from wraft.testing.simulation.random_events import random_delay
-from wraft.testing.simulation.schedule import Schedule
+from wraft.testing.simulation.schedule import Schedule, random_delay
 
 
 class SimulatedKeeper:

@@ -24,8 +24,7 @@ from wraft.testing.invariants.base import InvariantViolated
 from wraft.testing.offline_storage import OfflineStorage, count_start
 from wraft.testing.simulation.ledgers import Append, Ledger
 from wraft.testing.simulation.profiles import Profile
-from wraft.testing.simulation.random_events import RandomEvents, random_delay
-from wraft.testing.simulation.schedule import Schedule
+from wraft.testing.simulation.schedule import RandomEvents, Schedule, random_delay
 from wraft.testing.simulation.storage import Done, SimulatedQueueStorage, SimulatedStorage
 
 _WALL_CLOCK_ERRORS: Final = (0.0, 0.0, 0.0, 0.3, -0.3, 5.0, -5.0, 1e8, -1e8, -inf, inf, nan)

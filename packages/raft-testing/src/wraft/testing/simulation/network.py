@@ -13,8 +13,7 @@ from wraft.core.types import NodeId, is_keeper
 from wraft.core.wire.codec import decode_any_message
 from wraft.core.wire.messages import VoteReply
 from wraft.testing.simulation.profiles import Profile
-from wraft.testing.simulation.random_events import RandomEvents, random_delay
-from wraft.testing.simulation.schedule import Schedule
+from wraft.testing.simulation.schedule import RandomEvents, Schedule, random_delay
 
 Link = tuple[NodeId, NodeId]
 """The direction from one member to another."""

@@ -137,7 +137,6 @@ class Profile(Struct, frozen=True, kw_only=True):
     """A timer that fires before the deadline makes the member take a step."""
     clock_jump_every: float = 0.0
     """A member's clock jumps forwards."""
-    clock_jump_length: float = 0.5
     slow_clock_every: float = 0.0
     """A member's clock becomes slow: it stays leader or follower for too long."""
     slow_clock_length: float = 1.5

@@ -8,7 +8,7 @@ from typing import NamedTuple
 from wraft.core.interfaces import Journal
 from wraft.core.types import NodeId
 from wraft.core.wire.records import CheckpointRecord, Identity, Step, decode_record
-from wraft.testing.invariants.durable import Durable
+from wraft.testing.invariants.base import Durable
 from wraft.testing.simulation.schedule import Schedule
 
 Done = Callable[[Exception | None], None]

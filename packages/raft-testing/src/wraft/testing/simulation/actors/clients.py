@@ -16,7 +16,7 @@ from wraft.testing.invariants.clients import ClientHistory
 from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.ledgers import is_deep
-from wraft.testing.simulation.random_events import random_delay
+from wraft.testing.simulation.schedule import random_delay
 
 _RETRY = 0.1
 """Seconds until a write or a read that must succeed is repeated."""

@@ -14,7 +14,7 @@ from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.ledgers import Append, StainedLedger
 from wraft.testing.simulation.member import SimulatedMember
-from wraft.testing.simulation.random_events import random_delay
+from wraft.testing.simulation.schedule import random_delay
 from wraft.testing.simulation.storage import StorageImage
 
 

@@ -9,7 +9,10 @@ from wraft.testing.simulation.actors.base import Actor
 from wraft.testing.simulation.actors.clients import Writers
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.network import Link
-from wraft.testing.simulation.random_events import random_delay
+from wraft.testing.simulation.schedule import random_delay
+
+_CLOCK_JUMP = 0.5
+"""Mean seconds by which a clock jumps."""
 
 
 class MemberFaults(Actor):
@@ -57,7 +60,7 @@ class MemberFaults(Actor):
 
     def _jump_clock(self, name: NodeId, rng: Random) -> None:
         """The computer was asleep, or a user has set the clock."""
-        seconds = random_delay(rng, self._profile.clock_jump_length)
+        seconds = random_delay(rng, _CLOCK_JUMP)
         self._cluster.record("clock jump", name, f"{seconds:.3f}")
         self._cluster.jump_clock(name, seconds)
 

@@ -12,7 +12,7 @@ from wraft.testing.simulation.actors.clients import Writers
 from wraft.testing.simulation.actors.faults import Partitions, links_between
 from wraft.testing.simulation.cluster import SimulatedCluster
 from wraft.testing.simulation.profiles import CHANGE_TIMEOUT
-from wraft.testing.simulation.random_events import random_delay
+from wraft.testing.simulation.schedule import random_delay
 
 _MAX_KEEPERS = 12
 """In a history, including those that lost their disks or were removed."""
