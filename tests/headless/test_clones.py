@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shutil
 import signal
+from pathlib import Path
 
 import pytest
 
@@ -14,12 +15,16 @@ from wraft.node.errors import ExitCode
 pytestmark = pytest.mark.slow
 
 
-def clone(original: MemberProcess, cluster: Cluster) -> MemberProcess:
+def copy_data(original: MemberProcess, target: Path) -> None:
     """Copy the data directory of a member, suspended as in a snapshot of its machine."""
-    copy = cluster.member(f"{original.directory.name}-clone")
     original.signal(signal.SIGSTOP)
-    shutil.copytree(original.directory, copy.directory, ignore=shutil.ignore_patterns("*.sock"))
+    shutil.copytree(original.directory, target, ignore=shutil.ignore_patterns("*.sock"))
     original.signal(signal.SIGCONT)
+
+
+def clone(original: MemberProcess, cluster: Cluster) -> MemberProcess:
+    copy = cluster.member(f"{original.directory.name}-clone")
+    copy_data(original, copy.directory)
     return copy
 
 
@@ -47,10 +52,13 @@ def test_an_older_clone_stops_before_it_votes(cluster: Cluster) -> None:
     assert behind.call("get", "acknowledged", "--timeout", str(TIMEOUT)).out == "yes\n"
 
 
-def test_a_member_that_was_restored_from_a_backup_rejoins_as_a_new_one(cluster: Cluster) -> None:
+def test_a_member_that_was_restored_from_a_backup_rejoins_as_a_new_one(
+    cluster: Cluster, tmp_path: Path
+) -> None:
     leader = cluster.leader()
     member = next(member for member in cluster.running if member is not leader)
-    before, backup = member.node_id, clone(member, cluster).directory
+    before, backup = member.node_id, tmp_path / "backup"
+    copy_data(member, backup)
     leader.run("put", "colour", "blue")
     wait_until(lambda: member.call("get", "colour", "--local").out == "blue\n")
     member.run("put", "size", "big")
